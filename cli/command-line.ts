@@ -1,7 +1,14 @@
 import { parseArgs } from 'node:util';
 import { EXIT, UsageError } from './command.ts';
 import type { CliIo, Command, ExitCode } from './command.ts';
-import { foldColumns, foldHelp, foldLine, foldUsage, usageWords, withoutControls } from './terminal/text.ts';
+import {
+  wrapWidth,
+  wrapHelp,
+  wrapLine,
+  wrapUsage,
+  usageTokens,
+  stripControlCharacters,
+} from './terminal/text.ts';
 
 /** A program of several verbs: `phr`, and the devnet. */
 export interface CommandLine {
@@ -27,10 +34,10 @@ export async function runCommandLine(
   argv: readonly string[],
   terminal: CliIo,
 ): Promise<ExitCode> {
-  const io = plainIo(terminal);
+  const io = sanitizedIo(terminal);
   const [verb, ...rest] = argv;
   if (verb === undefined || isHelp(verb) || verb === 'help') {
-    return answerHelp(line, verb === 'help' ? rest[0] : undefined, verb === undefined, io);
+    return printHelp(line, verb === 'help' ? rest[0] : undefined, verb === undefined, io);
   }
   if (verb === '--version' && line.version !== undefined) {
     io.out(`${line.version}\n`);
@@ -46,37 +53,37 @@ export async function runCommandLine(
       return await command.run({ values: {}, positionals: rest, io });
     const { values, positionals } = parseCommand(command, rest);
     if (values['help'] === true) {
-      io.out(helpOf(line, command, io));
+      io.out(formatHelp(line, command, io));
       return EXIT.ok;
     }
     return await command.run({ values, positionals, io });
   } catch (error) {
-    return answerError(line, command, error, io);
+    return printError(line, command, error, io);
   }
 }
 
 /** Whatever a command says, and asks, steers no terminal. */
-function plainIo(io: CliIo): CliIo {
+function sanitizedIo(io: CliIo): CliIo {
   const { ask } = io;
   return {
-    out: (text) => io.out(withoutControls(text)),
-    err: (text) => io.err(withoutControls(text)),
+    out: (text) => io.out(stripControlCharacters(text)),
+    err: (text) => io.err(stripControlCharacters(text)),
     get columns() {
       return io.columns;
     },
-    ask: ask && ((question) => ask(withoutControls(question))),
+    ask: ask && ((question) => ask(stripControlCharacters(question))),
     cwd: io.cwd,
     signal: io.signal,
   };
 }
 
-function answerError(line: CommandLine, command: Command, error: unknown, io: CliIo): ExitCode {
+function printError(line: CommandLine, command: Command, error: unknown, io: CliIo): ExitCode {
   const name = `${line.program} ${command.name}`;
   const say = (text: string): void => {
     // Whoever reads a log has its lines whole.
     const { columns } = io;
     const lines = text.split('\n');
-    const folded = columns === undefined ? lines : lines.map((one) => foldLine(one, foldColumns(columns)));
+    const folded = columns === undefined ? lines : lines.map((one) => wrapLine(one, wrapWidth(columns)));
     io.err(`${folded.join('\n')}\n`);
   };
   if (io.signal.aborted && isAbort(error)) {
@@ -85,7 +92,7 @@ function answerError(line: CommandLine, command: Command, error: unknown, io: Cl
   }
   if (error instanceof UsageError) {
     say(`${name}: ${error.message}`);
-    io.err(`${foldUsage(name, command.usage, foldColumns(io.columns))}\n`);
+    io.err(`${wrapUsage(name, command.usage, wrapWidth(io.columns))}\n`);
     return EXIT.usage;
   }
   say(`${name}: ${line.describeError(error)}`);
@@ -114,7 +121,7 @@ function parseCommand(command: Command, words: readonly string[]) {
   if (parsed.values['help'] !== true && (given < min || given > max)) {
     throw new UsageError(
       given < min
-        ? `${missingWord(command.usage, given)} is missing`
+        ? `${missingArgumentName(command.usage, given)} is missing`
         : `unexpected word "${(parsed.positionals[max] ?? '').slice(0, 64)}"`,
     );
   }
@@ -124,32 +131,32 @@ function parseCommand(command: Command, words: readonly string[]) {
 const isHelp = (word: string | undefined): boolean => word === '--help' || word === '-h';
 
 /** What the usage calls the word that is not there. */
-function missingWord(usage: string, given: number): string {
-  const words = usageWords(usage).filter((word) => word.startsWith('<'));
+function missingArgumentName(usage: string, given: number): string {
+  const words = usageTokens(usage).filter((word) => word.startsWith('<'));
   return words[given] ?? `another ${words.at(-1) ?? 'word'}`;
 }
 
-function answerHelp(line: CommandLine, verb: string | undefined, missing: boolean, io: CliIo): ExitCode {
+function printHelp(line: CommandLine, verb: string | undefined, missing: boolean, io: CliIo): ExitCode {
   if (verb !== undefined) {
     const command = line.commands.find((candidate) => candidate.name === verb);
     if (command === undefined) {
       io.err(`${line.program}: no command "${verb.slice(0, 64)}"\n`);
       return EXIT.usage;
     }
-    io.out(helpOf(line, command, io));
+    io.out(formatHelp(line, command, io));
     return EXIT.ok;
   }
   const width = Math.max(...line.commands.map((command) => command.name.length));
   const rows = line.commands.map((command) => `  ${command.name.padEnd(width)}  ${command.summary}`);
-  const list = foldHelp(rows.join('\n'), foldColumns(io.columns));
-  const text = `${foldHelp(line.about, foldColumns(io.columns))}\n\nusage: ${line.program} <command> [options]\n\n${list}\n\n${line.program} <command> --help says more.\n`;
+  const list = wrapHelp(rows.join('\n'), wrapWidth(io.columns));
+  const text = `${wrapHelp(line.about, wrapWidth(io.columns))}\n\nusage: ${line.program} <command> [options]\n\n${list}\n\n${line.program} <command> --help says more.\n`;
   if (missing) io.err(text);
   else io.out(text);
   return missing ? EXIT.usage : EXIT.ok;
 }
 
-function helpOf(line: CommandLine, command: Command, { columns }: CliIo): string {
-  const width = foldColumns(columns);
-  const usage = foldUsage(`${line.program} ${command.name}`, command.usage, width);
-  return `${usage}\n\n${foldHelp(command.help.replace(/^\n+|\s+$/g, ''), width)}\n`;
+function formatHelp(line: CommandLine, command: Command, { columns }: CliIo): string {
+  const width = wrapWidth(columns);
+  const usage = wrapUsage(`${line.program} ${command.name}`, command.usage, width);
+  return `${usage}\n\n${wrapHelp(command.help.replace(/^\n+|\s+$/g, ''), width)}\n`;
 }

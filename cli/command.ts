@@ -84,7 +84,7 @@ export function flagOption(values: OptionValues, name: string): boolean {
 }
 
 /** Every text of an option that may be given several times. */
-export function textsOption(values: OptionValues, name: string): string[] {
+export function textListOption(values: OptionValues, name: string): string[] {
   const value = values[name];
   return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 }

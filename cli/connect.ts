@@ -1,20 +1,20 @@
 import { resolve } from 'node:path';
 import { CryptoError, derivePersonKeys, unwrapRoot } from '#crypto';
 import type { Backend, PersonKeys } from '#crypto';
-import { ClientError, connect, isPrivateWay, openVault } from '#client/sdk';
+import { ClientError, connect, isSecureOrigin, openVault } from '#client/sdk';
 import type { PhrClient, ReportStore, Unlock, Vault } from '#client/sdk';
 import { numberOption, requiredOption, textOption, UsageError } from './command.ts';
 import type { CommandArgs } from './command.ts';
 import { readGenesisFile } from './membership/genesis-file.ts';
 import { readPassphrase } from './files/passphrase-file.ts';
-import { readStatus } from './fetch-status.ts';
-import { readSmallFile, readText } from './files/small-file.ts';
+import { fetchNodeStatus } from './fetch-status.ts';
+import { readSmallFile, readSmallTextFile } from './files/small-file.ts';
 
 const KEY_FILE_BYTES_MAX = 32 * 1024 * 1024;
 const STATUS_TIMEOUT_MS = 10_000;
 
 /** Each alone says who a command acts for. */
-const WAYS_IN = ['account', 'recovery-code-file', 'keystore', 'vault'] as const;
+const CREDENTIAL_OPTIONS = ['account', 'recovery-code-file', 'keystore', 'vault'] as const;
 
 /** Options of every command that acts as a person. */
 export const PERSON_OPTIONS = {
@@ -28,12 +28,12 @@ export const PERSON_OPTIONS = {
   members: { type: 'string' },
 } as const;
 /** How long the commands that have much to do wait for a node that is away or busy. */
-export const PATIENCE_OPTIONS = { patience: { type: 'string' } } as const;
-const PATIENCE_MINUTES = 30;
-export const PATIENCE_HELP = `
-  --patience <minutes>       how long to wait for a node that is away or busy; default ${PATIENCE_MINUTES}, 0 not at all`;
-export const patienceMsOf = (values: CommandArgs['values']): number =>
-  (numberOption(values, 'patience', { min: 0, max: 10_000 }) ?? PATIENCE_MINUTES) * 60_000;
+export const RETRY_OPTIONS = { patience: { type: 'string' } } as const;
+const RETRY_MINUTES = 30;
+export const RETRY_HELP = `
+  --patience <minutes>       how long to wait for a node that is away or busy; default ${RETRY_MINUTES}, 0 not at all`;
+export const retryTimeoutOption = (values: CommandArgs['values']): number =>
+  (numberOption(values, 'patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * 60_000;
 export const PERSON_USAGE =
   '--node <url> --genesis <file> (--account <name> | --keystore <file> | --vault <file>) --passphrase-file <file>';
 export const PERSON_HELP = `
@@ -58,18 +58,18 @@ export async function connectPerson(
   { values, io }: Pick<CommandArgs, 'values' | 'io'>,
   reportStore?: ReportStore,
 ): Promise<PhrClient> {
-  const node = nodeOriginOf(requiredOption(values, 'node'));
+  const node = parseNodeOrigin(requiredOption(values, 'node'));
   // What is wrong with it is said before a key is read and a node asked.
-  patienceMsOf(values);
+  retryTimeoutOption(values);
   const genesis = readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis')));
-  const wayIn = wayInOf({ values, io });
+  const wayIn = readCredential({ values, io });
   const { createNativeBackend } = await import('#crypto/native');
   const backend = await createNativeBackend();
   const opened = await wayIn(backend);
-  await nodeIdAt(node, io.signal);
+  await fetchNodeIdAt(node, io.signal);
   const members = textOption(values, 'members');
   try {
-    const open = (way: Opened): Promise<PhrClient> =>
+    const open = (way: UnlockedCredential): Promise<PhrClient> =>
       connect({ node, genesis, backend, members, reportStore, ...way }, { signal: io.signal });
     const client = await open(opened);
     // A keystore holds only the root. After a change of keys that no longer gives the id, which the node knows.
@@ -98,17 +98,20 @@ const isUnknown = (client: PhrClient, signal: AbortSignal): Promise<boolean> =>
     (error: unknown) => error instanceof ClientError && error.api?.code === 'unauthorized',
   );
 
-type Opened = { unlock: Unlock } | { keys: PersonKeys; vault?: Vault };
+type UnlockedCredential = { unlock: Unlock } | { keys: PersonKeys; vault?: Vault };
 
 /** Reads what the options name before anything is asked of the network. @throws UsageError */
-function wayInOf({ values, io }: Pick<CommandArgs, 'values' | 'io'>): (backend: Backend) => Promise<Opened> {
-  const ways = WAYS_IN.filter((name) => textOption(values, name) !== undefined);
+function readCredential({
+  values,
+  io,
+}: Pick<CommandArgs, 'values' | 'io'>): (backend: Backend) => Promise<UnlockedCredential> {
+  const ways = CREDENTIAL_OPTIONS.filter((name) => textOption(values, name) !== undefined);
   const [way] = ways;
   if (way === undefined || ways.length > 1)
-    throw new UsageError(`one of ${WAYS_IN.map((name) => `--${name}`).join(', ')} is needed`);
+    throw new UsageError(`one of ${CREDENTIAL_OPTIONS.map((name) => `--${name}`).join(', ')} is needed`);
   const file = (name: string): string => resolve(io.cwd, requiredOption(values, name));
   if (way === 'recovery-code-file') {
-    const code = readText(file(way)).split(/\r?\n/)[0] ?? '';
+    const code = readSmallTextFile(file(way)).split(/\r?\n/)[0] ?? '';
     return () => Promise.resolve({ unlock: { kind: 'recovery-code', code } });
   }
   const passphrase = readPassphrase(file('passphrase-file'));
@@ -118,7 +121,7 @@ function wayInOf({ values, io }: Pick<CommandArgs, 'values' | 'io'>): (backend: 
   }
   const bytes = readSmallFile(file(way), KEY_FILE_BYTES_MAX, '--keystore or --vault');
   return async (backend) =>
-    await withPassphraseOf(`--${way}`, async () =>
+    await withPassphraseErrorHint(`--${way}`, async () =>
       way === 'vault'
         ? await openVault(backend, { sealed: parseVault(bytes), passphrase })
         : { keys: derivePersonKeys(backend, await unwrapRoot({ wrapped: bytes, passphrase })) },
@@ -129,7 +132,7 @@ function wayInOf({ values, io }: Pick<CommandArgs, 'values' | 'io'>): (backend: 
  * Says which file did not open.
  * @throws CryptoError `open-failed`
  */
-export async function withPassphraseOf<T>(option: string, open: () => Promise<T>): Promise<T> {
+export async function withPassphraseErrorHint<T>(option: string, open: () => Promise<T>): Promise<T> {
   try {
     return await open();
   } catch (cause) {
@@ -143,8 +146,8 @@ export async function withPassphraseOf<T>(option: string, open: () => Promise<T>
  * Who answers there, by its own word.
  * @throws ClientError `unreachable`, UsageError for what is no node, the reason of the signal
  */
-export async function nodeIdAt(baseUrl: string, signal: AbortSignal): Promise<string> {
-  const answer = await readStatus(baseUrl, STATUS_TIMEOUT_MS, signal);
+export async function fetchNodeIdAt(baseUrl: string, signal: AbortSignal): Promise<string> {
+  const answer = await fetchNodeStatus(baseUrl, STATUS_TIMEOUT_MS, signal);
   if (answer.ok) return answer.status.node;
   signal.throwIfAborted();
   if (answer.reason === 'not-a-node') throw new UsageError(`what answers at ${baseUrl} is no node`);
@@ -152,10 +155,10 @@ export async function nodeIdAt(baseUrl: string, signal: AbortSignal): Promise<st
 }
 
 /** @throws UsageError for what is no URL, and for plain HTTP to another machine: whoever listens would have the session */
-export function nodeOriginOf(text: string): string {
+export function parseNodeOrigin(text: string): string {
   const url = URL.parse(text);
   if (url === null) throw new UsageError('--node takes a URL such as http://127.0.0.1:7401');
-  if (!isPrivateWay(url)) throw new UsageError('--node takes https://, or http:// on this machine');
+  if (!isSecureOrigin(url)) throw new UsageError('--node takes https://, or http:// on this machine');
   return url.origin;
 }
 

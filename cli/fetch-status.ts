@@ -7,10 +7,10 @@ const STATUS_BYTES_MAX = 256 * 1024;
 /** Why a node gave no usable status. */
 export type StatusFailure = 'not-reachable' | 'not-a-node' | 'timeout';
 
-export type StatusAnswer = { ok: true; status: NodeStatus } | { ok: false; reason: StatusFailure };
+export type StatusResult = { ok: true; status: NodeStatus } | { ok: false; reason: StatusFailure };
 
 /** Where this machine reaches a node's API: one that listens on every address answers under the names of loopback. */
-export function apiUrlOf({ api: { host, port } }: Config): string {
+export function localApiUrl({ api: { host, port } }: Config): string {
   const name = host === '0.0.0.0' || host === '::' || host === '::1' ? 'localhost' : host;
   return `http://${name.includes(':') ? `[${name}]` : name}:${port}`;
 }
@@ -21,11 +21,11 @@ export function apiUrlOf({ api: { host, port } }: Config): string {
  * @param apiUrl e.g. `http://127.0.0.1:7401`
  * @returns the checked status, or why there is none; never throws
  */
-export async function readStatus(
+export async function fetchNodeStatus(
   apiUrl: string,
   timeoutMs: number,
   signal?: AbortSignal,
-): Promise<StatusAnswer> {
+): Promise<StatusResult> {
   const limit = AbortSignal.timeout(timeoutMs);
   try {
     const ask = (path: string): Promise<Response> =>

@@ -19,7 +19,7 @@ export function idOption(values: OptionValues, name: string): Uint8Array | undef
  * The months of `--from` and `--to`, and what has none, as a search takes them; nothing when neither is named, which is a whole
  * life. @throws UsageError
  */
-export function monthsOf(values: OptionValues, nowMs: number): { months?: string[] } {
+export function monthRangeOption(values: OptionValues, nowMs: number): { months?: string[] } {
   const [first, last] = [textOption(values, 'from'), textOption(values, 'to')];
   if (first === undefined && last === undefined) return {};
   const to = last ?? new Date(nowMs).toISOString().slice(0, 7);

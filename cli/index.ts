@@ -5,22 +5,22 @@ export {
   numberOption,
   requiredOption,
   textOption,
-  textsOption,
+  textListOption,
 } from './command.ts';
 export type { CliIo, Command, CommandArgs, ExitCode, OptionValues } from './command.ts';
 export { runCommandLine } from './command-line.ts';
 export type { CommandLine } from './command-line.ts';
-export { readStatus } from './fetch-status.ts';
-export type { StatusAnswer, StatusFailure } from './fetch-status.ts';
-export { conditionText, exitCodeOf } from './commands/status.ts';
-export { ERROR_ROOMS } from './errors/guide.ts';
-export { PATIENCE_HELP, PERSON_HELP, PERSON_USAGE } from './connect.ts';
+export { fetchNodeStatus } from './fetch-status.ts';
+export type { StatusResult, StatusFailure } from './fetch-status.ts';
+export { describeNetworkCondition, exitCodeForStatus } from './commands/status.ts';
+export { ERROR_GROUPS } from './errors/guide.ts';
+export { RETRY_HELP, PERSON_HELP, PERSON_USAGE } from './connect.ts';
 export { describeError, phrCommandLine, runCli } from './program.ts';
-export { foldColumns } from './terminal/text.ts';
-export type { NodeParts, RunningNode, StartNode } from './commands/start.ts';
-export { readNodeParts } from './commands/start.ts';
-export { checkNode, verdictOf } from './commands/check/command.ts';
-export type { Finding } from './commands/check/command.ts';
+export { wrapWidth } from './terminal/text.ts';
+export type { NodeStartInputs, RunningNode, StartNode } from './commands/start.ts';
+export { readNodeStartInputs } from './commands/start.ts';
+export { checkNode, exitCodeForFindings } from './commands/check/command.ts';
+export type { CheckFinding } from './commands/check/command.ts';
 export {
   DEVNET_NAME_PREFIX,
   isDevnetGenesis,

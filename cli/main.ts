@@ -23,7 +23,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
   const disk = new DiskSpace(config.dataDir);
   const monitor =
     config.monitor &&
-    dashboards.createMonitor({
+    dashboards.createMetricsServer({
       ...config.monitor,
       services: node.services,
       freeBytes: () => disk.freeBytes(),

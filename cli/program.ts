@@ -13,7 +13,7 @@ import { dashboardCommand } from './commands/dashboard.ts';
 import { devnetCommand } from './commands/devnet.ts';
 import { doctorCommand } from './commands/doctor/command.ts';
 import { emergencyCommand } from './commands/emergency.ts';
-import { explanationOf } from './errors/guide.ts';
+import { explainErrorCode } from './errors/guide.ts';
 import { explainCommand } from './commands/explain.ts';
 import { exportCommand } from './commands/export/command.ts';
 import { fhirCommand } from './commands/fhir/command.ts';
@@ -83,7 +83,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
 }
 
 /** The node is away or busy, or alone. */
-const AWAY: ReadonlySet<string> = new Set([
+const TRANSIENT_ERROR_CODES: ReadonlySet<string> = new Set([
   'unreachable',
   'timed-out',
   'unavailable',
@@ -100,9 +100,9 @@ export function describeError(error: unknown): string {
   const said: unknown = refusal ?? api?.code ?? ('code' in error ? error.code : undefined);
   // Every command signs in by itself, and again when a session ended: what is refused is the key.
   const code = said === 'unauthorized' ? 'person-key-unknown' : said;
-  const explanation = typeof code === 'string' ? explanationOf(code) : undefined;
+  const explanation = typeof code === 'string' ? explainErrorCode(code) : undefined;
   if (explanation === undefined) return error.message;
-  const message = `${error.message}${refusal === undefined ? factsOf(error) : ` (${refusal})`}`;
+  const message = `${error.message}${refusal === undefined ? formatErrorFacts(error) : ` (${refusal})`}`;
   const safe = api === undefined || refusal !== undefined ? '' : ` ${explanation.safe}`;
   return `${message}\n  ${explanation.meaning}${safe} ${explanation.action}`;
 }
@@ -110,11 +110,11 @@ export function describeError(error: unknown): string {
 /** What passes by itself is another code: a script can try again. */
 function exitCodeFor(error: unknown): ExitCode {
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : undefined;
-  return code !== undefined && AWAY.has(code) ? EXIT.unavailable : EXIT.error;
+  return code !== undefined && TRANSIENT_ERROR_CODES.has(code) ? EXIT.unavailable : EXIT.error;
 }
 
 /** What an error says beside its code: ids, counts, addresses; '' when it has no facts. */
-function factsOf(error: Error): string {
+function formatErrorFacts(error: Error): string {
   if (!('facts' in error) || typeof error.facts !== 'object' || error.facts === null) return '';
   const facts = Object.entries(error.facts).map(([name, value]) => `${name} ${String(value)}`);
   return facts.length === 0 ? '' : ` (${facts.join(', ')})`;

@@ -15,7 +15,7 @@ export interface Asset {
 }
 
 /** Encodings of a built file and the ending of its name, the smallest first. Browsers take Brotli over TLS and from this machine. */
-export const PACKED = new Map([
+export const COMPRESSED_ENCODINGS = new Map([
   ['br', '.br'],
   ['gzip', '.gz'],
 ]);
@@ -75,13 +75,13 @@ function serviceWorkerOf(directory: URL): Asset {
 
 function readFiles(directory: URL): ReadonlyMap<string, Asset> {
   const names = readdirSync(directory);
-  const endings = [...PACKED.values()];
+  const endings = [...COMPRESSED_ENCODINGS.values()];
   const files = new Map<string, Asset>();
   for (const name of names.filter((each) => !endings.some((ending) => each.endsWith(ending)))) {
     const type = TYPES.get(HASHED.exec(name)?.at(-1) ?? '');
     if (type === undefined)
       throw new DashboardError('assets-invalid', `${name} is not named by its content.`);
-    const packed = [...PACKED].filter(([, ending]) => names.includes(name + ending));
+    const packed = [...COMPRESSED_ENCODINGS].filter(([, ending]) => names.includes(name + ending));
     files.set(`${ASSETS_PREFIX}${name}`, {
       type,
       bytes: readFileSync(new URL(name, directory)),

@@ -25,7 +25,7 @@ function nameOf(root: string, id: string): string {
 }
 
 /** Records the modules of every script, for the offline shell, the load budget and the licence notices. */
-export function noteChunks(root: string, chunks: Chunks): Plugin {
+export function recordChunks(root: string, chunks: Chunks): Plugin {
   return {
     name: 'phr-note-chunks',
     // After the bundler has taken out the scripts that held nothing but a style.

@@ -5,8 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
-import { releaseOf } from './build-manifest.ts';
-import { assertNoCycle, noteChunks } from './build-chunks.ts';
+import { createBuildManifest } from './build-manifest.ts';
+import { assertNoCycle, recordChunks } from './build-chunks.ts';
 import type { Chunks } from './build-chunks.ts';
 
 const DASHBOARD = fileURLToPath(new URL('./', import.meta.url));
@@ -39,7 +39,7 @@ const LOCK_POLL_MS = 100;
 /** Far longer than a build takes. */
 const LOCK_WAIT_MAX_MS = 180_000;
 /** Smaller ones gain nothing. */
-const PACKED_BYTES_MIN = 512;
+const COMPRESS_BYTES_MIN = 512;
 
 /** SHA-256 over names and contents of all inputs, hex: the same inputs need no second build. */
 export function inputsHash(root: string = ROOT): string {
@@ -58,17 +58,17 @@ function filesUnder(path: string): string[] {
 }
 
 /** Whether `dist` was built from the inputs as they are now. */
-export function isFresh(dist: string = fileURLToPath(DIST)): boolean {
+export function isBuildFresh(dist: string = fileURLToPath(DIST)): boolean {
   const stamp = join(dist, STAMP);
   return existsSync(stamp) && readFileSync(stamp, 'utf8') === inputsHash();
 }
 
 /** Builds the app unless it is fresh; returns whether it had to. Two processes that ask at once build once. */
 export async function ensureBuilt(): Promise<boolean> {
-  if (isFresh()) return false;
+  if (isBuildFresh()) return false;
   await takeLock();
   try {
-    if (isFresh()) return false;
+    if (isBuildFresh()) return false;
     await buildApp();
     return true;
   } finally {
@@ -126,7 +126,7 @@ export async function makeApp(outDir: string): Promise<void> {
   await inProduction(() => bundle(outDir));
   await writeRoutes(outDir);
   compress(outDir);
-  const release = releaseOf(servedFiles(loadAssets(pathToFileURL(`${outDir}/`))));
+  const release = createBuildManifest(servedFiles(loadAssets(pathToFileURL(`${outDir}/`))));
   writeFileSync(join(outDir, MANIFEST), JSON.stringify(release, null, 1));
   writeFileSync(join(outDir, STAMP), inputs);
 }
@@ -168,10 +168,10 @@ async function bundleApp(outDir: string): Promise<Chunks> {
     base: '/',
     logLevel: 'warn',
     publicDir: false,
-    plugins: [noteChunks(ROOT, chunks)],
+    plugins: [recordChunks(ROOT, chunks)],
     worker: {
       format: 'es',
-      plugins: () => [noteChunks(ROOT, chunks)],
+      plugins: () => [recordChunks(ROOT, chunks)],
       rollupOptions: { output },
     },
     build: {
@@ -216,7 +216,7 @@ async function bundleServiceWorker(outDir: string, chunks: Chunks): Promise<void
     root: join(DASHBOARD, 'app'),
     logLevel: 'warn',
     publicDir: false,
-    plugins: [noteChunks(ROOT, chunks)],
+    plugins: [recordChunks(ROOT, chunks)],
     define: { SHELL: JSON.stringify(shell), SHELL_NAME: JSON.stringify(`phr-shell-${name}`) },
     build: {
       outDir,
@@ -247,7 +247,7 @@ function compress(outDir: string): void {
   for (const name of readdirSync(join(outDir, 'assets'))) {
     const path = join(outDir, 'assets', name);
     const bytes = readFileSync(path);
-    if (bytes.length < PACKED_BYTES_MIN) continue;
+    if (bytes.length < COMPRESS_BYTES_MIN) continue;
     writeFileSync(`${path}.gz`, gzipSync(bytes, { level: 9 }));
     writeFileSync(`${path}.br`, brotliCompressSync(bytes));
   }

@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { TLS_1_2_CIPHERS } from '#node/services';
-import type { Clock, DashboardLimits } from './options.ts';
+import type { DashboardClock, DashboardLimits } from './options.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
 const HEADERS_MAX = 64;
@@ -18,7 +18,7 @@ const TLS_1_3_CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACH
  *
  * @param headers of every answer, those included that no handler makes
  */
-export function serverFor(
+export function createHttpServer(
   handle: RequestListener,
   limits: DashboardLimits,
   headers: Readonly<Record<string, string>>,
@@ -27,7 +27,7 @@ export function serverFor(
 }
 
 /** The same over TLS. */
-export function tlsServerFor(
+export function createHttpsServer(
   handle: RequestListener,
   limits: DashboardLimits,
   headers: Readonly<Record<string, string>>,
@@ -84,7 +84,7 @@ function statusFor({ code }: NodeJS.ErrnoException): string {
   return code === 'ERR_HTTP_REQUEST_TIMEOUT' ? '408 Request Timeout' : '400 Bad Request';
 }
 
-export function listen(server: Server, host: string, port: number): Promise<number> {
+export function startListening(server: Server, host: string, port: number): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<number>();
   server.once('error', reject);
   server.listen({ host, port }, () => {
@@ -96,7 +96,7 @@ export function listen(server: Server, host: string, port: number): Promise<numb
 }
 
 /** Lets running requests finish for a second: what waits for a block may never have one when a whole network stops. */
-export async function close(server: Server, clock: Clock): Promise<void> {
+export async function closeGracefully(server: Server, clock: DashboardClock): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   server.close(() => resolve());
   server.closeIdleConnections();

@@ -3,17 +3,17 @@
  *
  * It sees the node through NodeServices alone and holds no key of a person and no plaintext.
  */
-export { ROUTE_TEXTS } from './api/route-summaries.ts';
+export { ROUTE_SUMMARIES } from './api/route-summaries.ts';
 export { createDashboard } from './server.ts';
-export { createMonitor } from './metrics-server.ts';
+export { createMetricsServer } from './metrics-server.ts';
 export { DASHBOARD_ERROR_CODES, DEFAULT_LIMITS, DashboardError } from './options.ts';
 export type {
-  Answered,
-  Clock,
+  ResponseMetric,
+  DashboardClock,
   Dashboard,
   DashboardErrorCode,
   DashboardLimits,
   DashboardOptions,
-  Logger,
-  Rate,
+  DashboardLogger,
+  TokenBucketRate,
 } from './options.ts';

@@ -2,16 +2,16 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { NodeStatus } from '#client/sdk';
 import type { NodeServices } from '#node/services';
-import { close, listen, serverFor } from './http-listener.ts';
-import type { MailFigures } from './mail/mail-notifier.ts';
+import { closeGracefully, startListening, createHttpServer } from './http-listener.ts';
+import type { MailMetrics } from './mail/mail-notifier.ts';
 import { DEFAULT_LIMITS } from './options.ts';
-import type { Answered, Clock, Dashboard, Logger } from './options.ts';
+import type { ResponseMetric, DashboardClock, Dashboard, DashboardLogger } from './options.ts';
 
 /** Seconds: a proven read takes a few milliseconds, an answer that waits for a block some tenths of a second. */
 const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const SERVED_MAX = 16;
 
-export interface MonitorOptions {
+export interface MetricsServerOptions {
   readonly services: Pick<NodeServices, 'status'>;
   readonly host: string;
   readonly port: number;
@@ -20,23 +20,23 @@ export interface MonitorOptions {
   /** Undefined where the node serves no certificate for TLS. */
   readonly certificateExpiresAtMs: () => number | undefined;
   /** Undefined where the institution mails nothing. */
-  readonly mailFigures: () => MailFigures | undefined;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  readonly mailFigures: () => MailMetrics | undefined;
+  readonly clock: DashboardClock;
+  readonly logger: DashboardLogger;
 }
 
-export interface Monitor extends Dashboard {
+export interface MetricsServer extends Dashboard {
   /** Counts an answer of the HTTP API. */
-  readonly answered: (answer: Answered) => void;
+  readonly answered: (answer: ResponseMetric) => void;
 }
 
-type Figure = readonly [name: string, help: string, of: (status: NodeStatus) => number | undefined];
+type MetricDefinition = readonly [name: string, help: string, of: (status: NodeStatus) => number | undefined];
 
 const heightOf = ({ height, validators }: NodeStatus): number =>
   Math.max(height, ...validators.map((one) => one.height ?? 0));
 
 /** What a status says in numbers; undefined: not known yet, and then not told. */
-const FIGURES: readonly Figure[] = [
+const METRICS: readonly MetricDefinition[] = [
   [
     'phr_working',
     '1 while a quorum is in reach and this node is up to date',
@@ -67,9 +67,9 @@ const flag = (is: boolean): number => (is ? 1 : 0);
  * Health and figures for whoever keeps a node running, on a port of their own: `/healthz`, `/readyz`, and `/metrics` for
  * Prometheus. Numbers, codes and names of routes, nothing of people.
  */
-export function createMonitor(options: MonitorOptions): Monitor {
+export function createMetricsServer(options: MetricsServerOptions): MetricsServer {
   const { services, host, port, clock, logger } = options;
-  const registry = registryOf(options);
+  const registry = createRegistry(options);
   const seconds = new Histogram({
     name: 'phr_http_request_seconds',
     help: 'time until the answer of an API route was ready',
@@ -112,18 +112,18 @@ export function createMonitor(options: MonitorOptions): Monitor {
   };
 
   const limits = { ...DEFAULT_LIMITS, connectionsMax: SERVED_MAX };
-  const server = serverFor((request, response) => void handle(request, response), limits, {});
+  const server = createHttpServer((request, response) => void handle(request, response), limits, {});
   return {
     answered: ({ route, code, durationMs }) => {
       if (route !== '') seconds.observe({ route }, durationMs / 1000);
       if (code !== undefined) refusals.inc({ code });
     },
-    start: async () => ({ port: await listen(server, host, port) }),
-    stop: async () => await close(server, clock),
+    start: async () => ({ port: await startListening(server, host, port) }),
+    stop: async () => await closeGracefully(server, clock),
   };
 }
 
-function registryOf(options: MonitorOptions): Registry {
+function createRegistry(options: MetricsServerOptions): Registry {
   const { services, freeBytes, certificateExpiresAtMs, mailFigures } = options;
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
@@ -131,8 +131,8 @@ function registryOf(options: MonitorOptions): Registry {
     const atMs = certificateExpiresAtMs();
     return atMs === undefined ? undefined : atMs / 1000;
   };
-  const figures: readonly Figure[] = [
-    ...FIGURES,
+  const figures: readonly MetricDefinition[] = [
+    ...METRICS,
     ['phr_certificate_end_seconds', 'when the certificate that is served ends, Unix time', endOfCertificate],
     ['phr_mails_sent', 'mails that the mail server took since the start', () => mailFigures()?.sent],
     ['phr_mails_failed', 'mails that it did not take; the log has codes', () => mailFigures()?.failed],

@@ -3,7 +3,7 @@ import type { CertificateFiles, NodeServices } from '#node/services';
 import type { MailOptions } from './mail/smtp-client.ts';
 
 /** Time as an injected capability: tests own it, sessions and limits hang on it. */
-export interface Clock {
+export interface DashboardClock {
   /** Unix milliseconds. */
   now(): number;
   /** Calls `run` once after `ms`; the returned function cancels. */
@@ -11,7 +11,7 @@ export interface Clock {
 }
 
 /** Facts first, then an event name in kebab-case. Facts hold ids, counts and codes only. */
-export interface Logger {
+export interface DashboardLogger {
   debug(facts: Record<string, unknown>, event: string): void;
   info(facts: Record<string, unknown>, event: string): void;
   warn(facts: Record<string, unknown>, event: string): void;
@@ -19,20 +19,20 @@ export interface Logger {
 }
 
 /** A token bucket: `perSecond` tokens flow in, at most `burst` lie in it. */
-export interface Rate {
+export interface TokenBucketRate {
   perSecond: number;
   burst: number;
 }
 
 export interface DashboardLimits {
   /** Requests of one signed-in account. */
-  accountRate: Rate;
+  accountRate: TokenBucketRate;
   /** Requests without a session from one address (an IPv6 network of 64 bits counts as one). */
-  addressRate: Rate;
+  addressRate: TokenBucketRate;
   /** Challenges, sign-ins and attempts to unlock an account from one address. */
-  signInRate: Rate;
+  signInRate: TokenBucketRate;
   /** `person.register` transactions from one address. */
-  registrationRate: Rate;
+  registrationRate: TokenBucketRate;
   /** Open live views, altogether and from one address. */
   streamsMax: number;
   streamsPerAddressMax: number;
@@ -67,7 +67,7 @@ export const DEFAULT_LIMITS: DashboardLimits = {
 };
 
 /** An answer of the HTTP API, in words that are safe to count by. */
-export interface Answered {
+export interface ResponseMetric {
   /** As in ROUTES; empty for a page or a path that there is not. */
   readonly route: string;
   /** Of a refusal. */
@@ -107,9 +107,9 @@ export interface DashboardOptions {
   /** File URL of the built app, with a slash at the end; what `npm run build` makes unless said. */
   assets?: URL;
   /** Told of every answer. */
-  answered?: (answer: Answered) => void;
-  clock: Clock;
-  logger: Logger;
+  answered?: (answer: ResponseMetric) => void;
+  clock: DashboardClock;
+  logger: DashboardLogger;
   limits?: Partial<DashboardLimits>;
 }
 

@@ -4,10 +4,10 @@ import { blockEventSchema, statusSchema } from '#client/sdk';
 import type { BlockEvent } from '#client/sdk';
 import type { NodeServices, ServiceEvent } from '#node/services';
 import { describeFailure, HttpError } from './api/errors.ts';
-import type { Clock, DashboardLimits, Logger } from './options.ts';
+import type { DashboardClock, DashboardLimits, DashboardLogger } from './options.ts';
 
 /** A viewer that has heard nothing for longer than two of these may say that the connection is lost. */
-export const HEARTBEAT_MS = 5_000;
+export const SSE_HEARTBEAT_MS = 5_000;
 /** How soon a change of status that no event announced reaches the viewers. */
 export const STATUS_POLL_MS = 1_000;
 export const RECENT_BLOCKS_MAX = 20;
@@ -33,10 +33,10 @@ const SESSION_CLOSED = frame('session', JSON.stringify({ state: 'closed' }));
  * A new viewer gets the status and the recent blocks at once. A status at least every HEARTBEAT_MS is the
  * heartbeat. Number of viewers, per address and altogether, and what may lie unread for each are bounded.
  */
-export class EventHub {
+export class SseHub {
   readonly #services: NodeServices;
-  readonly #clock: Clock;
-  readonly #logger: Logger;
+  readonly #clock: DashboardClock;
+  readonly #logger: DashboardLogger;
   readonly #limits: Pick<DashboardLimits, 'streamsMax' | 'streamsPerAddressMax'>;
   readonly #viewers = new Set<Viewer>();
   readonly #recent: BlockEvent[] = [];
@@ -49,8 +49,8 @@ export class EventHub {
 
   constructor(init: {
     services: NodeServices;
-    clock: Clock;
-    logger: Logger;
+    clock: DashboardClock;
+    logger: DashboardLogger;
     limits: Pick<DashboardLimits, 'streamsMax' | 'streamsPerAddressMax'>;
   }) {
     this.#services = init.services;
@@ -166,7 +166,7 @@ export class EventHub {
     this.#cancelPoll = this.#clock.setTimeout(() => this.#poll(), STATUS_POLL_MS);
     try {
       const status = JSON.stringify(statusSchema.parse(this.#services.status()));
-      const isDue = this.#clock.now() - this.#lastStatusAtMs >= HEARTBEAT_MS;
+      const isDue = this.#clock.now() - this.#lastStatusAtMs >= SSE_HEARTBEAT_MS;
       if (isDue || status !== this.#lastStatus) this.#broadcastStatus(status);
     } catch (error) {
       this.#logger.error({ kind: 'status', ...describeFailure(error) }, 'event-not-sent');

@@ -4,38 +4,43 @@ import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES } from '#client/sdk';
-import { ServiceError, withPause } from '#node/services';
+import { ServiceError, throttle } from '#node/services';
 import type { NodeServices } from '#node/services';
-import { FormerWraps } from './accounts/legacy-wrap-migration.ts';
-import { ViewStore } from './accounts/view-cache.ts';
+import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
+import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
 import { BodyReader } from './api/body-reader.ts';
-import { answerFor, describeFailure, HttpError } from './api/errors.ts';
+import { toErrorResponse, describeFailure, HttpError } from './api/errors.ts';
 import { createHandlers } from './api/handlers.ts';
 import { openApiDocument } from './api/openapi.ts';
-import { accountKey, admit, serve, subjectOf } from './api/pipeline.ts';
+import { accountKey, enforceRateLimit, handleApiRequest, logSubject } from './api/pipeline.ts';
 import type { AnyHandler, Caller } from './api/pipeline.ts';
-import { keyOf, methodsOf } from './api/schemas.ts';
+import { routeKey, allowedMethods } from './api/schemas.ts';
 import { ASSETS_PREFIX, loadAssets, MISSING_PAGE, SERVICE_WORKER_PATH } from './assets.ts';
 import type { Assets } from './assets.ts';
-import { EventHub } from './server-sent-events.ts';
-import { close, listen, serverFor } from './http-listener.ts';
-import { Mailing } from './mail/mail-notifier.ts';
-import type { MailFigures } from './mail/mail-notifier.ts';
+import { SseHub } from './server-sent-events.ts';
+import { closeGracefully, startListening, createHttpServer } from './http-listener.ts';
+import { MailNotifier } from './mail/mail-notifier.ts';
+import type { MailMetrics } from './mail/mail-notifier.ts';
 import { checkOptions, DashboardError } from './options.ts';
-import type { Dashboard, DashboardLimits, DashboardOptions, Logger } from './options.ts';
-import { isHeldBy } from './security/authorize.ts';
+import type { Dashboard, DashboardLimits, DashboardOptions, DashboardLogger } from './options.ts';
+import { isCurrentSessionKey } from './security/authorize.ts';
 import { Challenges } from './security/challenges.ts';
 import { securityHeaders } from './security/headers.ts';
-import type { AnswerKind } from './security/headers.ts';
-import { AllowedHosts, changesState, isForeign, isFromBrowser } from './security/allowed-hosts.ts';
+import type { ResponseKind } from './security/headers.ts';
+import {
+  AllowedHosts,
+  isUnsafeMethod,
+  isCrossOriginRequest,
+  isFromBrowser,
+} from './security/allowed-hosts.ts';
 import { KnownBrowsers } from './security/known-browsers.ts';
 import { PassphraseBudget } from './security/passphrase-budget.ts';
 import { addressKey, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
-import { plainCookie, Sessions, tokenOf } from './security/sessions.ts';
+import { plainCookie, Sessions, readSessionToken } from './security/sessions.ts';
 import { sendAsset } from './send-asset.ts';
-import { openTlsDoor } from './tls-listener.ts';
+import { openTlsListener } from './tls-listener.ts';
 
 /** Of a refused body: one of 100 MB arrives in that time on a hospital's own lines. */
 const READ_ON_MS = 10_000;
@@ -46,7 +51,7 @@ interface NodeDashboard extends Dashboard {
   /** The end of the certificate that is served; undefined when it runs without one. */
   readonly certificateExpiresAtMs: () => number | undefined;
   /** Undefined when it has no mail server. */
-  readonly mailFigures: () => MailFigures | undefined;
+  readonly mailFigures: () => MailMetrics | undefined;
 }
 
 /**
@@ -56,7 +61,7 @@ interface NodeDashboard extends Dashboard {
  */
 export function createDashboard(options: DashboardOptions): NodeDashboard {
   const { host, limits } = checkOptions(options);
-  let running: { core: Core; stop(): Promise<void> } | undefined;
+  let running: { core: RequestRouter; stop(): Promise<void> } | undefined;
   let isStarting = false;
   return {
     certificateExpiresAtMs: () => running?.core.certificateExpiresAtMs(),
@@ -66,8 +71,8 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
         throw new DashboardError('state', 'The dashboard runs already.');
       isStarting = true;
       try {
-        const core = new Core(options, limits);
-        const { port, tlsPort, stop } = await openDoors(options, { host, limits, core });
+        const core = new RequestRouter(options, limits);
+        const { port, tlsPort, stop } = await openListeners(options, { host, limits, core });
         core.open(port);
         running = { core, stop };
         options.logger.info({ port, ...(tlsPort && { tlsPort }) }, 'dashboard-started');
@@ -87,48 +92,48 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
 }
 
 /** Plain HTTP for this machine or a proxy, and TLS where there is a certificate: the same behind both. */
-async function openDoors(
+async function openListeners(
   options: DashboardOptions,
-  { host, limits, core }: { host: string; limits: DashboardLimits; core: Core },
+  { host, limits, core }: { host: string; limits: DashboardLimits; core: RequestRouter },
 ): Promise<{ port: number; tlsPort: number | undefined; stop(): Promise<void> }> {
   const { clock, tls } = options;
   const init = { ...options, limits, handle: core.listener(), headers: core.headersOf('data') };
-  const secure = tls && openTlsDoor({ ...init, tls });
+  const secure = tls && openTlsListener({ ...init, tls });
   core.certificateExpiresAtMs = () => secure?.expiresAtMs();
-  const plain = serverFor(init.handle, limits, init.headers);
-  const port = await listen(plain, host, options.port);
+  const plain = createHttpServer(init.handle, limits, init.headers);
+  const port = await startListening(plain, host, options.port);
   try {
     const tlsPort = await secure?.start();
-    const stop = async () => void (await Promise.all([secure?.stop(), close(plain, clock)]));
+    const stop = async () => void (await Promise.all([secure?.stop(), closeGracefully(plain, clock)]));
     return { port, tlsPort, stop };
   } catch (error) {
-    await close(plain, clock);
+    await closeGracefully(plain, clock);
     throw error;
   }
 }
 
 /** One request: who sent it, and which route it turned out to be. */
-interface Exchange {
+interface RequestState {
   route: string;
   caller: Caller;
 }
 
 /** Everything that lives as long as the server: tables, limits, routes. */
-class Core {
+class RequestRouter {
   readonly #options: DashboardOptions;
   readonly #limits: DashboardLimits;
   readonly #sessions: Sessions;
-  readonly #hub: EventHub;
+  readonly #hub: SseHub;
   readonly #wraps: WrapStore;
-  readonly #views: ViewStore;
+  readonly #views: EncryptedViewCache;
   readonly #budget: PassphraseBudget;
-  readonly #formerWraps: FormerWraps;
+  readonly #formerWraps: LegacyWrapMigration;
   /** Undefined when the app was not built. */
   readonly #assets: Assets | undefined;
   readonly #accounts: RateLimiter;
   readonly #addresses: RateLimiter;
   readonly #log: SecurityLog;
-  readonly #exchanges = new WeakMap<IncomingMessage, Exchange>();
+  readonly #exchanges = new WeakMap<IncomingMessage, RequestState>();
   readonly #dataHeaders: Map<string, string>;
   /** See `NodeDashboard`. */
   certificateExpiresAtMs: NodeDashboard['certificateExpiresAtMs'] = () => undefined;
@@ -136,7 +141,7 @@ class Core {
   #hosts: AllowedHosts | undefined;
   #unsubscribe: (() => void) | undefined;
   #kept: ReturnType<NodeServices['safekeep']> | undefined;
-  mailing: Mailing | undefined;
+  mailing: MailNotifier | undefined;
 
   constructor(options: DashboardOptions, limits: DashboardLimits) {
     const { services, backend, clock, logger } = options;
@@ -144,7 +149,7 @@ class Core {
     this.#limits = limits;
     this.#dataHeaders = new Map(Object.entries(this.headersOf('data')));
     this.#sessions = new Sessions(backend, clock, limits);
-    this.#hub = new EventHub({ services, clock, logger, limits });
+    this.#hub = new SseHub({ services, clock, logger, limits });
     this.#log = new SecurityLog(logger, clock, backend.random(32));
     this.#sessions.onEnd = (id, isClosed) => this.#hub.sessionEnded(id, isClosed);
     this.#hub.onWatch = (id, isWatched) => this.#sessions.watch(id, isWatched);
@@ -152,8 +157,8 @@ class Core {
     this.#assets = assetsOf(logger, options.assets);
     this.#wraps = new WrapStore(options.accountsFile ?? ':memory:', backend.random(32), () => clock.now());
     this.#budget = new PassphraseBudget(options.trustedNetworks ?? [], clock);
-    this.#formerWraps = new FormerWraps({ ...options, wraps: this.#wraps, budget: this.#budget });
-    this.#views = new ViewStore(options.accountsFile);
+    this.#formerWraps = new LegacyWrapMigration({ ...options, wraps: this.#wraps, budget: this.#budget });
+    this.#views = new EncryptedViewCache(options.accountsFile);
     this.#accounts = new RateLimiter(limits.accountRate, clock);
     this.#addresses = new RateLimiter(limits.addressRate, clock);
   }
@@ -164,10 +169,10 @@ class Core {
     this.#hub.start();
     this.#formerWraps.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
-    this.mailing = Mailing.open({ ...this.#options, options: mail, file: accountsFile, url });
+    this.mailing = MailNotifier.open({ ...this.#options, options: mail, file: accountsFile, url });
     this.#kept = services.safekeep(this.#wraps.pages);
     this.#wraps.pages.onChange(() => this.#kept?.changed());
-    const endSessions = withPause(this.#options.clock, END_PAUSE_MS, () => this.#endSessions());
+    const endSessions = throttle(this.#options.clock, END_PAUSE_MS, () => this.#endSessions());
     this.#unsubscribe = services.onEvent((event) => {
       if (event.kind === 'block' && event.block.transactions > 0) endSessions();
     });
@@ -190,7 +195,7 @@ class Core {
   }
 
   /** Strict-Transport-Security once the proxy in front is known to speak TLS. */
-  headersOf(kind: AnswerKind): Readonly<Record<string, string>> {
+  headersOf(kind: ResponseKind): Readonly<Record<string, string>> {
     return securityHeaders(kind, { isHttps: this.#options.publicOrigin !== undefined });
   }
 
@@ -206,8 +211,8 @@ class Core {
       const caller = this.#callerOf(ctx);
       this.#exchangeOf(ctx.req).caller = caller;
       const account = accountKey(caller.actor);
-      if (account === undefined) admit(this.#addresses, caller.address);
-      else admit(this.#accounts, account);
+      if (account === undefined) enforceRateLimit(this.#addresses, caller.address);
+      else enforceRateLimit(this.#accounts, account);
       await next();
       const cookie = ctx.res.getHeader('Set-Cookie');
       if (typeof cookie === 'string' && this.#isPlain(ctx)) ctx.set('Set-Cookie', plainCookie(cookie));
@@ -251,10 +256,10 @@ class Core {
     /** Most routes have no parameter, and are found without trying the pattern of each. */
     const plain = new Map<string, (ctx: Context) => Promise<void>>();
     for (const route of ROUTES) {
-      const handler = handlers[keyOf(route)] as AnyHandler;
+      const handler = handlers[routeKey(route)] as AnyHandler;
       const answer = (ctx: Context): Promise<void> => {
-        const exchange = Object.assign(this.#exchangeOf(ctx.req), { route: keyOf(route) });
-        return serve(ctx, route, handler, exchange.caller, parts);
+        const exchange = Object.assign(this.#exchangeOf(ctx.req), { route: routeKey(route) });
+        return handleApiRequest(ctx, route, handler, exchange.caller, parts);
       };
       if (route.path.includes(':')) router.register(route.path, [route.method], answer);
       else plain.set(`${route.method} ${API_PREFIX}${route.path}`, answer);
@@ -263,7 +268,7 @@ class Core {
     return async (ctx, next) => {
       const answer = plain.get(`${ctx.method} ${ctx.path}`);
       if (answer !== undefined) return await answer(ctx);
-      const methods = methodsOf(ctx.path);
+      const methods = allowedMethods(ctx.path);
       // HEAD too: the router would run a GET for it, and a live view has no end.
       if (methods.length > 0 && !methods.includes(ctx.method)) {
         throw new HttpError('method-refused', {}, { Allow: methods.join(', ') });
@@ -280,12 +285,12 @@ class Core {
     try {
       await next();
     } catch (error) {
-      const answer = answerFor(error);
+      const answer = toErrorResponse(error);
       if (answer.status === 500)
         this.#options.logger.error({ request, ...describeFailure(error) }, 'request-failed');
       const { route, caller } = this.#exchangeOf(ctx.req);
       refusal = { code: answer.body.error.code };
-      this.#log.refused({ route, status: answer.status, code: answer.body.error.code }, subjectOf(caller));
+      this.#log.refused({ route, status: answer.status, code: answer.body.error.code }, logSubject(caller));
       ctx.set(this.headersOf('data'));
       ctx.set(answer.headers);
       this.#readOn(ctx.req);
@@ -309,7 +314,7 @@ class Core {
   }
 
   /** What is known of a request so far: at first that it came, and from where. */
-  #exchangeOf(request: IncomingMessage): Exchange {
+  #exchangeOf(request: IncomingMessage): RequestState {
     const known = this.#exchanges.get(request);
     if (known !== undefined) return known;
     this.#requests += 1;
@@ -334,7 +339,7 @@ class Core {
     if (origin === undefined) throw new HttpError('host-refused');
     if (!(ctx.req.url ?? '').startsWith('/')) throw new ServiceError('malformed', { field: 'target' });
     const isPage = !ctx.path.startsWith(`${API_PREFIX}/`);
-    if (isForeign({ headers: ctx.headers, method: ctx.method, isPage, origin }))
+    if (isCrossOriginRequest({ headers: ctx.headers, method: ctx.method, isPage, origin }))
       throw new HttpError('origin-refused');
   }
 
@@ -344,17 +349,17 @@ class Core {
   }
 
   #callerOf(ctx: Context): Caller {
-    const presented = tokenOf(ctx.headers, { isPlain: this.#isPlain(ctx) });
+    const presented = readSessionToken(ctx.headers, { isPlain: this.#isPlain(ctx) });
     const session = presented === undefined ? undefined : 'ended';
     const stranger: Caller = { ...this.#exchangeOf(ctx.req).caller, session, agent: ctx.get('User-Agent') };
     if (presented === undefined) return stranger;
     // A browser always says where a changing request comes from; a cookie without that is not believed.
-    if (presented.from === 'cookie' && changesState(ctx.method) && !isFromBrowser(ctx.headers))
+    if (presented.from === 'cookie' && isUnsafeMethod(ctx.method) && !isFromBrowser(ctx.headers))
       return stranger;
     const live = this.#sessions.use(presented.token);
     if (live === undefined) return stranger;
     const account = this.#options.services.account(fromHex(live.account));
-    if (account === undefined || !isHeldBy(account, live.binding)) {
+    if (account === undefined || !isCurrentSessionKey(account, live.binding)) {
       this.#sessions.endUnless((id, binding) => id !== live.account || this.#mayHold(id, binding));
       return stranger;
     }
@@ -375,12 +380,12 @@ class Core {
 
   #mayHold(id: string, binding: string): boolean {
     const account = this.#options.services.account(fromHex(id));
-    return account !== undefined && isHeldBy(account, binding);
+    return account !== undefined && isCurrentSessionKey(account, binding);
   }
 
   #servePage(ctx: Context): void {
     if (ctx.path.startsWith(`${API_PREFIX}/`)) throw new ServiceError('not-found');
-    if (changesState(ctx.method)) throw new HttpError('method-refused', {}, { Allow: 'GET, HEAD' });
+    if (isUnsafeMethod(ctx.method)) throw new HttpError('method-refused', {}, { Allow: 'GET, HEAD' });
     const assets = this.#assets;
     const file = assets?.files.get(ctx.path);
     if (file !== undefined) {
@@ -400,7 +405,7 @@ class Core {
 }
 
 /** A node whose app was not built goes on with its API. */
-function assetsOf(logger: Logger, directory: URL | undefined): Assets | undefined {
+function assetsOf(logger: DashboardLogger, directory: URL | undefined): Assets | undefined {
   try {
     return loadAssets(directory);
   } catch (error) {

@@ -1,22 +1,22 @@
 import type { RequestListener } from 'node:http';
-import { CertificateError, readCertificate, validityOf } from '#node/services';
-import type { Validity } from '#node/services';
-import { close, listen, tlsServerFor } from './http-listener.ts';
-import type { Clock, DashboardLimits, Logger, TlsOptions } from './options.ts';
+import { CertificateError, readCertificate, certificateValidity } from '#node/services';
+import type { CertificateValidity } from '#node/services';
+import { closeGracefully, startListening, createHttpsServer } from './http-listener.ts';
+import type { DashboardClock, DashboardLimits, DashboardLogger, TlsOptions } from './options.ts';
 
 /** A renewed certificate is served this soon. */
-const LOOK_MS = 60_000;
+const CERTIFICATE_POLL_MS = 60_000;
 
-interface TlsDoorInit {
+interface TlsListenerInit {
   readonly tls: TlsOptions;
   readonly handle: RequestListener;
   readonly limits: DashboardLimits;
   readonly headers: Readonly<Record<string, string>>;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  readonly clock: DashboardClock;
+  readonly logger: DashboardLogger;
 }
 
-interface TlsDoor {
+interface TlsListener {
   /** The port. */
   start(): Promise<number>;
   stop(): Promise<void>;
@@ -30,15 +30,15 @@ interface TlsDoor {
  *
  * @throws CertificateError for files that do not serve at the start
  */
-export function openTlsDoor(init: TlsDoorInit): TlsDoor {
+export function openTlsListener(init: TlsListenerInit): TlsListener {
   const { tls, clock, logger } = init;
   let served = readCertificate(tls);
   let refused = '';
-  let said: Validity = 'good';
+  let said: CertificateValidity = 'good';
   let cancel: (() => void) | undefined;
-  const server = tlsServerFor(init.handle, init.limits, init.headers, served);
+  const server = createHttpsServer(init.handle, init.limits, init.headers, served);
   const sayWhenItEnds = (): void => {
-    const validity = validityOf(served.expiresAtMs, clock.now());
+    const validity = certificateValidity(served.expiresAtMs, clock.now());
     if (validity === said) return;
     said = validity;
     const facts = { expires: new Date(served.expiresAtMs).toISOString() };
@@ -46,7 +46,7 @@ export function openTlsDoor(init: TlsDoorInit): TlsDoor {
     if (validity === 'expired') logger.error(facts, 'certificate-expired');
   };
   const look = (): void => {
-    cancel = clock.setTimeout(look, LOOK_MS);
+    cancel = clock.setTimeout(look, CERTIFICATE_POLL_MS);
     renew();
     sayWhenItEnds();
   };
@@ -66,14 +66,14 @@ export function openTlsDoor(init: TlsDoorInit): TlsDoor {
   };
   return {
     start: async () => {
-      const port = await listen(server, tls.host, tls.port);
+      const port = await startListening(server, tls.host, tls.port);
       sayWhenItEnds();
-      cancel = clock.setTimeout(look, LOOK_MS);
+      cancel = clock.setTimeout(look, CERTIFICATE_POLL_MS);
       return port;
     },
     stop: async () => {
       cancel?.();
-      await close(server, clock);
+      await closeGracefully(server, clock);
     },
     expiresAtMs: () => served.expiresAtMs,
   };

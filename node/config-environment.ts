@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 /** One value of the configuration, under its name in the file (`api.port`) and in the environment (`PHR_API_PORT`). */
-export interface Setting {
+export interface ConfigSetting {
   readonly name: string;
   readonly variable: string;
   readonly description: string;
@@ -20,11 +20,11 @@ const Field = z.object({
 });
 
 /** Every value that a schema knows, those of its sections included. */
-export function settingsOf(schema: z.ZodType): Setting[] {
+export function listSettings(schema: z.ZodType): ConfigSetting[] {
   return settingsIn(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), '');
 }
 
-function settingsIn(schema: unknown, section: string): Setting[] {
+function settingsIn(schema: unknown, section: string): ConfigSetting[] {
   return Object.entries(Field.parse(schema).properties ?? {}).flatMap(([key, value]) => {
     const { description = '', default: otherwise, properties, type } = Field.parse(value);
     const name = `${section}${key}`;
@@ -47,16 +47,16 @@ export function withEnvironment(
   const variables = new Map<string, string>();
   const given = Object.entries(environment).filter(([name]) => name.startsWith(PREFIX));
   if (given.length === 0 || !isSection(fromFile)) return { value: fromFile, variables, issues: [] };
-  const settings = settingsOf(schema);
+  const settings = listSettings(schema);
   const value = structuredClone(fromFile);
   const issues: string[] = [];
   for (const [variable, text = ''] of given) {
     const setting = settings.find((one) => one.variable === variable);
     if (setting !== undefined) {
-      put(value, setting.name.split('.'), valueOf(setting, text));
+      put(value, setting.name.split('.'), parseSettingValue(setting, text));
       variables.set(setting.name, variable);
     } else {
-      const meant = misspelt(variable, settings);
+      const meant = findMisspelledName(variable, settings);
       if (meant !== undefined) issues.push(`${variable} is no setting: ${meant} is the nearest`);
     }
   }
@@ -64,7 +64,7 @@ export function withEnvironment(
 }
 
 /** Texts are taken as they are, everything else as JSON; a list may also be texts between commas. */
-function valueOf({ type }: Setting, text: string): unknown {
+function parseSettingValue({ type }: ConfigSetting, text: string): unknown {
   if (type === 'string') return text;
   try {
     return JSON.parse(text);
@@ -90,9 +90,9 @@ const isSection = (value: unknown): value is Record<string, unknown> =>
  * The setting that a wrong name most likely means. Names that resemble none are somebody else's: Kubernetes, for one, sets
  * `PHR_SERVICE_HOST` beside a service called phr.
  */
-function misspelt(variable: string, settings: readonly Setting[]): string | undefined {
+function findMisspelledName(variable: string, settings: readonly ConfigSetting[]): string | undefined {
   const [nearest] = settings
-    .map((setting) => ({ ...setting, letters: lettersBetween(variable, setting.variable) }))
+    .map((setting) => ({ ...setting, letters: editDistance(variable, setting.variable) }))
     .toSorted((a, b) => a.letters - b.letters);
   const isInSection = settings.some(
     ({ name }) => name.includes('.') && variable.startsWith(`${PREFIX}${name.split('.')[0]?.toUpperCase()}_`),
@@ -101,7 +101,7 @@ function misspelt(variable: string, settings: readonly Setting[]): string | unde
 }
 
 /** Levenshtein's distance. */
-function lettersBetween(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (const [i, letter] of a.split('').entries()) {
     const next = [i + 1];

@@ -4,9 +4,9 @@ import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { withEnvironment } from './config-environment.ts';
 
-export { createNodeKeyFile, NodeKeyError, readNodeKeyFile, takeUnusedMark } from './node-key.ts';
+export { createNodeKeyFile, NodeKeyError, readNodeKeyFile, consumeUnusedKeyMarker } from './node-key.ts';
 export type { NodeKey, NodeKeyErrorCode } from './node-key.ts';
-export { settingsOf } from './config-environment.ts';
+export { listSettings } from './config-environment.ts';
 
 /**
  * The configuration of one node: a JSON file and the environment over it, parsed once to a frozen object. Nothing else
@@ -147,7 +147,7 @@ export const configSchema = z
       ),
   })
   .superRefine((config, context) => {
-    for (const issue of relationsOf(config)) context.addIssue({ code: 'custom', ...issue });
+    for (const issue of checkCrossFieldRules(config)) context.addIssue({ code: 'custom', ...issue });
   });
 
 type ParsedConfig = z.infer<typeof configSchema>;
@@ -310,7 +310,7 @@ function isLoopback(host: string): boolean {
   return host === '::1' || /^127\.[0-9]+\.[0-9]+\.[0-9]+$/.test(host);
 }
 
-function relationsOf(config: ParsedConfig): { path: string[]; message: string }[] {
+function checkCrossFieldRules(config: ParsedConfig): { path: string[]; message: string }[] {
   const issues: { path: string[]; message: string }[] = [];
   const listens = config.listen.map(parseListenAddress).filter((address) => address !== undefined);
   if (!isLoopback(config.api.host) && !config.api.behindProxy) {

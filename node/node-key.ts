@@ -78,24 +78,24 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
   } finally {
     closeSync(descriptor);
   }
-  writeFileSync(unusedMark(file), markOf(key.root), { mode: 0o600 });
+  writeFileSync(unusedMarkerPath(file), markerContent(key.root), { mode: 0o600 });
 }
 
 /** Lies beside a key from when it is made until its node starts for the first time. */
-const unusedMark = (file: string): string => `${file}.unused`;
+const unusedMarkerPath = (file: string): string => `${file}.unused`;
 
 /** Names the key without telling it: the mark of another key says nothing of this one. */
-const markOf = (root: Uint8Array): string => `${createHash('sha256').update(root).digest('hex')}\n`;
+const markerContent = (root: Uint8Array): string => `${createHash('sha256').update(root).digest('hex')}\n`;
 
 /**
  * True once in the life of a key: at the first start since `createNodeKeyFile` made it, when it can have signed nothing.
  * The mark is gone from the disk before this returns true. Never throws: without a mark, or with one that cannot be
  * removed, the key counts as used.
  */
-export function takeUnusedMark(file: string, root: Uint8Array): boolean {
+export function consumeUnusedKeyMarker(file: string, root: Uint8Array): boolean {
   try {
-    const isOfKey = readFileSync(unusedMark(file), 'utf8') === markOf(root);
-    unlinkSync(unusedMark(file));
+    const isOfKey = readFileSync(unusedMarkerPath(file), 'utf8') === markerContent(root);
+    unlinkSync(unusedMarkerPath(file));
     syncDirectoryNow(dirname(file));
     return isOfKey;
   } catch {

@@ -3,19 +3,19 @@ import { hashHeader, quorum } from '#consensus';
 import { readGrantIds } from '#consensus/ledger';
 import { toHex } from '#crypto';
 import type { LostPart, NodeStatus } from '#client/sdk';
-import { ownBoxes } from '#node/replication';
+import { createSelfSealer } from '#node/replication';
 import {
   PROXY_CONCURRENT_MAX,
   PROXY_PROTOCOL,
   PROXY_REQUEST_BYTES_MAX,
   PROXY_RESPONSE_BYTES_MAX,
 } from '#node/proxy';
-import { readBackupLog, retentionsOf, TRANSACTIONS_TOPIC } from '#node/runtime';
+import { readBackupLog, retentionEffects, TRANSACTIONS_TOPIC } from '#node/runtime';
 import type { CommittedBlock } from '#node/runtime';
 import {
-  ADVICE_LIMITS,
-  ADVICE_PROTOCOL,
-  AdvicePost,
+  CONSULT_LIMITS,
+  CONSULT_PROTOCOL,
+  ConsultRelay,
   createNodeServices,
   IDENTITY_CONCURRENT_MAX,
   IDENTITY_MESSAGE_BYTES_MAX,
@@ -24,21 +24,25 @@ import {
   HARDENING_MESSAGE_BYTES_MAX,
   HARDENING_PROTOCOL,
   identityKeyStatement,
-  signHost,
-  withPause,
+  signHostStatement,
+  throttle,
 } from '#node/services';
 import type { NodeServices } from '#node/services';
-import { isChoreHeight, lockDirectory } from '#storage';
-import { EventHub } from './monitoring/event-bus.ts';
+import { isMaintenanceHeight, lockDirectory } from '#storage';
+import { NodeEventBus } from './monitoring/event-bus.ts';
 import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';
-import { memberOf } from './startup/node-context.ts';
-import type { Member, NodeInit } from './startup/node-context.ts';
-import { lostParts, setDamagedAccountsAside } from './startup/data-loss-check.ts';
-import { openParts } from './startup/components.ts';
-import type { Parts } from './startup/components.ts';
-import type { Peer } from './network/roster.ts';
-import { RULES_CONCURRENT_MAX, RULES_MESSAGE_BYTES_MAX, RULES_PROTOCOL } from './network/version-exchange.ts';
-import { statusOf } from './monitoring/status.ts';
+import { createNodeContext } from './startup/node-context.ts';
+import type { NodeContext, NodeInit } from './startup/node-context.ts';
+import { detectDataLoss, quarantineDamagedAccounts } from './startup/data-loss-check.ts';
+import { openComponents } from './startup/components.ts';
+import type { NodeComponents } from './startup/components.ts';
+import type { RosterPeer } from './network/roster.ts';
+import {
+  VERSION_EXCHANGE_CONCURRENT_MAX,
+  VERSION_MESSAGE_BYTES_MAX,
+  VERSION_EXCHANGE_PROTOCOL,
+} from './network/version-exchange.ts';
+import { buildNodeStatus } from './monitoring/status.ts';
 
 export type { NodeInit } from './startup/node-context.ts';
 
@@ -64,13 +68,13 @@ export interface PhrNode {
  * @throws StartRefused `not-a-member` | `store-…`; StorageError `locked` and others
  */
 export async function createNode(init: NodeInit): Promise<PhrNode> {
-  const member = memberOf(init);
+  const member = createNodeContext(init);
   const unlock = lockDirectory(init.config.dataDir);
   try {
-    setDamagedAccountsAside(init.config.dataDir, member.clock.now());
-    const lost = lostParts(init.config.dataDir);
+    quarantineDamagedAccounts(init.config.dataDir, member.clock.now());
+    const lost = detectDataLoss(init.config.dataDir);
     for (const part of lost) member.logger.error({ part }, 'part-missing');
-    return new RunningNode(member, await openParts(member), { unlock, lost });
+    return new RunningNode(member, await openComponents(member), { unlock, lost });
   } catch (error) {
     unlock();
     throw error;
@@ -80,12 +84,12 @@ export async function createNode(init: NodeInit): Promise<PhrNode> {
 class RunningNode implements PhrNode {
   readonly services: NodeServices;
   readonly failure: Promise<unknown>;
-  readonly #member: Member;
-  readonly #parts: Parts;
+  readonly #member: NodeContext;
+  readonly #parts: NodeComponents;
   readonly #unlock: () => void;
   readonly #lost: readonly LostPart[];
-  readonly #advice: AdvicePost;
-  readonly #hub = new EventHub();
+  readonly #advice: ConsultRelay;
+  readonly #hub = new NodeEventBus();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
   readonly #emitStatusSoon: () => void;
@@ -93,19 +97,23 @@ class RunningNode implements PhrNode {
   #stopped = false;
   #work: Promise<void> = Promise.resolve();
   #fail: (cause: unknown) => void = () => undefined;
-  #peers: readonly Peer[] | undefined;
+  #peers: readonly RosterPeer[] | undefined;
 
-  constructor(member: Member, parts: Parts, disk: { unlock: () => void; lost: readonly LostPart[] }) {
+  constructor(
+    member: NodeContext,
+    parts: NodeComponents,
+    disk: { unlock: () => void; lost: readonly LostPart[] },
+  ) {
     this.#member = member;
     this.#parts = parts;
     this.#unlock = disk.unlock;
     this.#lost = disk.lost;
     this.#startedAtMs = member.clock.now();
-    this.#emitStatusSoon = withPause(member.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
-    this.#followChain = withPause(member.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
+    this.#emitStatusSoon = throttle(member.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
+    this.#followChain = throttle(member.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
     const notBegun = new Promise((resolve) => (this.#fail = resolve));
     this.failure = Promise.race([parts.driver.failure, notBegun]);
-    this.#advice = new AdvicePost({
+    this.#advice = new ConsultRelay({
       nodeId: member.keys.id,
       clock: member.clock,
       rows: parts.store,
@@ -122,8 +130,8 @@ class RunningNode implements PhrNode {
       submitTimeoutMs: member.config.limits.submitTimeoutMs,
       genesis: member.genesisBytes,
       identityKey: identityKeyStatement(member),
-      signHost: (host) => signHost(member, host),
-      ownBoxes: ownBoxes(member),
+      signHost: (host) => signHostStatement(member, host),
+      ownBoxes: createSelfSealer(member),
       backups: () => readBackupLog(member.config.dataDir),
       institutions: () =>
         parts.roster
@@ -161,14 +169,14 @@ class RunningNode implements PhrNode {
       concurrentMax: HARDENING_CONCURRENT_MAX,
     });
     network.handle(
-      ADVICE_PROTOCOL,
+      CONSULT_PROTOCOL,
       (from, bytes) => Promise.resolve(this.#advice.answer(from, bytes)),
-      ADVICE_LIMITS,
+      CONSULT_LIMITS,
     );
-    network.handle(RULES_PROTOCOL, () => Promise.resolve(rules.answer()), {
-      requestBytesMax: RULES_MESSAGE_BYTES_MAX,
-      responseBytesMax: RULES_MESSAGE_BYTES_MAX,
-      concurrentMax: RULES_CONCURRENT_MAX,
+    network.handle(VERSION_EXCHANGE_PROTOCOL, () => Promise.resolve(rules.answer()), {
+      requestBytesMax: VERSION_MESSAGE_BYTES_MAX,
+      responseBytesMax: VERSION_MESSAGE_BYTES_MAX,
+      concurrentMax: VERSION_EXCHANGE_CONCURRENT_MAX,
     });
     network.gossip.subscribe(TRANSACTIONS_TOPIC, (_from, bytes) => relay.receive(bytes));
     network.gossip.subscribe(EVIDENCE_TOPIC, (_from, bytes) => evidence.receive(bytes));
@@ -248,11 +256,11 @@ class RunningNode implements PhrNode {
       if (transaction.kind === 'grant.revoke')
         for (const id of readGrantIds((key) => application.state.get(key), transaction.body.grant))
           proxy.revoked(id);
-      isAboutBlocks ||= retentionsOf(transaction, hash, application.state).length > 0;
+      isAboutBlocks ||= retentionEffects(transaction, hash, application.state).length > 0;
     }
     // What is to be kept or to go does not wait for other blocks.
     if (isAboutBlocks) retention.wake();
-    this.#followChain(isChoreHeight(header.height + 1));
+    this.#followChain(isMaintenanceHeight(header.height + 1));
     const proposer = application.validatorsAt(header.height)[header.proposer];
     this.#followMembers();
     this.#hub.emit({
@@ -318,7 +326,7 @@ class RunningNode implements PhrNode {
     const { joining, past, safekeeping } = this.#parts;
     const { config, genesis, keys, chainId } = this.#member;
     const consensus = driver.status();
-    return statusOf({
+    return buildNodeStatus({
       name: config.name,
       network: genesis.name,
       devnet: config.devnet,

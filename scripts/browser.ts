@@ -23,7 +23,7 @@ export function findBrowser(environment: NodeJS.ProcessEnv = process.env): strin
 }
 
 /** Finds a browser, or brings Debian's with apt-get when this may be done; says what it does, through `say`. */
-export function bringBrowser(say: (line: string) => void): string | undefined {
+export function ensureBrowser(say: (line: string) => void): string | undefined {
   const found = findBrowser();
   if (found !== undefined) {
     say(`browser: ${found}`);

@@ -7,17 +7,17 @@ import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { ensureBuilt } from '#dashboard/build';
 import { findBrowser } from './browser.ts';
-import { endNodes } from './devnet/processes/lifecycle.ts';
+import { stopNodes } from './devnet/processes/lifecycle.ts';
 import { planDevnet } from './devnet/plan.ts';
 import { findFreeBasePort } from './devnet/ports.ts';
-import { accountsOf } from './devnet/scenario/accounts.ts';
+import { seededAccounts } from './devnet/scenario/accounts.ts';
 import type { SeededAccount } from './devnet/scenario/accounts.ts';
 import { playScenario } from './devnet/scenario/scenario.ts';
-import { requireState } from './devnet/state-file.ts';
-import { bringUp } from './devnet/commands/up.ts';
-import { SHOTS } from './screens/shots.ts';
-import type { Shot } from './screens/shots.ts';
-import { smallPng } from './screens/compress-png.ts';
+import { requireDevnetState } from './devnet/state-file.ts';
+import { startDevnet } from './devnet/commands/up.ts';
+import { SCREENSHOTS } from './screens/shots.ts';
+import type { Screenshot } from './screens/shots.ts';
+import { compressPng } from './screens/compress-png.ts';
 
 const PICTURE_BYTES_MAX = 120 * 1024;
 const SETTLED_TIMEOUT_MS = 120_000;
@@ -71,7 +71,7 @@ async function settle(page: Page, path: string): Promise<void> {
 }
 
 /** @throws Error when a page failed, or a picture is too large for a repository */
-async function take(page: Page, shot: Shot, idOf: (account: string) => string): Promise<string[]> {
+async function take(page: Page, shot: Screenshot, idOf: (account: string) => string): Promise<string[]> {
   await settle(
     page,
     shot.path.replaceAll(/\{(.+?)\}/g, (_, account: string) => idOf(account)),
@@ -94,7 +94,7 @@ async function take(page: Page, shot: Shot, idOf: (account: string) => string): 
     await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
     await page.evaluate(() => scrollTo(0, 0));
     const clip = { x: 0, y: 0, width: size.width, height: HEIGHT_MAX };
-    const picture = smallPng(await page.screenshot({ animations: 'disabled', fullPage: true, clip }));
+    const picture = compressPng(await page.screenshot({ animations: 'disabled', fullPage: true, clip }));
     const name = `${shot.name}-${size.width}.png`;
     if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
     writeFileSync(join(OUT, name), picture);
@@ -110,7 +110,7 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
     if (found === undefined) throw new Error(`${name} is nobody of the scenario`);
     return found;
   };
-  const shots = SHOTS.filter(({ name }) => wanted.test(name));
+  const shots = SCREENSHOTS.filter(({ name }) => wanted.test(name));
   for (const [who, own] of Map.groupBy(shots, (shot) => shot.who)) {
     const page = await windowOf(browser, accountOf(who ?? 'ada-nilsen'), who !== undefined);
     for (const shot of own) {
@@ -138,14 +138,14 @@ try {
   if (scratch !== undefined) {
     await ensureBuilt();
     const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 15_000) });
-    await bringUp(dataDir, plan, { fresh: true, io });
-    const signingIn = SHOTS.flatMap(({ who }) => who ?? []);
+    await startDevnet(dataDir, plan, { fresh: true, io });
+    const signingIn = SCREENSHOTS.flatMap(({ who }) => who ?? []);
     await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now(), signingIn });
   }
-  const accounts = accountsOf(requireState(dataDir).plan, 'clinic');
+  const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');
   await takeAll(browser, accounts, new RegExp(values.only ?? '.'));
   const wanted = new Set(
-    SHOTS.flatMap(({ name }) => [DESK, PHONE].map(({ width }) => `${name}-${width}.png`)),
+    SCREENSHOTS.flatMap(({ name }) => [DESK, PHONE].map(({ width }) => `${name}-${width}.png`)),
   );
   // Pictures of pages and widths of before.
   const stale = readdirSync(OUT).filter((file) => /-\d+\.png$/.test(file) && !wanted.has(file));
@@ -153,7 +153,7 @@ try {
 } finally {
   await browser.close();
   if (scratch !== undefined) {
-    await endNodes(dataDir);
+    await stopNodes(dataDir);
     rmSync(scratch, { recursive: true, force: true });
   }
 }

@@ -15,7 +15,7 @@ export interface TestDay {
 const text = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10);
 
 /** The end of the next month, a year ahead, and the next leap day: what fails there would fail on everybody later. */
-export function daysAhead(nowMs: number): TestDay[] {
+export function futureTestDays(nowMs: number): TestDay[] {
   const now = new Date(nowMs);
   const [year, month, date] = [now.getUTCFullYear(), now.getUTCMonth(), now.getUTCDate()];
   let leap = year;
@@ -28,7 +28,7 @@ export function daysAhead(nowMs: number): TestDay[] {
 }
 
 /** Takes `--date YYYY-MM-DD` out of the arguments of the test command; `date` is undefined when it is no day. */
-export function takeDate(args: readonly string[]): {
+export function parseDateArgument(args: readonly string[]): {
   asked: boolean;
   date: string | undefined;
   rest: string[];
@@ -41,7 +41,11 @@ export function takeDate(args: readonly string[]): {
 }
 
 /** The environment of processes for which it is that day, at the present time of day. */
-export function environmentOn(day: string, environment: NodeJS.ProcessEnv, nowMs: number): NodeJS.ProcessEnv {
+export function environmentForDate(
+  day: string,
+  environment: NodeJS.ProcessEnv,
+  nowMs: number,
+): NodeJS.ProcessEnv {
   const aheadMs = Date.parse(day) - Date.parse(text(nowMs));
   // In quotes, with what a quoted word must escape: folders have names with spaces.
   const preload = `--require "${PRELOAD.replaceAll(/["\\]/g, String.raw`\$&`)}"`;

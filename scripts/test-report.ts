@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 import { z } from 'zod';
 
 /** What `npm test` counts: one for each gate, one for each test. */
-export interface Tally {
+export interface TestTally {
   passed: number;
   failed: number;
   skipped: number;
@@ -17,7 +17,7 @@ export interface FileTime {
   ms: number;
 }
 
-export const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0, faults: [], files: [] };
+export const EMPTY_TALLY: TestTally = { passed: 0, failed: 0, skipped: 0, faults: [], files: [] };
 
 const SLOWEST_FILES_SHOWN = 20;
 
@@ -44,11 +44,11 @@ const VitestReport = z.object({
  * Reads the JSON that vitest wrote and distrusts it: a file that broke before its tests, a run that ended badly though
  * every test passed, and a run without a test each count as one failure.
  */
-export function tallyOf(report: unknown, exitCode: number): Tally {
+export function tallyFromReport(report: unknown, exitCode: number): TestTally {
   const parsed = VitestReport.safeParse(report);
-  if (!parsed.success) return { ...NOTHING, failed: 1, faults: ['vitest left no report'] };
+  if (!parsed.success) return { ...EMPTY_TALLY, failed: 1, faults: ['vitest left no report'] };
   const { testResults } = parsed.data;
-  const tally = { ...NOTHING, faults: [] as string[] };
+  const tally = { ...EMPTY_TALLY, faults: [] as string[] };
   for (const file of testResults) {
     const statuses = file.assertionResults.map(({ status }) => status);
     const failed = statuses.filter((status) => status === 'failed').length;
@@ -56,9 +56,9 @@ export function tallyOf(report: unknown, exitCode: number): Tally {
     tally.failed += file.status === 'failed' && failed === 0 ? 1 : failed;
     tally.skipped += statuses.filter((status) => status !== 'passed' && status !== 'failed').length;
     for (const { status, fullName = '', failureMessages } of file.assertionResults)
-      if (status === 'failed') tally.faults.push(faultLine(file.name, fullName, failureMessages?.[0]));
+      if (status === 'failed') tally.faults.push(failureLine(file.name, fullName, failureMessages?.[0]));
     if (file.status === 'failed' && failed === 0)
-      tally.faults.push(faultLine(file.name, 'before its first test', file.message));
+      tally.faults.push(failureLine(file.name, 'before its first test', file.message));
   }
   const endedBadly = exitCode !== 0 || !parsed.data.success;
   if (tally.failed === 0 && (endedBadly || tally.passed === 0)) {
@@ -68,10 +68,10 @@ export function tallyOf(report: unknown, exitCode: number): Tally {
   return tally;
 }
 
-const faultLine = (file: string, test: string, message = ''): string =>
+const failureLine = (file: string, test: string, message = ''): string =>
   `${relative(process.cwd(), file)}, ${test}: ${message.split('\n', 1)[0]}`;
 
-export function addTallies(a: Tally, b: Tally): Tally {
+export function addTallies(a: TestTally, b: TestTally): TestTally {
   return {
     passed: a.passed + b.passed,
     failed: a.failed + b.failed,
@@ -82,7 +82,7 @@ export function addTallies(a: Tally, b: Tally): Tally {
 }
 
 /** A heading and one line for each of the slowest files, slowest first. */
-export function slowestLines({ files }: Pick<Tally, 'files'>): string[] {
+export function slowestFilesReport({ files }: Pick<TestTally, 'files'>): string[] {
   if (files.length < 2) return [];
   const slowest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES_SHOWN);
   return [
@@ -92,6 +92,6 @@ export function slowestLines({ files }: Pick<Tally, 'files'>): string[] {
 }
 
 /** The last line of `npm test`, alone on its line. */
-export function closingLine({ passed, failed, skipped }: Omit<Tally, 'faults' | 'files'>): string {
+export function summaryLine({ passed, failed, skipped }: Omit<TestTally, 'faults' | 'files'>): string {
   return `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
 }

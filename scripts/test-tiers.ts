@@ -15,7 +15,7 @@ export function filesOfTier(tier: Tier, files: readonly string[]): string[] {
 }
 
 /** Takes `--quick` or `--long` out of the arguments of the test command. */
-export function takeTier(args: readonly string[]): { tier: Tier; rest: string[] } {
+export function parseTierArgument(args: readonly string[]): { tier: Tier; rest: string[] } {
   const tier = args.includes('--long') ? 'long' : args.includes('--quick') ? 'quick' : 'standard';
   return { tier, rest: args.filter((arg) => arg !== '--long' && arg !== '--quick') };
 }

@@ -11,12 +11,12 @@ import { setPriority, tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensureBuilt } from '#dashboard/build';
-import { bringBrowser } from './browser.ts';
-import { daysAhead, environmentOn, takeDate } from './test-dates.ts';
-import { addTallies, closingLine, NOTHING, slowestLines, tallyOf } from './test-report.ts';
-import type { FileTime, Tally } from './test-report.ts';
-import { filesOfTier, takeTier } from './test-tiers.ts';
-import { bringWycheproof } from './wycheproof.ts';
+import { ensureBrowser } from './browser.ts';
+import { futureTestDays, environmentForDate, parseDateArgument } from './test-dates.ts';
+import { addTallies, summaryLine, EMPTY_TALLY, slowestFilesReport, tallyFromReport } from './test-report.ts';
+import type { FileTime, TestTally } from './test-report.ts';
+import { filesOfTier, parseTierArgument } from './test-tiers.ts';
+import { ensureWycheproof } from './wycheproof.ts';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const TOOLS = join(ROOT, 'node_modules/.bin');
@@ -55,21 +55,21 @@ function run(program: string, args: string[], environment: NodeJS.ProcessEnv, pr
   });
 }
 
-async function staticChecks(environment: NodeJS.ProcessEnv): Promise<Tally> {
-  let tally = NOTHING;
+async function staticChecks(environment: NodeJS.ProcessEnv): Promise<TestTally> {
+  let tally = EMPTY_TALLY;
   for (const { name, command, args } of STATIC_CHECKS) {
     const startMs = performance.now();
     const ok = (await run(join(TOOLS, command), args, environment, BACKGROUND)) === 0;
     say(`${ok ? 'passed' : 'FAILED'}  gate: ${name} (${seconds(startMs)})`);
     const result = ok ? { passed: 1 } : { failed: 1, faults: [`gate: ${name}`] };
-    tally = addTallies(tally, { ...NOTHING, ...result });
+    tally = addTallies(tally, { ...EMPTY_TALLY, ...result });
   }
   return tally;
 }
 
-async function vitest(args: string[], environment: NodeJS.ProcessEnv, priority = 0): Promise<Tally> {
+async function vitest(args: string[], environment: NodeJS.ProcessEnv, priority = 0): Promise<TestTally> {
   // Without a filter vitest would run every file of every tier.
-  if (args.length === 0) return NOTHING;
+  if (args.length === 0) return EMPTY_TALLY;
   const directory = await mkdtemp(join(tmpdir(), 'phr-test-'));
   const [report, times] = [join(directory, 'report.json'), join(directory, 'times.json')];
   const read = async (path: string): Promise<unknown> =>
@@ -78,20 +78,20 @@ async function vitest(args: string[], environment: NodeJS.ProcessEnv, priority =
     const reporters = ['default', 'json', './scripts/test-times.ts'].map((name) => `--reporter=${name}`);
     const words = ['run', ...reporters, `--outputFile.json=${report}`, ...args];
     const code = await run(join(TOOLS, 'vitest'), words, { ...environment, PHR_TEST_TIMES: times }, priority);
-    return { ...tallyOf(await read(report), code), files: ((await read(times)) ?? []) as FileTime[] };
+    return { ...tallyFromReport(await read(report), code), files: ((await read(times)) ?? []) as FileTime[] };
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
 /** Runs files again on a future date in another time zone. The choice among the dates changes daily. */
-async function onFutureDate(files: string[], environment: NodeJS.ProcessEnv): Promise<Tally> {
-  const days = daysAhead(Date.now());
+async function onFutureDate(files: string[], environment: NodeJS.ProcessEnv): Promise<TestTally> {
+  const days = futureTestDays(Date.now());
   const ahead = days[Math.floor(Date.now() / 86_400_000) % days.length];
-  if (ahead === undefined) return NOTHING;
+  if (ahead === undefined) return EMPTY_TALLY;
   const { name, day, zone } = ahead;
   say(`\nonce more, ${name} (to repeat it: TZ=${zone} npm test -- --date ${day} <file>)`);
-  return await vitest(files, { ...environmentOn(day, environment, Date.now()), TZ: zone }, BACKGROUND);
+  return await vitest(files, { ...environmentForDate(day, environment, Date.now()), TZ: zone }, BACKGROUND);
 }
 
 /** Builds the package and fetches the browser and the Wycheproof vectors. @returns the variables that name them */
@@ -100,7 +100,7 @@ async function prepare(): Promise<NodeJS.ProcessEnv> {
     say('the package could not be built');
     process.exit(1);
   }
-  const [browser, vectors] = [bringBrowser(say), bringWycheproof(say)];
+  const [browser, vectors] = [ensureBrowser(say), ensureWycheproof(say)];
   return {
     // A node starts four times faster from the bundle than from the sources.
     PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js'),
@@ -110,8 +110,8 @@ async function prepare(): Promise<NodeJS.ProcessEnv> {
 }
 
 const startMs = performance.now();
-const { tier, rest: others } = takeTier(process.argv.slice(2));
-const { asked, date, rest } = takeDate(others);
+const { tier, rest: others } = parseTierArgument(process.argv.slice(2));
+const { asked, date, rest } = parseDateArgument(others);
 if (asked && date === undefined) {
   say('--date takes a day, such as 2028-02-29');
   process.exit(1);
@@ -126,12 +126,12 @@ const today: NodeJS.ProcessEnv = {
   NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
   PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
 };
-const environment = date === undefined ? today : environmentOn(date, today, Date.now());
+const environment = date === undefined ? today : environmentForDate(date, today, Date.now());
 
-async function wholeTier(): Promise<Tally> {
+async function wholeTier(): Promise<TestTally> {
   const all = globSync('tests/**/*.test.ts', { cwd: ROOT, exclude: ['tests/gates/planted/**'] });
   const files = filesOfTier(tier, all);
-  const inBackground = async (): Promise<Tally> => {
+  const inBackground = async (): Promise<TestTally> => {
     const computing = files.filter((file) => !REAL_TIME.test(file));
     const tally = await vitest(computing, environment, BACKGROUND);
     if (tier !== 'long' || asked) return tally;
@@ -151,8 +151,8 @@ async function wholeTier(): Promise<Tally> {
 }
 
 const tally = rest.length === 0 ? await wholeTier() : await vitest(rest, environment);
-for (const line of slowestLines(tally)) say(line);
+for (const line of slowestFilesReport(tally)) say(line);
 say(`the run took ${seconds(startMs)} on Node ${process.version}`);
 for (const fault of tally.faults) say(`FAILED  ${fault}`);
-say(closingLine(tally));
+say(summaryLine(tally));
 process.exitCode = tally.failed === 0 && tally.passed > 0 ? 0 : 1;

@@ -80,7 +80,7 @@ export function findWycheproof(environment: NodeJS.ProcessEnv = process.env): st
  * The machine's own apt sources for packages of `type`: the same archives and keys, nothing added. With `suite`, of
  * those that are Debian's main archive, that suite of theirs.
  */
-export function sourcesOf(text: string, type: Collection['type'], suite?: string): string {
+export function aptSources(text: string, type: Collection['type'], suite?: string): string {
   const own = text.replaceAll(/^Types:.*$/gm, `Types: ${type}`).replaceAll(/^deb(?:-src)?(?=[ \t])/gm, type);
   if (suite === undefined) return own;
   const stanzas = own.split(/\n{2,}/).filter((stanza) => /^URIs:.*\/debian\/?[ \t]*$/m.test(stanza));
@@ -99,7 +99,7 @@ function writeSources(directory: string, { type, suite }: Collection): void {
     const files = path.endsWith('.d') ? readdirSync(path).map((name) => join(path, name)) : [path];
     for (const file of files.filter((each) => /\.(list|sources)$/.test(each))) {
       const copy = join(directory, file.replaceAll('/', '-').slice(1));
-      writeFileSync(copy, `${sourcesOf(readFileSync(file, 'utf8'), type, suite)}\n`);
+      writeFileSync(copy, `${aptSources(readFileSync(file, 'utf8'), type, suite)}\n`);
     }
   }
 }
@@ -159,7 +159,7 @@ function download(say: (line: string) => void, collection: Collection): boolean 
  * collection that can be had. Says what it does, and that their tests are skipped when there are none. They stay in the
  * user's cache folder.
  */
-export function bringWycheproof(say: (line: string) => void): string | undefined {
+export function ensureWycheproof(say: (line: string) => void): string | undefined {
   const skipped = 'its tests are SKIPPED; WYCHEPROOF_PATH may name a folder with its *_test.json';
   if (process.env['WYCHEPROOF_PATH'] !== undefined) {
     const named = findWycheproof();

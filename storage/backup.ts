@@ -5,10 +5,10 @@ import { basename, dirname, join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { gatherChain } from './chain.ts';
+import { importChainFile } from './chain.ts';
 import { syncDirectory } from './durable-file.ts';
 import type { StoredBlock } from './ledger-store.ts';
-import { copyRows, isWholeCopy } from './row-copy.ts';
+import { copyRows, isCopyComplete } from './row-copy.ts';
 import type { CopyStep } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
@@ -60,14 +60,14 @@ export async function copyLedger(
 ): Promise<void> {
   await mkdir(dirname(to), { recursive: true, mode: 0o700 });
   try {
-    for (const step of isWholeCopy(to) ? [] : copyRows(from, to, stepBytes)) {
+    for (const step of isCopyComplete(to) ? [] : copyRows(from, to, stepBytes)) {
       onRows?.(step);
       await setImmediate();
       signal?.throwIfAborted();
     }
     using copy = new DatabaseSync(to);
     copy.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
-    for (const [height, last] of gatherChain(copy, from, stepBytes)) {
+    for (const [height, last] of importChainFile(copy, from, stepBytes)) {
       onHeight?.(height, last);
       if (height % BLOCKS_AT_ONCE === 0) await setImmediate();
       signal?.throwIfAborted();
@@ -96,7 +96,7 @@ export function readLedgerHead(file: string): StoredBlock | undefined {
 }
 
 /** What is wrong with a database that nobody writes, in SQLite's words; undefined when nothing is. */
-export function damageOf(file: string): string | undefined {
+export function checkDatabaseIntegrity(file: string): string | undefined {
   try {
     const database = new DatabaseSync(file, { readOnly: true });
     try {
@@ -226,7 +226,7 @@ export async function countBlocks(
 }
 
 /** Size and SHA-256 (hex) of a file; with `to`, of the very bytes that are on the disk there afterwards. */
-export async function digestOf(
+export async function hashFile(
   path: string,
   {
     signal,

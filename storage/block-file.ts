@@ -9,11 +9,11 @@ export const SHA2_256 = 0x12;
 /** What systems answer for a bad sector, or a part of the file system that is damaged. */
 const UNREADABLE = new Set(['EIO', 'EUCLEAN', 'EBADMSG']);
 
-export const pathIn = (blocks: string, name: string): string => join(blocks, name.slice(0, 2), name);
+export const blockFilePath = (blocks: string, name: string): string => join(blocks, name.slice(0, 2), name);
 
 /** Whether the store under `directory`, which nobody has open, has a file of the block. */
 export const hasBlockFile = (directory: string, cid: CID): boolean =>
-  existsSync(pathIn(join(directory, 'blocks'), fileName(cid)));
+  existsSync(blockFilePath(join(directory, 'blocks'), fileName(cid)));
 
 export function fileName(cid: CID): string {
   const { code, digest } = cid.multihash;
@@ -32,20 +32,20 @@ export function sha256Hex(bytes: Uint8Array): string {
   return hash('sha256', bytes, 'hex');
 }
 
-export type Loaded = Uint8Array | 'damaged' | 'absent';
+export type LoadedBlock = Uint8Array | 'damaged' | 'absent';
 
-export function wholeOrDamaged(bytes: Buffer, name: string): Loaded {
+export function verifyLoadedBlock(bytes: Buffer, name: string): LoadedBlock {
   return sha256Hex(bytes) === name ? asBytes(bytes) : 'damaged';
 }
 
 /** What the disk cannot read any more is as good as damaged: others have it. @throws StorageError `read-failed` */
-export function absentOrDamaged(error: unknown): 'absent' | 'damaged' {
+export function classifyReadError(error: unknown): 'absent' | 'damaged' {
   if (isMissing(error)) return 'absent';
   if (error instanceof Error && 'code' in error && UNREADABLE.has(String(error.code))) return 'damaged';
   throw new StorageError('read-failed', { cause: error });
 }
 
-export function isWhole(loaded: Loaded | undefined): boolean {
+export function isBlockIntact(loaded: LoadedBlock | undefined): boolean {
   return loaded !== undefined && loaded !== 'absent' && loaded !== 'damaged';
 }
 

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
-import { DiskWait, withRoom } from './inline-sync.ts';
-import { SharedSync } from './group-sync.ts';
+import { InlineSyncBudget, withPreallocation } from './inline-sync.ts';
+import { GroupSync } from './group-sync.ts';
 
 /** A block as it is stored: `changes` are rows as `encodeRows` makes them. */
 export interface ChainEntry {
@@ -29,8 +29,8 @@ const SUM_AT = 16;
 export class ChainFile {
   readonly #fd: number;
   readonly #name: Buffer;
-  readonly #sync: SharedSync;
-  readonly #wait = new DiskWait();
+  readonly #sync: GroupSync;
+  readonly #wait = new InlineSyncBudget();
   /** Where the next entry goes; what lies behind is room for it, or the rest of a write that did not end. */
   #end = 0;
   /** Of the file, while only zeros are known to lie behind that: the last write here has ended well. */
@@ -40,7 +40,7 @@ export class ChainFile {
   constructor(file: string, flags: 'wx+' | 'r+' | 'r') {
     this.#fd = openSync(file, flags, 0o600);
     this.#name = Buffer.from(basename(file));
-    this.#sync = new SharedSync(file);
+    this.#sync = new GroupSync(file);
     // A process that crashed can have left entries that are readable but not yet on the disk.
     if (flags === 'r+') this.#sync.wrote();
   }
@@ -59,7 +59,7 @@ export class ChainFile {
     const at = this.#end;
     if (this.#size === undefined && fstatSync(this.#fd).size > at) ftruncateSync(this.#fd, at);
     const size = this.#size ?? at;
-    const written = withRoom(bytes, at, size);
+    const written = withPreallocation(bytes, at, size);
     this.#size = undefined;
     let done = 0;
     // The room may be cut short: a disk that is nearly full takes the block all the same.

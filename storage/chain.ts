@@ -174,7 +174,7 @@ export class Chain {
  * is whole by itself. A position goes when its block has come, so what was broken off goes on. Says after each block which it
  * was, and which is the last.
  */
-export function* gatherChain(
+export function* importChainFile(
   copy: DatabaseSync,
   from: string,
   stepBytes = STEP_BYTES,

@@ -43,7 +43,7 @@ export function lockDirectory(directory: string): () => void {
 }
 
 /** The process that holds a data directory, as far as its note tells; takes no lock and writes nothing. */
-export function holderOf(directory: string): number | undefined {
+export function lockHolderPid(directory: string): number | undefined {
   const pid = readPid(join(directory, HOLDER_FILE));
   try {
     return pid > 0 && process.kill(pid, 0) ? pid : undefined;

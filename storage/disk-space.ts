@@ -10,7 +10,7 @@ const LOOK_MS = 1_000;
 const FILE_BYTES = 64 * 1024;
 
 /** Small blocks use up the files (inodes) of a disk before its bytes. One that makes them as needed says that it has none. */
-export const roomOf = ({
+export const availableBytes = ({
   bavail,
   bsize,
   files,
@@ -31,7 +31,7 @@ export class DiskSpace {
   }
 
   async freeBytes(): Promise<number> {
-    return roomOf(await statfs(this.#directory));
+    return availableBytes(await statfs(this.#directory));
   }
 
   /** @throws StorageError `disk-full` when less than the reserve would be left */

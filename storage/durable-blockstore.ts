@@ -9,17 +9,17 @@ import * as rawCodec from 'multiformats/codecs/raw';
 import { CID } from 'multiformats/cid';
 import { create as createDigest } from 'multiformats/hashes/digest';
 import {
-  absentOrDamaged,
+  classifyReadError,
   asBytes,
   fileName,
   isMissing,
-  isWhole,
-  pathIn,
+  isBlockIntact,
+  blockFilePath,
   sha256Hex,
   SHA2_256,
-  wholeOrDamaged,
+  verifyLoadedBlock,
 } from './block-file.ts';
-import type { Loaded } from './block-file.ts';
+import type { LoadedBlock } from './block-file.ts';
 import { BlockLog } from './block-log.ts';
 import { replaceFile, syncDirectory } from './durable-file.ts';
 import type { JournalDisk } from './journal.ts';
@@ -113,7 +113,7 @@ export class DurableBlockstore extends BaseBlockstore {
     const log = await this.#openLog();
     this.#quarantined += log.damaged;
     log.replay((name, bytes) => {
-      if (!this.#isErased(Buffer.from(name, 'hex')) && !isWhole(this.#loadSmall(name)))
+      if (!this.#isErased(Buffer.from(name, 'hex')) && !isBlockIntact(this.#loadSmall(name)))
         this.#place(name, bytes);
     });
     this.#log = log;
@@ -242,12 +242,12 @@ export class DurableBlockstore extends BaseBlockstore {
   }
 
   #path(name: string): string {
-    return pathIn(this.#blocks, name);
+    return blockFilePath(this.#blocks, name);
   }
 
   async #write(name: string, bytes: Uint8Array): Promise<void> {
     const shard = this.#shard(name);
-    if (isWhole(await this.#load(name))) {
+    if (isBlockIntact(await this.#load(name))) {
       // The file is whole, but an earlier put may have failed between rename and directory sync.
       if (this.#log?.has(name) !== true) await syncDirectory(shard);
       return;
@@ -284,29 +284,29 @@ export class DurableBlockstore extends BaseBlockstore {
     for (const shard of shards) this.#shards.add(shard);
   }
 
-  async #load(name: string): Promise<Loaded> {
+  async #load(name: string): Promise<LoadedBlock> {
     return this.#loadSmall(name) ?? (await this.#loadLarge(name));
   }
 
   /** Undefined when the block is too large to be read here and now. */
-  #loadSmall(name: string): Loaded | undefined {
+  #loadSmall(name: string): LoadedBlock | undefined {
     const path = this.#path(name);
     try {
       const found = statSync(path, { throwIfNoEntry: false });
       if (found === undefined) return 'absent';
       // A grown file must not be read into memory whole.
       if (found.size > BLOCK_BYTES_MAX) return 'damaged';
-      return found.size > SMALL_BLOCK_BYTES_MAX ? undefined : wholeOrDamaged(readFileSync(path), name);
+      return found.size > SMALL_BLOCK_BYTES_MAX ? undefined : verifyLoadedBlock(readFileSync(path), name);
     } catch (error) {
-      return absentOrDamaged(error);
+      return classifyReadError(error);
     }
   }
 
-  async #loadLarge(name: string): Promise<Loaded> {
+  async #loadLarge(name: string): Promise<LoadedBlock> {
     try {
-      return wholeOrDamaged(await readFile(this.#path(name)), name);
+      return verifyLoadedBlock(await readFile(this.#path(name)), name);
     } catch (error) {
-      return absentOrDamaged(error);
+      return classifyReadError(error);
     }
   }
 

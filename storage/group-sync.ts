@@ -5,7 +5,7 @@ import { StorageError } from './storage-error.ts';
  * Brings a file to the disk while the process goes on with other work. Calls made while that runs share the next one. Once a
  * sync has failed, all do: nobody knows what the disk holds.
  */
-export class SharedSync {
+export class GroupSync {
   readonly #file: string;
   readonly #before: () => void;
   #fd: number | undefined;

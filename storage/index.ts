@@ -5,25 +5,30 @@ export {
   copyDatabase,
   copyLedger,
   countBlocks,
-  damageOf,
-  digestOf,
+  checkDatabaseIntegrity,
+  hashFile,
   dropErased,
   readLedgerHead,
 } from './backup.ts';
 export type { BlockCount, CopyOptions } from './backup.ts';
 export { compactDatabase } from './compaction.ts';
 export { replaceFile, syncDirectoryNow } from './durable-file.ts';
-export { holderOf, lockDirectory } from './directory-lock.ts';
+export { lockHolderPid, lockDirectory } from './directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './disk-space.ts';
 export { BLOCK_BYTES_MAX, DurableBlockstore, openBlockstore } from './durable-blockstore.ts';
 export type { DurableBlockstore as BlockStore } from './durable-blockstore.ts';
 export { JOURNAL_RECORD_BYTES_MAX, openJournal } from './journal.ts';
 export type { Journal, JournalDisk } from './journal.ts';
-export { COMPACTED_FILE, DATABASE_FILE, isChoreHeight, LEDGER_SCHEMA_VERSION } from './ledger-schema.ts';
+export {
+  COMPACTED_FILE,
+  DATABASE_FILE,
+  isMaintenanceHeight,
+  LEDGER_SCHEMA_VERSION,
+} from './ledger-schema.ts';
 export { openLedgerStore } from './ledger-store.ts';
 export type { LedgerCommit, LedgerStore, StoredBlock } from './ledger-store.ts';
 export { placement } from './placement.ts';
-export { isWholeCopy } from './row-copy.ts';
+export { isCopyComplete } from './row-copy.ts';
 export type { PrivateRow } from './row-log.ts';
 export { openStatePages, PAGES_FILE } from './state-pages.ts';
 export type { StatePages } from './state-pages.ts';

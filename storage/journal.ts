@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { replaceFile, syncDirectoryNow } from './durable-file.ts';
 import { encodeGroup, scanJournal } from './journal-format.ts';
-import { DiskWait, withRoom } from './inline-sync.ts';
+import { InlineSyncBudget, withPreallocation } from './inline-sync.ts';
 import { StorageError } from './storage-error.ts';
 
 /** Largest record, in bytes: a proposal with its justification fits. */
@@ -86,7 +86,7 @@ class GroupJournal implements Journal {
   constructor(directory: string, options: JournalOptions, fd: number, bytes: number, groups: number) {
     this.#directory = directory;
     this.#isBulk = options.isBulk === true;
-    this.#disk = options.disk ?? nodeDisk(this.#isBulk ? undefined : new DiskWait());
+    this.#disk = options.disk ?? nodeDisk(this.#isBulk ? undefined : new InlineSyncBudget());
     this.#fd = fd;
     this.#bytes = bytes;
     this.#size = bytes;
@@ -164,7 +164,7 @@ class GroupJournal implements Journal {
   async #writeGroup(records: readonly Uint8Array[]): Promise<void> {
     if (this.#fd === undefined) throw new StorageError('journal-closed');
     const bytes = encodeGroup(this.#sequence, records, this.#bytes);
-    const written = this.#isBulk ? bytes : withRoom(bytes, this.#bytes, this.#size);
+    const written = this.#isBulk ? bytes : withPreallocation(bytes, this.#bytes, this.#size);
     await this.#disk.write(this.#fd, written, this.#bytes);
     await this.#disk.datasync(this.#fd);
     this.#size = Math.max(this.#size, this.#bytes + written.byteLength);
@@ -216,7 +216,7 @@ export function openJournal(directory: string, options: JournalOptions = {}): Jo
   }
 }
 
-function nodeDisk(wait: DiskWait | undefined): JournalDisk {
+function nodeDisk(wait: InlineSyncBudget | undefined): JournalDisk {
   return {
     async write(fd, bytes, position) {
       let done = 0;

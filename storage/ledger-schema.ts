@@ -11,7 +11,7 @@ export const BLOCKS_PER_WRITE = 16;
  * Whether a node does its chores before the block of this height. The same at every node: a quorum waits for its slowest member,
  * so four that pause together hold up one block, and four that pause in turn hold up four.
  */
-export const isChoreHeight = (height: number): boolean => height % (BLOCKS_PER_WRITE - 1) === 0;
+export const isMaintenanceHeight = (height: number): boolean => height % (BLOCKS_PER_WRITE - 1) === 0;
 
 /** Rows are small and lie all over the file by their hashes, so each costs a page: pages are small. */
 export const PAGE_BYTES = 1024;
@@ -55,7 +55,7 @@ export const stateTable = (name: string): string =>
 const SCHEMA = `${stateTable('coming')} CREATE TABLE base (height INTEGER NOT NULL) STRICT;`;
 
 /** The first release had pages of 4096 bytes. All or nothing after any crash, and again at the next start when it did not go. */
-export function repage(database: DatabaseSync): void {
+export function migratePageSize(database: DatabaseSync): void {
   const one = (name: string): number => Number(database.prepare(`PRAGMA ${name}`).get()?.[name]);
   const pageBytes = one('page_size');
   if (pageBytes === PAGE_BYTES || one('page_count') * pageBytes > REPAGED_BYTES_MAX) return;

@@ -5,24 +5,24 @@ import type { SQLOutputValue, StatementSync } from 'node:sqlite';
 import { Chain } from './chain.ts';
 import type { ChainEntry } from './chain-file.ts';
 import { Checkpoints } from './checkpoints.ts';
-import { ComingState } from './staged-snapshot.ts';
+import { StagedSnapshot } from './staged-snapshot.ts';
 import {
   BLOCKS_PER_WRITE,
   COMPACTED_FILE,
   DATABASE_FILE,
-  isChoreHeight,
+  isMaintenanceHeight,
   migrate,
   PAGE_BYTES,
-  repage,
+  migratePageSize,
 } from './ledger-schema.ts';
 import { PrivateRows } from './private-rows.ts';
 import { removeCopy } from './row-copy.ts';
 import { decodeRows, encodeRows } from './row-log.ts';
 import type { PrivateRow } from './row-log.ts';
-import { SharedSync } from './group-sync.ts';
+import { GroupSync } from './group-sync.ts';
 import { openStatePages } from './state-pages.ts';
 import type { StatePages } from './state-pages.ts';
-import { STATE_ROOM, StateRows } from './state-rows.ts';
+import { STATE_NAMESPACE, StateRows } from './state-rows.ts';
 import type { StateRow } from './state-rows.ts';
 import { StorageError } from './storage-error.ts';
 
@@ -59,7 +59,7 @@ export interface LedgerStore {
    * @throws StorageError `height-out-of-order` for one above the head; `write-failed`
    */
   putBlocks(blocks: readonly Omit<LedgerCommit, 'changes'>[]): void;
-  readonly coming: ComingState;
+  readonly coming: StagedSnapshot;
   /**
    * Goes on from a later block of others, with the state that has come as that after it. Blocks and rows that are here stay.
    * All or nothing after any crash, with the older blocks and the rows that are given. Pages that were open are closed.
@@ -115,12 +115,12 @@ export interface LedgerStoreInit {
 
 class SqliteLedgerStore implements LedgerStore {
   readonly stateRows: StateRows;
-  readonly coming: ComingState;
+  readonly coming: StagedSnapshot;
   readonly #directory: string;
   readonly #database: DatabaseSync;
   readonly #chain: Chain;
   readonly #rows: PrivateRows;
-  readonly #log: SharedSync;
+  readonly #log: GroupSync;
   readonly #checkpoints: Checkpoints;
   readonly #statements = new Map<string, StatementSync>();
   /** The first release kept the places of transactions in a table, to which nothing is added any more. */
@@ -133,10 +133,10 @@ class SqliteLedgerStore implements LedgerStore {
     this.#database = database;
     this.#chain = new Chain(database, file);
     this.stateRows = new StateRows(database, this.#chain);
-    this.coming = new ComingState(database, this.#directory, (change) => this.#unsynced(change));
+    this.coming = new StagedSnapshot(database, this.#directory, (change) => this.#unsynced(change));
     this.#rows = new PrivateRows(database, init.rowLogBytesMax);
     // Written once for all who wait for the same sync. `close` has written everything.
-    this.#log = new SharedSync(`${file}-wal`, () => {
+    this.#log = new GroupSync(`${file}-wal`, () => {
       if (this.#open) this.#unsynced(() => this.#rows.write([]));
     });
     this.#checkpoints = new Checkpoints(database, file, init.logBytesMax);
@@ -157,7 +157,7 @@ class SqliteLedgerStore implements LedgerStore {
       throw new StorageError('height-out-of-order', { facts: { expected, height: commit.height } });
     }
     // Before the block, which is not on the disk yet. Of a young ledger at once: by its rows a lost part of the disk is noticed.
-    const isDue = expected <= BLOCKS_PER_WRITE || isChoreHeight(expected);
+    const isDue = expected <= BLOCKS_PER_WRITE || isMaintenanceHeight(expected);
     if (isDue || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
       this.#unsynced(() => this.#rows.write([]));
     const places = placesOf(commit.height, commit.transactions ?? []);
@@ -292,7 +292,7 @@ class SqliteLedgerStore implements LedgerStore {
 
   #entryOf({ height, block, certificate, changes }: LedgerCommit, places: PrivateRow[]): ChainEntry {
     if (places.some(([, hash]) => this.findTransaction(hash))) throw new Error('a transaction of the chain');
-    const rows = [...changes].map(([key, value]): PrivateRow => [STATE_ROOM, key, value]);
+    const rows = [...changes].map(([key, value]): PrivateRow => [STATE_NAMESPACE, key, value]);
     return { height, block, certificate, changes: encodeRows([...rows, ...places]) };
   }
 
@@ -384,7 +384,7 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
     // On macOS a plain sync leaves the data in the drive's cache; elsewhere these change nothing.
     database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
     database.exec('PRAGMA secure_delete = ON');
-    repage(database);
+    migratePageSize(database);
     migrate(database);
     return new SqliteLedgerStore(database, file, init);
   } catch (error) {

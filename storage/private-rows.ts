@@ -1,5 +1,5 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
-import { bytesIn, decodeRows, encodeRows } from './row-log.ts';
+import { estimateRowBytes, decodeRows, encodeRows } from './row-log.ts';
 import type { PrivateRow } from './row-log.ts';
 import { SortedMap } from './sorted-map.ts';
 
@@ -51,7 +51,7 @@ export class PrivateRows {
     this.#logBytesMax = logBytesMax;
     for (const row of database.prepare('SELECT rows FROM recent ORDER BY number').iterate()) {
       const rows = decodeRows(row['rows'] as Uint8Array);
-      this.#logBytes += bytesIn(rows);
+      this.#logBytes += estimateRowBytes(rows);
       for (const [room, key, value] of rows) this.#fresh.set(nameOf(room, key), value && textOf(value));
     }
   }
@@ -113,7 +113,7 @@ export class PrivateRows {
       this.#fresh.set(name, value && textOf(value));
       this.#soon.set(name, row);
     }
-    this.#soonBytes += bytesIn(rows);
+    this.#soonBytes += estimateRowBytes(rows);
     return this.#soonBytes > SOON_BYTES_MAX;
   }
 
@@ -127,7 +127,7 @@ export class PrivateRows {
     const pace = this.#logBytes > this.#logBytesMax ? DROPPED_WITH_EACH : 1;
     if (this.#moving?.areAllThere === true) this.#drop(this.#moving.through, pace * encoded.length);
     this.#run('INSERT INTO recent (rows) VALUES (?)', encoded);
-    this.#logBytes += bytesIn(rows);
+    this.#logBytes += estimateRowBytes(rows);
     if (this.#moving?.areAllThere === false)
       this.#move(this.#moving, PLACED_MIN + PLACED_WITH_EACH * rows.length);
     if (this.#logBytes > this.#logBytesMax) this.#moving ??= this.#begin();

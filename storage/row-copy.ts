@@ -31,7 +31,7 @@ export function* copyRows(from: string, to: string, stepBytes = STEP_BYTES): Gen
 }
 
 /** Whether `copyRows` came to its end there. */
-export function isWholeCopy(file: string): boolean {
+export function isCopyComplete(file: string): boolean {
   if (!existsSync(file)) return false;
   using copy = new DatabaseSync(file);
   return numberOf(copy, 'user_version') > 0;

@@ -24,7 +24,7 @@ export function decodeRows(bytes: Uint8Array): PrivateRow[] {
 }
 
 /** What rows take in memory, about. */
-export const bytesIn = (rows: readonly PrivateRow[]): number =>
+export const estimateRowBytes = (rows: readonly PrivateRow[]): number =>
   rows.reduce((sum, [, key, value]) => sum + key.length + (value?.length ?? 0), 0);
 
 /** For each row: u8 length and name of its room, u16 length and key, u32 length plus one and value; 0 for none. */

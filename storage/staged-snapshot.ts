@@ -6,7 +6,7 @@ import { openStatePages, PAGES_FILE } from './state-pages.ts';
 import type { StatePages } from './state-pages.ts';
 import type { StateRow } from './state-rows.ts';
 
-const COMING_PAGES_FILE = 'coming.pages';
+const STAGED_PAGES_FILE = 'coming.pages';
 /** No statement stays open while the node goes on writing. */
 const ROWS_AT_ONCE = 4_000;
 
@@ -14,7 +14,7 @@ const ROWS_AT_ONCE = 4_000;
  * A later state while it comes from other nodes, as rows and then as pages. It lies beside the ledger's own, which is whole and
  * in use until `LedgerStore.leap` puts this one in its place. All of it can be had again, so nobody waits for the disk.
  */
-export class ComingState {
+export class StagedSnapshot {
   readonly #database: DatabaseSync;
   readonly #directory: string;
   readonly #transact: (change: () => void) => void;
@@ -58,7 +58,7 @@ export class ComingState {
   /** Empty pages for these rows. */
   newPages(): StatePages {
     this.#dropPages();
-    this.#pages = openStatePages(this.#directory, COMING_PAGES_FILE);
+    this.#pages = openStatePages(this.#directory, STAGED_PAGES_FILE);
     return this.#pages;
   }
 
@@ -80,7 +80,7 @@ export class ComingState {
   takePages(): void {
     if (this.#pages === undefined) return;
     this.close();
-    renameSync(join(this.#directory, COMING_PAGES_FILE), join(this.#directory, PAGES_FILE));
+    renameSync(join(this.#directory, STAGED_PAGES_FILE), join(this.#directory, PAGES_FILE));
   }
 
   close(): void {
@@ -90,7 +90,7 @@ export class ComingState {
 
   #dropPages(): void {
     this.close();
-    rmSync(join(this.#directory, COMING_PAGES_FILE), { force: true });
+    rmSync(join(this.#directory, STAGED_PAGES_FILE), { force: true });
   }
 
   /** Every node has these rows, and the chain says them as well: to write over them would put a whole state into the log. */

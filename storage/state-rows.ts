@@ -6,7 +6,7 @@ import { decodeRows } from './row-log.ts';
 export type StateRow = readonly [key: Uint8Array, value: Uint8Array | null];
 
 /** Rows of the state lie with the block that changed them, and are of no room. */
-export const STATE_ROOM = '';
+export const STATE_NAMESPACE = '';
 
 /** What the blocks did to the state, as the ledger keeps it: the source from which its pages are made. */
 export class StateRows {
@@ -58,5 +58,5 @@ export class StateRows {
 
 const rowsOf = (changes: Uint8Array): StateRow[] =>
   decodeRows(changes).flatMap(([room, key, value]): StateRow[] =>
-    room === STATE_ROOM ? [[key, value]] : [],
+    room === STATE_NAMESPACE ? [[key, value]] : [],
   );

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { decodeBlock } from '#consensus';
 import type { LedgerState } from '#consensus/ledger';
 import { equalBytes } from '#crypto';
-import { inSlices, StateKeeper, systemClock } from '#node/runtime';
+import { createTimeSlicer, StateStore, systemClock } from '#node/runtime';
 import {
   COMPACTED_FILE,
   compactDatabase,
@@ -15,15 +15,15 @@ import {
   syncDirectoryNow,
 } from '#storage';
 import type { LedgerStore, StateRow } from '#storage';
-import { progressLine } from '../terminal/progress.ts';
-import type { LongWork } from '../terminal/progress.ts';
+import { formatProgressLine } from '../terminal/progress.ts';
+import type { ProgressContext } from '../terminal/progress.ts';
 
 const COMPACTED_PAGES = /^compacted-\d+\.pages$/;
 /** The rows come in order, so nothing is gained by more at a time, and each takes ten times its bytes in memory. */
 const STATE_STEP_BYTES = 2 * 1024 * 1024;
 
 /** Bytes of a part of the ledger. */
-export interface Compacted {
+export interface CompactionResult {
   readonly part: 'state' | 'database';
   readonly before: number;
   readonly after: number;
@@ -32,13 +32,13 @@ export interface Compacted {
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
 /** Of the files that are written anew. */
-export const ledgerSizes = (directory: string): Record<Compacted['part'], number> => ({
+export const ledgerSizes = (directory: string): Record<CompactionResult['part'], number> => ({
   state: sizeOf(join(directory, PAGES_FILE)),
   database: sizeOf(join(directory, DATABASE_FILE)) + sizeOf(join(directory, `${DATABASE_FILE}-wal`)),
 });
 
 /** Of copies that a run left which was broken off. */
-export const begunBytes = (directory: string): number =>
+export const partialCopyBytes = (directory: string): number =>
   readdirSync(directory)
     .filter((name) => name === COMPACTED_FILE || COMPACTED_PAGES.test(name))
     .reduce((sum, name) => sum + sizeOf(join(directory, name)), 0);
@@ -51,15 +51,15 @@ export const begunBytes = (directory: string): number =>
  */
 export async function compactLedger(
   directory: string,
-  work: LongWork = {},
+  work: ProgressContext = {},
   stepBytes?: number,
-): Promise<Compacted[]> {
+): Promise<CompactionResult[]> {
   const before = ledgerSizes(directory);
   // The database comes last, and whoever opens the ledger drops its copy.
   if (!existsSync(join(directory, COMPACTED_FILE))) await compactPages(directory, work, stepBytes);
-  const pause = inSlices(systemClock);
+  const pause = createTimeSlicer(systemClock);
   for (const { bytes, total } of compactDatabase(directory, stepBytes)) {
-    work.show?.(() => progressLine(bytes, total, 'database'));
+    work.show?.(() => formatProgressLine(bytes, total, 'database'));
     await pause();
     work.signal?.throwIfAborted();
   }
@@ -68,7 +68,7 @@ export async function compactLedger(
 }
 
 /** The file of pages is as large as the state has ever been; what is made from the present keys alone is not. */
-async function compactPages(directory: string, work: LongWork, stepBytes?: number): Promise<void> {
+async function compactPages(directory: string, work: ProgressContext, stepBytes?: number): Promise<void> {
   const store = openLedgerStore(directory);
   const name = `compacted-${store.head()?.height ?? 0}.pages`;
   const [copy, file] = [join(directory, name), join(directory, PAGES_FILE)];
@@ -90,23 +90,23 @@ async function compactPages(directory: string, work: LongWork, stepBytes?: numbe
 async function copyState(
   store: LedgerStore,
   { directory, name, stepBytes }: { directory: string; name: string; stepBytes: number | undefined },
-  { signal, show }: LongWork,
+  { signal, show }: ProgressContext,
 ): Promise<void> {
   const head = store.head();
   if (head === undefined) return;
   const { stateRoot } = decodeBlock(head.block).header;
   const limits = { heldBytesMax: 0, sortedBytesMax: stepBytes ?? STATE_STEP_BYTES };
   show?.(() => 'state: reading the newest blocks');
-  const state = new StateKeeper({ store, limits: { heldBytesMax: 0 } }).open(stateRoot);
+  const state = new StateStore({ store, limits: { heldBytesMax: 0 } }).open(stateRoot);
   const pages = openStatePages(directory, name);
   try {
-    const keeper = new StateKeeper({ store, pages, limits });
-    const pause = inSlices(systemClock);
+    const keeper = new StateStore({ store, pages, limits });
+    const pause = createTimeSlicer(systemClock);
     for (const _ of keeper.storeRows(entriesAfter(state, keeper.stored.lastKey()), head.height)) {
       // Keys are hashes: the first bytes of the last one say how far it is.
       const share = Buffer.from(keeper.stored.lastKey() ?? [0, 0]).readUInt16BE() / 0x1_0000;
       const bytes = sizeOf(join(directory, name));
-      show?.(() => progressLine(bytes, share === 0 ? undefined : bytes / share, 'state'));
+      show?.(() => formatProgressLine(bytes, share === 0 ? undefined : bytes / share, 'state'));
       await pause();
       signal?.throwIfAborted();
     }

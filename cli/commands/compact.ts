@@ -5,12 +5,12 @@ import { DATABASE_FILE, DiskSpace, lockDirectory } from '#storage';
 import { dataLayout, loadConfig } from '#node/config';
 import { EXIT, flagOption, requiredOption, UsageError } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
-import { begunBytes, compactLedger, ledgerSizes } from './compact-ledger.ts';
-import type { Compacted } from './compact-ledger.ts';
-import { megabytesOf, showing } from '../terminal/progress.ts';
+import { partialCopyBytes, compactLedger, ledgerSizes } from './compact-ledger.ts';
+import type { CompactionResult } from './compact-ledger.ts';
+import { formatMegabytes, withProgress } from '../terminal/progress.ts';
 
 /** What other commands and the node have put aside in a data directory: only a person knows whether it is needed. */
-const ASIDE = /^(?:before-restore-\d+|accounts-damaged-\d+|restore-[0-9a-f]{16})$/;
+const LEFTOVER_FILES = /^(?:before-restore-\d+|accounts-damaged-\d+|restore-[0-9a-f]{16})$/;
 
 export const compactCommand: Command = {
   name: 'compact',
@@ -39,19 +39,23 @@ async function compact({ values, io }: CommandArgs): Promise<ExitCode> {
   const isJson = flagOption(values, 'json');
   const release = lockDirectory(lock);
   try {
-    const needed = Math.max(...Object.values(ledgerSizes(ledger))) - begunBytes(ledger);
+    const needed = Math.max(...Object.values(ledgerSizes(ledger))) - partialCopyBytes(ledger);
     const free = await new DiskSpace(ledger).freeBytes();
     if (free < needed) {
       io.err(
-        `Nothing was changed: this may take ${megabytesOf(needed)} for a while, and the disk has ${megabytesOf(free)}. Make room first.\n`,
+        `Nothing was changed: this may take ${formatMegabytes(needed)} for a while, and the disk has ${formatMegabytes(free)}. Make room first.\n`,
       );
       return EXIT.error;
     }
-    const parts = await showing(io, isJson, (work) => compactLedger(ledger, work)).catch((error: unknown) => {
-      io.err('Not finished, and nothing is lost: start the node, or go on with the same command.\n');
-      throw error;
-    });
-    const aside = readdirSync(dataDir).flatMap((name) => (ASIDE.test(name) ? join(dataDir, name) : []));
+    const parts = await withProgress(io, isJson, (work) => compactLedger(ledger, work)).catch(
+      (error: unknown) => {
+        io.err('Not finished, and nothing is lost: start the node, or go on with the same command.\n');
+        throw error;
+      },
+    );
+    const aside = readdirSync(dataDir).flatMap((name) =>
+      LEFTOVER_FILES.test(name) ? join(dataDir, name) : [],
+    );
     io.out(isJson ? `${JSON.stringify({ parts, aside })}\n` : reportText(parts, aside));
     return EXIT.ok;
   } finally {
@@ -59,11 +63,14 @@ async function compact({ values, io }: CommandArgs): Promise<ExitCode> {
   }
 }
 
-function reportText(parts: readonly Compacted[], aside: readonly string[]): string {
+function reportText(parts: readonly CompactionResult[], aside: readonly string[]): string {
   const freed = parts.reduce((sum, { before, after }) => sum + before - after, 0);
   const rows = [
-    ...parts.map(({ part, before, after }) => [part, `${megabytesOf(before)}, now ${megabytesOf(after)}`]),
-    ['given back', megabytesOf(Math.max(0, freed))],
+    ...parts.map(({ part, before, after }) => [
+      part,
+      `${formatMegabytes(before)}, now ${formatMegabytes(after)}`,
+    ]),
+    ['given back', formatMegabytes(Math.max(0, freed))],
     ...aside.map((path) => ['lies aside', `${path}: the node does not need it`]),
   ];
   return rows.map(([label = '', text]) => `${label.padEnd(12)} ${text}\n`).join('');

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { configSchema, settingsOf, traceConfig } from '#node/config';
+import { configSchema, listSettings, traceConfig } from '#node/config';
 import { EXIT, flagOption, requiredOption, UsageError } from '../command.ts';
 import type { Command } from '../command.ts';
 
@@ -18,7 +18,7 @@ or the default. A running node has what was in force when it started.
   run({ values, positionals, io }) {
     if (positionals[0] !== 'show') throw new UsageError('"show" is all that it does');
     const { config, inFile, variables } = traceConfig(resolve(io.cwd, requiredOption(values, 'config')));
-    const rows = settingsOf(configSchema).map(({ name }) => {
+    const rows = listSettings(configSchema).map(({ name }) => {
       const value = valueAt(config, name);
       const source =
         value === undefined ? 'not set' : valueAt(inFile, name) === undefined ? 'default' : 'file';

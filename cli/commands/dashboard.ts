@@ -6,7 +6,7 @@ import { fromHex, toHex } from '#crypto';
 import { pagesManifest } from '#node/version.ts';
 import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
-import { connectPerson, nodeOriginOf, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
+import { connectPerson, parseNodeOrigin, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
 
 const MANIFEST_BYTES_MAX = 1024 * 1024;
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
@@ -46,10 +46,10 @@ interface Difference {
   what: 'absent' | 'other' | 'too-long';
 }
 
-type Answer = { kind: 'served'; hash: string } | { kind: 'absent' | 'too-long' | 'no-answer' };
+type FileResponse = { kind: 'served'; hash: string } | { kind: 'absent' | 'too-long' | 'no-answer' };
 
 /** Asks for a file as a browser does. */
-async function answerOf(url: string, signal: AbortSignal): Promise<Answer> {
+async function fetchFile(url: string, signal: AbortSignal): Promise<FileResponse> {
   try {
     const limits = AbortSignal.any([signal, AbortSignal.timeout(FILE_TIMEOUT_MS)]);
     const response = await fetch(url, { redirect: 'error', signal: limits });
@@ -62,14 +62,14 @@ async function answerOf(url: string, signal: AbortSignal): Promise<Answer> {
   }
 }
 
-async function differencesOf(
+async function findDifferences(
   origin: string,
   manifest: Manifest,
   signal: AbortSignal,
 ): Promise<Difference[] | undefined> {
   const found: Difference[] = [];
   for (const [path, wanted] of Object.entries(manifest.files)) {
-    const answer = await answerOf(`${origin}${path}`, signal);
+    const answer = await fetchFile(`${origin}${path}`, signal);
     if (answer.kind === 'no-answer') return undefined;
     if (answer.kind !== 'served') found.push({ path, what: answer.kind });
     else if (answer.hash !== wanted) found.push({ path, what: 'other' });
@@ -78,7 +78,7 @@ async function differencesOf(
 }
 
 /** What the institution of this node declared on the ledger, when a key to read it with was given. */
-async function declaredOf(args: CommandArgs): Promise<string | null | undefined> {
+async function declaredRelease(args: CommandArgs): Promise<string | null | undefined> {
   if (textOption(args.values, 'keystore') === undefined && textOption(args.values, 'vault') === undefined)
     return undefined;
   const client = await connectPerson(args);
@@ -88,14 +88,14 @@ async function declaredOf(args: CommandArgs): Promise<string | null | undefined>
 
 async function verify(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const origin = nodeOriginOf(requiredOption(values, 'node'));
+  const origin = parseNodeOrigin(requiredOption(values, 'node'));
   const manifest = readManifest(args);
-  const differences = await differencesOf(origin, manifest, io.signal);
+  const differences = await findDifferences(origin, manifest, io.signal);
   if (differences === undefined) {
     io.err(`${origin} does not answer\n`);
     return EXIT.unavailable;
   }
-  const declared = await declaredOf(args);
+  const declared = await declaredRelease(args);
   const isDeclared = declared === undefined ? undefined : declared === manifest.hash;
   const isSame = differences.length === 0;
   const count = Object.keys(manifest.files).length;
@@ -127,12 +127,12 @@ async function declare(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-const VERBS: Readonly<Record<string, (args: CommandArgs) => Promise<ExitCode>>> = { verify, declare };
+const SUBCOMMANDS: Readonly<Record<string, (args: CommandArgs) => Promise<ExitCode>>> = { verify, declare };
 
 export const dashboardCommand: Command = {
   name: 'dashboard',
   summary: 'compare the pages that a node serves with a release, and declare the release on the ledger',
-  usage: `<${Object.keys(VERBS).join(' | ')}> --node <url> [--manifest <file>] [options]`,
+  usage: `<${Object.keys(SUBCOMMANDS).join(' | ')}> --node <url> [--manifest <file>] [options]`,
   help: `
 A page runs the code that a node serves. Two builds of the same sources are the same to the byte, so whoever builds the
 release can tell whether a node serves that and nothing else. The node cannot know who asks, but it could serve this
@@ -148,7 +148,7 @@ command the true files and somebody else others: ask from several places, and fr
   positionals: { min: 1, max: 1 },
   async run(args) {
     const [verb = ''] = args.positionals;
-    const step = Object.hasOwn(VERBS, verb) ? VERBS[verb] : undefined;
+    const step = Object.hasOwn(SUBCOMMANDS, verb) ? SUBCOMMANDS[verb] : undefined;
     if (step === undefined) throw new UsageError(`no step "${verb.slice(0, 32)}"`);
     return await step(args);
   },

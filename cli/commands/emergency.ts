@@ -10,7 +10,7 @@ import {
   numberOption,
   requiredOption,
   textOption,
-  textsOption,
+  textListOption,
   UsageError,
 } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
@@ -34,10 +34,10 @@ const GAPS: Readonly<Record<SummaryStatus, string>> = {
 };
 
 type Args = Pick<CommandArgs, 'values' | 'io'>;
-type Verb = (client: PhrClient, args: Args) => Promise<ExitCode>;
+type Subcommand = (client: PhrClient, args: Args) => Promise<ExitCode>;
 
 /** What concerns the reader, newest first, with what she is to do about it. */
-const list: Verb = async (client, { values, io }) => {
+const list: Subcommand = async (client, { values, io }) => {
   const { signal } = io;
   const limit = numberOption(values, 'limit', { min: 1, max: 999_999_999 });
   const { entries: notices, older } = await client.emergencies.newest({
@@ -75,44 +75,44 @@ const list: Verb = async (client, { values, io }) => {
   return EXIT.ok;
 };
 
-const ask: Verb = async (client, { values, io }) => {
+const ask: Subcommand = async (client, { values, io }) => {
   const reason = wordOf(values, 'reason', EMERGENCY_REASONS);
   const minutes = numberOption(values, 'minutes', { min: 1, max: MINUTES_MAX }) ?? MINUTES_DEFAULT;
   const patient = idOption(values, 'patient');
   const request = { patient, reason, text: requiredOption(values, 'text'), lifetimeMs: minutes * MINUTE_MS };
   const { emergency, height } = await client.emergencies.request(request, { signal: io.signal });
-  return said(
+  return printResult(
     { values, io },
     { emergency: toHex(emergency), height },
     'asked; it waits one hour for a countersignature',
   );
 };
 
-const countersign: Verb = async (client, args) => {
+const countersign: Subcommand = async (client, args) => {
   const emergency = idOption(args.values, 'emergency');
   const { height } = await client.emergencies.countersign(emergency, { signal: args.io.signal });
-  return said(args, { emergency: toHex(emergency), height }, 'countersigned: it runs');
+  return printResult(args, { emergency: toHex(emergency), height }, 'countersigned: it runs');
 };
 
-const end: Verb = async (client, args) => {
+const end: Subcommand = async (client, args) => {
   const emergency = idOption(args.values, 'emergency');
   const { height } = await client.emergencies.end(emergency, { signal: args.io.signal });
-  return said(args, { emergency: toHex(emergency), height }, 'ended');
+  return printResult(args, { emergency: toHex(emergency), height }, 'ended');
 };
 
-const review: Verb = async (client, args) => {
+const review: Subcommand = async (client, args) => {
   const emergency = idOption(args.values, 'emergency');
   const verdict = wordOf(args.values, 'verdict', EMERGENCY_VERDICTS);
   const { height } = await client.emergencies.review(emergency, verdict, { signal: args.io.signal });
-  return said(args, { emergency: toHex(emergency), height }, `reviewed: ${verdict}`);
+  return printResult(args, { emergency: toHex(emergency), height }, `reviewed: ${verdict}`);
 };
 
 /** Opens the records through the institutions, into a directory that is new. */
-const open: Verb = async (client, { values, io }) => {
+const open: Subcommand = async (client, { values, io }) => {
   const emergency = idOption(values, 'emergency');
   const directory = resolve(io.cwd, requiredOption(values, 'out'));
   if (existsSync(directory)) throw new UsageError('--out is there already: name a new directory');
-  const given = textsOption(values, 'keyword');
+  const given = textListOption(values, 'keyword');
   const keywords = given.length === 0 ? '*' : given;
   const opened = await client.emergencies.open(emergency, { signal: io.signal, keywords });
   mkdirSync(directory, { mode: PRIVATE_DIRECTORY_MODE });
@@ -138,14 +138,18 @@ const open: Verb = async (client, { values, io }) => {
 };
 
 /** By a reader after an emergency: a new generation and a new deposit. */
-const renew: Verb = async (client, args) => {
+const renew: Subcommand = async (client, args) => {
   const given = textOption(args.values, 'patient');
   const patient = given === undefined ? client.keys.id : idOption(args.values, 'patient');
   const { moved, deposit } = await client.emergencies.renew({ patient }, { signal: args.io.signal });
-  return said(args, { moved, height: deposit.height }, `a new generation, ${moved} records written again`);
+  return printResult(
+    args,
+    { moved, height: deposit.height },
+    `a new generation, ${moved} records written again`,
+  );
 };
 
-function said({ values, io }: Args, facts: Record<string, unknown>, words: string): ExitCode {
+function printResult({ values, io }: Args, facts: Record<string, unknown>, words: string): ExitCode {
   if (flagOption(values, 'json')) io.out(`${JSON.stringify(facts)}\n`);
   else {
     const { emergency } = facts;
@@ -167,15 +171,23 @@ function wordOf<W extends string>(values: Args['values'], name: string, words: r
   return found;
 }
 
-const VERBS: Readonly<Record<string, Verb>> = { list, ask, countersign, open, end, review, renew };
+const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
+  list,
+  ask,
+  countersign,
+  open,
+  end,
+  review,
+  renew,
+};
 
 /** One step with a client that is there already. @throws UsageError for a step that there is not */
-export async function actOnEmergency(client: PhrClient, verb: string, args: Args): Promise<ExitCode> {
-  return await stepOf(verb)(client, args);
+export async function runEmergencySubcommand(client: PhrClient, verb: string, args: Args): Promise<ExitCode> {
+  return await findSubcommand(verb)(client, args);
 }
 
-function stepOf(verb: string): Verb {
-  const step = Object.hasOwn(VERBS, verb) ? VERBS[verb] : undefined;
+function findSubcommand(verb: string): Subcommand {
+  const step = Object.hasOwn(SUBCOMMANDS, verb) ? SUBCOMMANDS[verb] : undefined;
   if (step === undefined) throw new UsageError(`no step "${verb.slice(0, 32)}"`);
   return step;
 }
@@ -183,7 +195,7 @@ function stepOf(verb: string): Verb {
 export const emergencyCommand: Command = {
   name: 'emergency',
   summary: 'request, approve, use and review emergency access',
-  usage: `<${Object.keys(VERBS).join(' | ')}> ${PERSON_USAGE} [options]`,
+  usage: `<${Object.keys(SUBCOMMANDS).join(' | ')}> ${PERSON_USAGE} [options]`,
   help: `
 A patient who opted in has shared the key of an emergency summary among the institutions. A doctor asks, an administrator
 of the same institution countersigns within an hour, and until it ends enough institutions together open the summary.
@@ -217,7 +229,7 @@ The patient is told of every step.
   positionals: { min: 1, max: 1 },
   async run({ values, positionals, io }) {
     const [verb = ''] = positionals;
-    const step = stepOf(verb);
+    const step = findSubcommand(verb);
     return await step(await connectPerson({ values, io }), { values, io });
   },
 };

@@ -1,6 +1,6 @@
 import { EXIT, flagOption } from '../command.ts';
 import type { Command } from '../command.ts';
-import { ERROR_CODES, explanationOf } from '../errors/guide.ts';
+import { EXPLAINED_ERROR_CODES, explainErrorCode } from '../errors/guide.ts';
 
 export const explainCommand: Command = {
   name: 'explain',
@@ -18,10 +18,10 @@ Without a network and without a node.
     const [code = ''] = positionals;
     const json = flagOption(values, 'json');
     if (code === 'list') {
-      io.out(json ? `${JSON.stringify(ERROR_CODES)}\n` : `${ERROR_CODES.join('\n')}\n`);
+      io.out(json ? `${JSON.stringify(EXPLAINED_ERROR_CODES)}\n` : `${EXPLAINED_ERROR_CODES.join('\n')}\n`);
       return EXIT.ok;
     }
-    const explanation = explanationOf(code);
+    const explanation = explainErrorCode(code);
     if (explanation === undefined) {
       io.err(`no code "${code.slice(0, 64)}"; "phr explain list" names all\n`);
       return EXIT.error;

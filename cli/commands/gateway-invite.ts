@@ -2,22 +2,22 @@ import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fromHex, toHex } from '#crypto';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
-import { encodeEnrolmentCode, inviteDevice, readAnswer, readEnrolmentCode } from '#client/sdk';
+import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer, readEnrolmentCode } from '#client/sdk';
 import { EXIT, numberOption, requiredOption, textOption, UsageError } from '../command.ts';
 import type { CommandArgs, ExitCode } from '../command.ts';
-import { connectPerson, nodeIdAt, nodeOriginOf } from '../connect.ts';
-import { readText, writeNew } from '../files/small-file.ts';
+import { connectPerson, fetchNodeIdAt, parseNodeOrigin } from '../connect.ts';
+import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 
 const MONTHS_DEFAULT = 12;
 const MONTHS_MAX = 120;
 const READINGS = ['vital-signs'];
 
 /** Makes a one-time code for a gateway. */
-export async function invite(args: CommandArgs): Promise<ExitCode> {
+export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
   const { createNativeBackend } = await import('#crypto/native');
   const client = await connectPerson(args);
-  const nodeUrl = nodeOriginOf(requiredOption(args.values, 'node'));
-  const nodeId = await nodeIdAt(nodeUrl, args.io.signal);
+  const nodeUrl = parseNodeOrigin(requiredOption(args.values, 'node'));
+  const nodeId = await fetchNodeIdAt(nodeUrl, args.io.signal);
   const code = inviteDevice(await createNativeBackend(), {
     patient: client.keys.id,
     chainId: client.chainId,
@@ -26,21 +26,21 @@ export async function invite(args: CommandArgs): Promise<ExitCode> {
     nowMs: Date.now(),
   });
   const file = resolve(args.io.cwd, requiredOption(args.values, 'code'));
-  writeNew(file, `${encodeEnrolmentCode(code)}\n`);
+  writeNewPrivateFile(file, `${encodeEnrolmentCode(code)}\n`);
   args.io.out(`the code is good for one gateway until ${new Date(code.expiresAtMs).toISOString()}\n`);
   return EXIT.ok;
 }
 
 /** Enrols the gateway that answered, seals kits to it, and destroys the code. */
-export async function admit(args: CommandArgs): Promise<ExitCode> {
+export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
   const { createNativeBackend } = await import('#crypto/native');
   const client = await connectPerson(args);
   const codeFile = resolve(io.cwd, requiredOption(values, 'code'));
-  const code = readEnrolmentCode(readText(codeFile));
-  const answer = readText(resolve(io.cwd, requiredOption(values, 'answer')));
+  const code = readEnrolmentCode(readSmallTextFile(codeFile));
+  const answer = readSmallTextFile(resolve(io.cwd, requiredOption(values, 'answer')));
   const nowMs = Date.now();
-  const device = readAnswer(await createNativeBackend(), { code, answer, nowMs });
+  const device = readDeviceAnswer(await createNativeBackend(), { code, answer, nowMs });
   const count = numberOption(values, 'months', { min: 1, max: MONTHS_MAX }) ?? MONTHS_DEFAULT;
   const categories = categoriesOf(values);
   // What has no date, such as who a laboratory is, comes with the records of a system and never with readings.

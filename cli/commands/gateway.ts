@@ -2,19 +2,19 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { EXIT, numberOption, requiredOption, textOption, UsageError } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
-import { admit, invite } from './gateway-invite.ts';
+import { admitGateway, inviteGateway } from './gateway-invite.ts';
 import { readPassphrase } from '../files/passphrase-file.ts';
 import { PERSON_OPTIONS } from '../connect.ts';
 
 const PORT_DEFAULT = 7_480;
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
-interface Place {
+interface GatewayPaths {
   readonly directory: string;
   readonly passphrase: string;
 }
 
-function placeOf({ values, io }: CommandArgs): Place {
+function gatewayPaths({ values, io }: CommandArgs): GatewayPaths {
   const directory = resolve(io.cwd, requiredOption(values, 'data'));
   return {
     directory,
@@ -35,19 +35,21 @@ function enrolmentOption({ values }: CommandArgs): string | undefined {
 
 async function enrol(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const [[{ enrolGateway, FIRST_ENROLMENT }, { createNativeBackend }], { readText, writeNew }] =
-    await Promise.all([load(), import('../files/small-file.ts')]);
+  const [
+    [{ enrolGateway, DEFAULT_ENROLMENT }, { createNativeBackend }],
+    { readSmallTextFile, writeNewPrivateFile },
+  ] = await Promise.all([load(), import('../files/small-file.ts')]);
   const name = enrolmentOption(args);
   const answer = await enrolGateway({
-    ...placeOf(args),
+    ...gatewayPaths(args),
     ...(name === undefined ? {} : { name }),
     backend: await createNativeBackend(),
-    code: readText(resolve(io.cwd, requiredOption(values, 'code'))),
+    code: readSmallTextFile(resolve(io.cwd, requiredOption(values, 'code'))),
     nowMs: Date.now(),
   });
-  writeNew(resolve(io.cwd, requiredOption(values, 'answer')), `${answer}\n`);
+  writeNewPrivateFile(resolve(io.cwd, requiredOption(values, 'answer')), `${answer}\n`);
   io.out(
-    `enrolled here as ${name ?? FIRST_ENROLMENT}; give the answer to the patient’s client\na gateway that runs takes the enrolment up by itself\n`,
+    `enrolled here as ${name ?? DEFAULT_ENROLMENT}; give the answer to the patient’s client\na gateway that runs takes the enrolment up by itself\n`,
   );
   return EXIT.ok;
 }
@@ -69,16 +71,16 @@ async function list({ values, io }: CommandArgs): Promise<ExitCode> {
 
 async function run(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const [{ Gateway, openEnrolments, openGatewayHome }, { createNativeBackend }] = await load();
+  const [{ Gateway, openEnrolments, openGatewayEnrolment }, { createNativeBackend }] = await load();
   const segmentSeconds = numberOption(values, 'segment-seconds', { min: 1, max: 3_600 });
   const quietMinutes = numberOption(values, 'quiet-minutes', { min: 1, max: 1_440 });
   const mqttUrl = textOption(values, 'mqtt');
   const port = numberOption(values, 'port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
-  const place = { ...placeOf(args), members: textOption(values, 'members') };
+  const place = { ...gatewayPaths(args), members: textOption(values, 'members') };
   const backend = await createNativeBackend();
   const { homes, leftOut } = await openEnrolments({ ...place, backend });
   const say = (event: string, facts: object): void => io.err(`${JSON.stringify({ event, ...facts })}\n`);
-  for (const { name, error } of leftOut) say('left-out', { enrolment: name, ...failureOf(error) });
+  for (const { name, error } of leftOut) say('left-out', { enrolment: name, ...failureLogFields(error) });
   const gateway = new Gateway({
     homes,
     leftOut: leftOut.map(({ name }) => name),
@@ -87,10 +89,10 @@ async function run(args: CommandArgs): Promise<ExitCode> {
     ...(mqttUrl === undefined ? {} : { mqttUrl }),
     ...(segmentSeconds === undefined ? {} : { segmentMs: segmentSeconds * 1000 }),
     ...(quietMinutes === undefined ? {} : { quietMs: quietMinutes * 60_000 }),
-    open: (name) => openGatewayHome({ ...place, backend, name }),
+    open: (name) => openGatewayEnrolment({ ...place, backend, name }),
     onEnrolment: ({ kind, ...facts }) =>
-      say(kind, 'error' in facts ? { enrolment: facts.enrolment, ...failureOf(facts.error) } : facts),
-    onFailure: (error, enrolment) => say('failure', { enrolment, ...failureOf(error) }),
+      say(kind, 'error' in facts ? { enrolment: facts.enrolment, ...failureLogFields(facts.error) } : facts),
+    onFailure: (error, enrolment) => say('failure', { enrolment, ...failureLogFields(error) }),
   });
   const opened = await gateway.start();
   const enrolments = homes.map(({ name }) => name);
@@ -105,23 +107,24 @@ async function run(args: CommandArgs): Promise<ExitCode> {
 }
 
 /** Code and facts of a failure of ours; of any other its message, which comes from this machine. */
-function failureOf(error: unknown): { code: string; message: string } {
+function failureLogFields(error: unknown): { code: string; message: string } {
   const code = error instanceof Error && 'code' in error ? String(error.code) : 'internal';
   return { code, message: error instanceof Error ? error.message : '' };
 }
 
 /** The secrets of an enrolment's sources, as often as they were withdrawn. */
 async function openSecrets(args: CommandArgs) {
-  const [{ addressOf, openGatewayHome, SourceEpochs, SourceSecrets }, { createNativeBackend }] = await load();
+  const [{ sourceAddress, openGatewayEnrolment, SourceEpochs, SourceSecrets }, { createNativeBackend }] =
+    await load();
   const name = enrolmentOption(args);
-  const home = await openGatewayHome({
-    ...placeOf(args),
+  const home = await openGatewayEnrolment({
+    ...gatewayPaths(args),
     ...(name === undefined ? {} : { name }),
     backend: await createNativeBackend(),
   });
   const epochs = new SourceEpochs(home.directory, home.keys.root);
   const secrets = new SourceSecrets(home.keys.root, (source) => epochs.epochOf(source));
-  return { epochs, secrets, address: (source: string) => addressOf(home.name, source) };
+  return { epochs, secrets, address: (source: string) => sourceAddress(home.name, source) };
 }
 
 function sourceName({ values }: CommandArgs): string {
@@ -132,11 +135,13 @@ function sourceName({ values }: CommandArgs): string {
 
 async function source(args: CommandArgs): Promise<ExitCode> {
   const name = sourceName(args);
-  const [{ readingsTopic, sealMessage }] = await load();
+  const [{ readingsTopic, authenticateMqttMessage }] = await load();
   const { secrets, address } = await openSecrets(args);
   const [secret, topic] = [secrets.secretOf(name), readingsTopic(address(name))];
   // Without a reading: what a device's code is checked against writes nothing when somebody sends it.
-  const example = Buffer.from(sealMessage(secret, topic, Buffer.from('{"readings":[]}'))).toString();
+  const example = Buffer.from(
+    authenticateMqttMessage(secret, topic, Buffer.from('{"readings":[]}')),
+  ).toString();
   const line = { source: address(name), secret, topic, example };
   args.io.out(`${JSON.stringify(line)}\n`);
   return EXIT.ok;
@@ -186,10 +191,10 @@ const countOf = (readings: number): string =>
 
 async function simulate(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const { runLoad } = await import('#client/gateway');
+  const { runGatewayLoad } = await import('#client/gateway');
   const { secrets, address } = await openSecrets(args);
   const port = numberOption(values, 'port', { min: 1, max: 65_535 }) ?? PORT_DEFAULT;
-  const report = await runLoad({
+  const report = await runGatewayLoad({
     url: `http://127.0.0.1:${port}`,
     secretOf: (name) => secrets.secretOf(name),
     addressOf: address,
@@ -204,10 +209,10 @@ async function simulate(args: CommandArgs): Promise<ExitCode> {
   return report.accepted === report.sent ? EXIT.ok : EXIT.degraded;
 }
 
-const VERBS: Readonly<Record<string, (args: CommandArgs) => Promise<ExitCode>>> = {
-  invite,
+const SUBCOMMANDS: Readonly<Record<string, (args: CommandArgs) => Promise<ExitCode>>> = {
+  invite: inviteGateway,
   enrol,
-  admit,
+  admit: admitGateway,
   list,
   run,
   source,
@@ -276,7 +281,7 @@ writes. Over MQTT the answer of the gateway is on phr/<source>/answers: a device
   positionals: { min: 1, max: 1 },
   async run(args) {
     const [verb = ''] = args.positionals;
-    const step = Object.hasOwn(VERBS, verb) ? VERBS[verb] : undefined;
+    const step = Object.hasOwn(SUBCOMMANDS, verb) ? SUBCOMMANDS[verb] : undefined;
     if (step === undefined) throw new UsageError(`no step "${verb.slice(0, 32)}"`);
     return await step(args);
   },

@@ -8,9 +8,9 @@ import type { Command } from '../command.ts';
 import { isDevnetName } from '../membership/genesis-file.ts';
 import {
   EntryError,
-  entrySchema,
-  fingerprintOf,
-  institutionOf,
+  institutionEntrySchema,
+  entryFingerprint,
+  institutionFromEntry,
   readJsonFile,
 } from '../membership/institution-entry.ts';
 import type { InstitutionEntry } from '../membership/institution-entry.ts';
@@ -50,7 +50,7 @@ entries: compare the chain id. The file is not secret. Every node's configuratio
     requiredOption(values, 'time');
     const timeMs = timeOption(values, 'time') ?? 0;
     if (timeMs < 0) throw new UsageError('--time takes a time after 1970');
-    const entries = positionals.map((file) => readJsonFile(resolve(io.cwd, file), entrySchema));
+    const entries = positionals.map((file) => readJsonFile(resolve(io.cwd, file), institutionEntrySchema));
     const network = requiredOption(values, 'network');
     requireCompatible(network, entries);
     const threshold = numberOption(values, 'threshold', { min: 1, max: entries.length });
@@ -62,7 +62,7 @@ entries: compare the chain id. The file is not secret. Every node's configuratio
         ...defaultParameters(entries.length),
         ...(threshold === undefined ? {} : { grantThresholdMin: threshold }),
       },
-      institutions: entries.map((entry) => institutionOf(nobleBackend, entry)),
+      institutions: entries.map((entry) => institutionFromEntry(nobleBackend, entry)),
     };
     requireDistinctAdministrators(entries);
     verifyGenesis(nobleBackend, genesis);
@@ -73,7 +73,7 @@ entries: compare the chain id. The file is not secret. Every node's configuratio
       io.out(`${JSON.stringify({ network, chainId, institutions: entries.map((entry) => entry.name) })}\n`);
     } else {
       io.out(`network   ${network}\nchain id  ${chainId}\n`);
-      for (const entry of entries) io.out(`${entry.name.padEnd(9)} fingerprint ${fingerprintOf(entry)}\n`);
+      for (const entry of entries) io.out(`${entry.name.padEnd(9)} fingerprint ${entryFingerprint(entry)}\n`);
     }
     return EXIT.ok;
   },

@@ -12,12 +12,12 @@ import {
   numberOption,
   requiredOption,
   textOption,
-  textsOption,
+  textListOption,
 } from '../command.ts';
 import type { Command, OptionValues } from '../command.ts';
 import {
-  entryOf,
-  fingerprintOf,
+  createInstitutionEntry,
+  entryFingerprint,
   publicKeysTextSchema,
   readJsonFile,
 } from '../membership/institution-entry.ts';
@@ -68,10 +68,10 @@ check the fingerprint over a separate channel, for example by telephone.
   async run({ values, io }) {
     const directory = resolve(io.cwd, requiredOption(values, 'dir'));
     const devnet = flagOption(values, 'devnet');
-    const listen = orDefault(textsOption(values, 'listen'), [
+    const listen = orDefault(textListOption(values, 'listen'), [
       `/ip4/${devnet ? '127.0.0.1' : '0.0.0.0'}/tcp/${PEER_PORT_DEFAULT}`,
     ]);
-    const addresses = orDefault(textsOption(values, 'announce'), listen);
+    const addresses = orDefault(textListOption(values, 'announce'), listen);
     if (addresses.some((address) => /^0\.0\.0\.0$|^::$/.test(parseListenAddress(address)?.host ?? ''))) {
       throw new UsageError(
         '--announce is missing: others cannot reach a node under the address it listens on',
@@ -82,22 +82,29 @@ check the fingerprint over a separate channel, for example by telephone.
     const input: ConfigInput = {
       name: requiredOption(values, 'name'),
       listen,
-      api: { port: apiPort, ...pagesOf(values, io.cwd) },
+      api: { port: apiPort, ...tlsOptions(values, io.cwd) },
       ...(monitorPort === 0 ? {} : { monitor: { port: monitorPort } }),
       ...(devnet ? { devnet } : {}),
     };
     parseConfig(input, directory);
-    const administrators = textsOption(values, 'administrator').map((file) =>
+    const administrators = textListOption(values, 'administrator').map((file) =>
       readJsonFile(resolve(io.cwd, file), publicKeysTextSchema),
     );
     const configFile = join(directory, 'config.json');
     if (existsSync(configFile)) throw new UsageError(`${configFile} is there already`);
 
-    const { peerIdOf } = await import('#node/network');
+    const { peerIdFromSeed } = await import('#node/network');
     const root = new Uint8Array(randomBytes(ROOT_BYTES));
     const keys = deriveNodeKeys(nobleBackend, root);
-    const peerId = await peerIdOf(keys.peerSeed);
-    const entry = entryOf({ name: input.name, devnet, keys, peerId, addresses, administrators });
+    const peerId = await peerIdFromSeed(keys.peerSeed);
+    const entry = createInstitutionEntry({
+      name: input.name,
+      devnet,
+      keys,
+      peerId,
+      addresses,
+      administrators,
+    });
 
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     createNodeKeyFile(join(directory, 'node.key'), { root, devnet });
@@ -108,7 +115,7 @@ check the fingerprint over a separate channel, for example by telephone.
       io.out(
         `${join(directory, 'node.key')}          the node's key: back it up, show it to nobody\n` +
           `${configFile}       expects genesis.cbor beside it\n` +
-          `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${fingerprintOf(entry)}\n`,
+          `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${entryFingerprint(entry)}\n`,
       );
     }
     return EXIT.ok;
@@ -116,7 +123,7 @@ check the fingerprint over a separate channel, for example by telephone.
 };
 
 /** Who speaks TLS for the pages, where they have a public name. */
-function pagesOf(values: OptionValues, cwd: string): Partial<ConfigInput['api']> {
+function tlsOptions(values: OptionValues, cwd: string): Partial<ConfigInput['api']> {
   const publicOrigin = textOption(values, 'public-origin');
   const files = [textOption(values, 'certificate'), textOption(values, 'certificate-key')];
   const [certificate, key] = files.map((file) => file && resolve(cwd, file));

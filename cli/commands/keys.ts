@@ -13,7 +13,7 @@ import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../com
 import type { Command } from '../command.ts';
 import { publicKeysToText } from '../membership/institution-entry.ts';
 import { PASSPHRASE_CHARACTERS_MIN, readPassphrase } from '../files/passphrase-file.ts';
-import { readText } from '../files/small-file.ts';
+import { readSmallTextFile } from '../files/small-file.ts';
 
 const ROOT_BYTES = 32;
 
@@ -51,7 +51,7 @@ over an account with a code that somebody gave you, use "phr replace-keys" inste
     const root =
       codeFile === undefined
         ? new Uint8Array(randomBytes(ROOT_BYTES))
-        : rootFromRecoveryCode(readText(resolve(io.cwd, codeFile)).split(/\r?\n/)[0] ?? '');
+        : rootFromRecoveryCode(readSmallTextFile(resolve(io.cwd, codeFile)).split(/\r?\n/)[0] ?? '');
     const keys = derivePersonKeys(nobleBackend, root);
     writeFileSync(keystoreFile, await wrapRoot({ root, passphrase }), { flag: 'wx', mode: 0o600 });
     writeFileSync(publicFile, `${JSON.stringify(publicKeysToText(keys.publicKeys), undefined, 2)}\n`);

@@ -4,30 +4,34 @@ import { deriveNodeKeys, fromHex, nobleBackend, toHex } from '#crypto';
 import { decodeGenesis, membershipMajority, RULES_KNOWN } from '#consensus/ledger';
 import type { Ballot, InstitutionEntry, Proposal, RuleChange, RulesProposal } from '#consensus/ledger';
 import type { ConsortiumView, NodeStatus, PhrClient } from '#client/sdk';
-import { admissionFrom, applicationOf, applicationSchema } from '../membership/application.ts';
+import {
+  admissionFromApplication,
+  createMemberApplication,
+  applicationSchema,
+} from '../membership/application.ts';
 import { EXIT, flagOption, numberOption, requiredOption, UsageError } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
 import { readGenesisFile } from '../membership/genesis-file.ts';
-import { entrySchema, fingerprintOf, readJsonFile } from '../membership/institution-entry.ts';
+import { institutionEntrySchema, entryFingerprint, readJsonFile } from '../membership/institution-entry.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
 import { rulesRows } from './status.ts';
-import { runVerb, wordsOf } from '../subcommands.ts';
-import type { Verbs } from '../subcommands.ts';
+import { runSubcommand, subcommandNames } from '../subcommands.ts';
+import type { Subcommands } from '../subcommands.ts';
 
 /** A change is stated for so many blocks ahead unless the proposer says otherwise. */
-const AHEAD_HEIGHTS_DEFAULT = 16;
+const ACTIVATION_DELAY_BLOCKS = 16;
 
 /** At the applicant: signs its entry for the network. No node is asked. */
 function apply({ values, io }: CommandArgs): ExitCode {
   const directory = resolve(io.cwd, requiredOption(values, 'dir'));
   const genesis = decodeGenesis(readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis'))));
-  const entry = readJsonFile(join(directory, 'institution.json'), entrySchema);
+  const entry = readJsonFile(join(directory, 'institution.json'), institutionEntrySchema);
   const keys = deriveNodeKeys(nobleBackend, readNodeKeyFile(join(directory, 'node.key')).root);
-  const application = applicationOf(nobleBackend, { genesis, entry, keys, nowMs: Date.now() });
+  const application = createMemberApplication(nobleBackend, { genesis, entry, keys, nowMs: Date.now() });
   const out = resolve(io.cwd, requiredOption(values, 'out'));
   writeFileSync(out, `${JSON.stringify(application, undefined, 2)}\n`, { flag: 'wx' });
-  const [node, fingerprint] = [toHex(keys.id), fingerprintOf(entry)];
+  const [node, fingerprint] = [toHex(keys.id), entryFingerprint(entry)];
   if (flagOption(values, 'json')) io.out(`${JSON.stringify({ name: entry.name, node, fingerprint })}\n`);
   else
     io.out(
@@ -58,14 +62,14 @@ async function list({ values, io }: CommandArgs): Promise<ExitCode> {
 async function admit({ values, io }: CommandArgs): Promise<ExitCode> {
   const application = readJsonFile(resolve(io.cwd, requiredOption(values, 'application')), applicationSchema);
   const client = await connectPerson({ values, io });
-  const admission = admissionFrom(nobleBackend, client.genesis, application);
-  const fingerprint = fingerprintOf(application.entry);
+  const admission = admissionFromApplication(nobleBackend, client.genesis, application);
+  const fingerprint = entryFingerprint(application.entry);
   const said = requiredOption(values, 'fingerprint').replaceAll(/[ :-]/g, '').toLowerCase();
   if (said !== fingerprint)
     throw new UsageError(`the application has another fingerprint than --fingerprint: ${fingerprint}`);
   const fromHeight = await heightOf(client, values, io.signal);
   const { hash } = await client.consortium.admit({ ...admission, fromHeight }, { signal: io.signal });
-  return proposed({ values, io }, hash, `admit ${application.entry.name}`, fromHeight);
+  return printProposal({ values, io }, hash, `admit ${application.entry.name}`, fromHeight);
 }
 
 async function remove({ values, io }: CommandArgs): Promise<ExitCode> {
@@ -76,18 +80,18 @@ async function remove({ values, io }: CommandArgs): Promise<ExitCode> {
   const [member] = found;
   if (member === undefined || found.length > 1)
     throw new UsageError(`--institution names ${found.length} members: give the node id`);
-  if (!(await maySpare(client, member.id, { values, io }))) return EXIT.error;
+  if (!(await checkRemovalImpact(client, member.id, { values, io }))) return EXIT.error;
   const fromHeight = await heightOf(client, values, io.signal);
   const body = { institution: member.id, fromHeight };
   const { hash } = await client.consortium.remove(body, { signal: io.signal });
-  return proposed({ values, io }, hash, `remove ${member.name}`, fromHeight);
+  return printProposal({ values, io }, hash, `remove ${member.name}`, fromHeight);
 }
 
 /**
  * Counts what a departure would cost people, and says it. The ledger itself refuses the deciding voice only once rules of
  * version 2 are in force.
  */
-async function maySpare(
+async function checkRemovalImpact(
   client: PhrClient,
   institution: Uint8Array,
   { values, io }: Pick<CommandArgs, 'values' | 'io'>,
@@ -95,17 +99,17 @@ async function maySpare(
   const { waiting, needingAll } = await client.consortium.departure(institution, { signal: io.signal });
   if (needingAll > 0)
     io.err(
-      `${counted(needingAll)} made so that every institution is needed, and ends when any of them leaves: ` +
+      `${pluralize(needingAll)} made so that every institution is needed, and ends when any of them leaves: ` +
         'who made it has to make it again.\n',
     );
   if (waiting === 0) return true;
-  const what = `${counted(waiting)} still on the way to the present members and would be lost if this one left now.`;
+  const what = `${pluralize(waiting)} still on the way to the present members and would be lost if this one left now.`;
   if (flagOption(values, 'anyway')) io.err(`${what}\n`);
   else io.err(`${what} Nothing was sent. Try again in some minutes, or give --anyway.\n`);
   return flagOption(values, 'anyway');
 }
 
-const counted = (n: number): string => (n === 1 ? '1 grant or deposit is' : `${n} grants and deposits are`);
+const pluralize = (n: number): string => (n === 1 ? '1 grant or deposit is' : `${n} grants and deposits are`);
 
 async function vote({ values, io }: CommandArgs): Promise<ExitCode> {
   const client = await connectPerson({ values, io });
@@ -114,7 +118,8 @@ async function vote({ values, io }: CommandArgs): Promise<ExitCode> {
   const wanted = (await client.consortium.proposals({ signal: io.signal })).find(
     ({ id, kind }) => kind === 'remove' && toHex(id) === text,
   );
-  const isSpared = wanted === undefined || (await maySpare(client, wanted.institution, { values, io }));
+  const isSpared =
+    wanted === undefined || (await checkRemovalImpact(client, wanted.institution, { values, io }));
   if (!isSpared) return EXIT.error;
   const { proposal, rulesProposal } = await client.consortium.vote(fromHex(text), { signal: io.signal });
   if (rulesProposal !== undefined) {
@@ -130,12 +135,12 @@ async function vote({ values, io }: CommandArgs): Promise<ExitCode> {
 }
 
 /** Proposes that the ledger goes on by newer rules, once every node that has to has said that it knows them. */
-async function adopt({ values, io }: CommandArgs): Promise<ExitCode> {
+async function proposeRulesUpgrade({ values, io }: CommandArgs): Promise<ExitCode> {
   const client = await connectPerson({ values, io });
   const version = numberOption(values, 'rules', { min: 2, max: 65_535 }) ?? RULES_KNOWN;
   const fromHeight = await heightOf(client, values, io.signal);
   const { hash } = await client.consortium.proposeRules({ version, fromHeight }, { signal: io.signal });
-  return proposed({ values, io }, hash, `rules version ${version}`, fromHeight);
+  return printProposal({ values, io }, hash, `rules version ${version}`, fromHeight);
 }
 
 async function heightOf(
@@ -144,10 +149,10 @@ async function heightOf(
   signal: AbortSignal,
 ): Promise<number> {
   const stated = numberOption(values, 'from-height', { min: 1, max: 999_999_999 });
-  return stated ?? (await client.head({ signal })).height + AHEAD_HEIGHTS_DEFAULT;
+  return stated ?? (await client.head({ signal })).height + ACTIVATION_DELAY_BLOCKS;
 }
 
-function proposed(
+function printProposal(
   { values, io }: Pick<CommandArgs, 'values' | 'io'>,
   hash: Uint8Array,
   what: string,
@@ -232,19 +237,19 @@ function rulesText({ proposals, status }: RulesView): string {
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-const VERBS: Verbs = {
+const SUBCOMMANDS: Subcommands = {
   list,
   apply,
   admit,
   remove,
-  adopt,
+  adopt: proposeRulesUpgrade,
   vote,
 };
 
 export const memberCommand: Command = {
   name: 'member',
   summary: 'see who belongs to the network, apply to it, and decide who joins and leaves',
-  usage: `<${wordsOf(VERBS)}> ${PERSON_USAGE} [options]`,
+  usage: `<${subcommandNames(SUBCOMMANDS)}> ${PERSON_USAGE} [options]`,
   help: `
 Two administrators each of more than two thirds of the institutions decide who joins and leaves, one change at a time.
 docs/GENESIS.md says who does what, and what each one checks. When a change is in force, the nodes share the grants
@@ -260,7 +265,7 @@ again among the present members by themselves: a lost member is replaced by admi
           unless you name one; "list" shows whose node is not ready for it
   vote    agree: --proposal <id>
 
-  --from-height <n>          first height of the change (default ${AHEAD_HEIGHTS_DEFAULT} ahead); later when the decision comes too late
+  --from-height <n>          first height of the change (default ${ACTIVATION_DELAY_BLOCKS} ahead); later when the decision comes too late
   --json                     the answer as one line of JSON${PERSON_HELP}`,
   options: {
     ...PERSON_OPTIONS,
@@ -277,5 +282,5 @@ again among the present members by themselves: a lost member is replaced by admi
     json: { type: 'boolean' },
   },
   positionals: { min: 1, max: 1 },
-  run: (args) => runVerb(VERBS, args),
+  run: (args) => runSubcommand(SUBCOMMANDS, args),
 };

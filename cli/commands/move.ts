@@ -3,18 +3,18 @@ import type { PhrClient } from '#client/sdk';
 import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
-import { runVerb, wordsOf } from '../subcommands.ts';
-import type { Verbs } from '../subcommands.ts';
+import { runSubcommand, subcommandNames } from '../subcommands.ts';
+import type { Subcommands } from '../subcommands.ts';
 
-type Step = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
+type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 
-const said = ({ values, io }: CommandArgs, facts: object, text: string): ExitCode => {
+const printResult = ({ values, io }: CommandArgs, facts: object, text: string): ExitCode => {
   io.out(flagOption(values, 'json') ? `${JSON.stringify(facts)}\n` : `${text}\n`);
   return EXIT.ok;
 };
 
 /** The member of that name or node id. @throws UsageError */
-async function memberOf(client: PhrClient, wanted: string, signal: AbortSignal): Promise<Uint8Array> {
+async function findMember(client: PhrClient, wanted: string, signal: AbortSignal): Promise<Uint8Array> {
   const { members } = await client.consortium.view({ signal });
   const found = members.filter(({ id, name }) => name === wanted || toHex(id) === wanted);
   const [member] = found;
@@ -24,19 +24,20 @@ async function memberOf(client: PhrClient, wanted: string, signal: AbortSignal):
 }
 
 /** By the patient: to another institution, or back to where she is. */
-export const askToMove: Step = async (client, args) => {
+export const runMoveRequest: MoveSubcommand = async (client, args) => {
   const { values, io } = args;
-  const home = await memberOf(client, requiredOption(values, 'home'), io.signal);
+  const home = await findMember(client, requiredOption(values, 'home'), io.signal);
   const { height } = await client.people.move({ home }, { signal: io.signal });
   const move = await client.people.moveOf(client.keys.id, { signal: io.signal });
-  if (move === undefined) return said(args, { height, home: null }, 'taken back: you stay where you are');
+  if (move === undefined)
+    return printResult(args, { height, home: null }, 'taken back: you stay where you are');
   const from = new Date(move.receiveFromMs).toISOString();
   const text = `asked; it can receive you from ${from} on, or at once when your home belongs no more`;
-  return said(args, { height, home: toHex(home), receiveFrom: from }, text);
+  return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
 
 /** By an administrator: who asks her institution. */
-export const listMoves: Step = async (client, args) => {
+export const runMoveList: MoveSubcommand = async (client, args) => {
   const { signal } = args.io;
   const self = await client.people.myself({ signal });
   const moves = self === undefined ? [] : await client.people.moving(self.home, { signal });
@@ -46,11 +47,15 @@ export const listMoves: Step = async (client, args) => {
     receiveFrom: new Date(receiveFromMs).toISOString(),
   }));
   const texts = lines.map((one) => `${one.person}  from ${one.from.slice(0, 16)}  ${one.receiveFrom}`);
-  return said(args, lines, texts.length === 0 ? 'nobody asks to move here (proven)' : texts.join('\n'));
+  return printResult(
+    args,
+    lines,
+    texts.length === 0 ? 'nobody asks to move here (proven)' : texts.join('\n'),
+  );
 };
 
 /** By an administrator, who has seen a document; with its names and birthday the patient is found again elsewhere. */
-export const receiveMoved: Step = async (client, args) => {
+export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const { values, io } = args;
   const text = requiredOption(values, 'person');
   if (!/^[0-9a-f]{64}$/.test(text)) throw new UsageError('--person takes 64 hexadecimal digits');
@@ -73,24 +78,24 @@ export const receiveMoved: Step = async (client, args) => {
     throw new UsageError(`registered already as ${matches.join(', ')}: look at it, then say --yes`);
   const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
   const { height } = await client.people.receive(person, { signal: io.signal, ...identifiers });
-  return said(args, { height, person: text, matches }, `she belongs here from block ${height} on`);
+  return printResult(args, { height, person: text, matches }, `she belongs here from block ${height} on`);
 };
 
-const connected =
-  (step: Step) =>
+const withConnectedPerson =
+  (step: MoveSubcommand) =>
   async (args: CommandArgs): Promise<ExitCode> =>
     await step(await connectPerson(args), args);
 
-const VERBS: Verbs = {
-  ask: connected(askToMove),
-  list: connected(listMoves),
-  receive: connected(receiveMoved),
+const SUBCOMMANDS: Subcommands = {
+  ask: withConnectedPerson(runMoveRequest),
+  list: withConnectedPerson(runMoveList),
+  receive: withConnectedPerson(runMoveReceive),
 };
 
 export const moveCommand: Command = {
   name: 'move',
   summary: 'move a patient to another institution',
-  usage: `<${wordsOf(VERBS)}> ${PERSON_USAGE} [options]`,
+  usage: `<${subcommandNames(SUBCOMMANDS)}> ${PERSON_USAGE} [options]`,
   help: `
 A patient keeps keys, records, grants and doctors. What changes is whose administrators approve, assign and recover
 for them. The present home has three days to object by suspending them; one that belongs no more has no say.
@@ -113,5 +118,5 @@ for them. The present home has three days to object by suspending them; one that
     json: { type: 'boolean' },
   },
   positionals: { min: 1, max: 1 },
-  run: (args) => runVerb(VERBS, args),
+  run: (args) => runSubcommand(SUBCOMMANDS, args),
 };

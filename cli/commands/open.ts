@@ -1,17 +1,17 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { filesIn } from '#client/sdk';
+import { listAttachedFiles } from '#client/sdk';
 import type { AttachedFile, CallOptions, PhrClient, SearchGap } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
-import { writeWhole } from './export/run.ts';
+import { writeFileAtomically } from './export/run.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
-import { displayOf, progressLine } from '../terminal/progress.ts';
-import { gapWarning, idOption, monthsOf } from '../filter-options.ts';
-import { memoryPeakBytes } from '../terminal/peak-memory.ts';
+import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
+import { gapWarning, idOption, monthRangeOption } from '../filter-options.ts';
+import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
-const PATIENCE_MS = 5 * 60_000;
+const RETRY_TIMEOUT_MS = 5 * 60_000;
 
 export const openCommand: Command = {
   name: 'open',
@@ -56,43 +56,43 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   if (out !== undefined && existsSync(out)) throw new UsageError('--out is there already');
   const [patient, grant] = [idOption(values, 'patient'), idOption(values, 'grant')];
   if (patient && grant) throw new UsageError('--patient and --grant exclude each other');
-  const when = monthsOf(values, Date.now());
+  const when = monthRangeOption(values, Date.now());
   const isJson = flagOption(values, 'json');
   const client = await connectPerson(args);
   const owner: Owner = { patient: patient ?? client.keys.id, grant };
-  const options: CallOptions = { signal: io.signal, patienceMs: PATIENCE_MS };
+  const options: CallOptions = { signal: io.signal, patienceMs: RETRY_TIMEOUT_MS };
   const { files, gap } = await listFiles(client, owner, when, options);
   const found = files.find(({ file }) => file === wanted);
   if (gap !== undefined && found === undefined) io.err(gapWarning(gap));
   if (out === undefined) {
-    for (const file of files) io.out(isJson ? `${JSON.stringify(file)}\n` : lineOf(file));
+    for (const file of files) io.out(isJson ? `${JSON.stringify(file)}\n` : formatFileRow(file));
     return EXIT.ok;
   }
   if (found === undefined) throw new UsageError('no such file in these months');
   const begun = performance.now();
-  const display = displayOf(io, isJson);
+  const display = createProgressDisplay(io, isJson);
   try {
     const stored = await (grant
       ? client.files.openShared({ ...found, grant }, options)
       : client.files.open({ ...found, patient: owner.patient }, options));
-    await writeWhole(out, async (write) => {
+    await writeFileAtomically(out, async (write) => {
       let done = 0;
       for await (const piece of stored.pieces()) {
         write(piece);
         done += piece.length;
-        display.show(() => progressLine(done, stored.size, found.title));
+        display.show(() => formatProgressLine(done, stored.size, found.title));
       }
     });
   } finally {
     display.end();
   }
   const ms = Math.round(performance.now() - begun);
-  const rssBytes = memoryPeakBytes();
+  const rssBytes = peakMemoryBytes();
   io.out(isJson ? `${JSON.stringify({ ...found, ms, rssBytes })}\n` : `${found.size} bytes written\n`);
   return EXIT.ok;
 }
 
-const lineOf = ({ file, title, size, month }: AttachedFile): string =>
+const formatFileRow = ({ file, title, size, month }: AttachedFile): string =>
   `${file}  ${month.padEnd(7)}  ${String(size).padStart(12)}  ${title}\n`;
 
 /** What the DocumentReferences of the record name as a file, newest first. */
@@ -105,8 +105,11 @@ async function listFiles(
   const wanted = { keywords: 'type:DocumentReference', ...when };
   if (grant) {
     const { hits, gap } = await client.sharing.search({ grant, ...wanted }, options);
-    return { files: filesIn((await client.sharing.openShared({ grant, hits }, options)).records), gap };
+    return {
+      files: listAttachedFiles((await client.sharing.openShared({ grant, hits }, options)).records),
+      gap,
+    };
   }
   const { hits, gap } = await client.records.search({ patient, categories: CATEGORIES, ...wanted }, options);
-  return { files: filesIn(await client.records.openAll(hits, options)), gap };
+  return { files: listAttachedFiles(await client.records.openAll(hits, options)), gap };
 }

@@ -1,33 +1,36 @@
 import { resolve } from 'node:path';
 import {
   bannerLines,
-  bannerOf,
-  curveLines,
-  emergencyLines,
-  ENGLISH,
-  listLines,
-  othersIn,
-  phraseText,
-  recordContextOf,
-  summaryLines,
-  valueLines,
+  buildPatientBanner,
+  trendLines,
+  emergencyViewLines,
+  ENGLISH_DISPLAY_MESSAGES,
+  resourceListLines,
+  otherSubjects,
+  renderPhrase,
+  createRecordContext,
+  patientSummaryLines,
+  latestValueLines,
 } from '#client/clinical';
-import type { RecordContext, Wording } from '#client/clinical';
+import type { RecordContext, DisplayMessages } from '#client/clinical';
 import { EXIT, flagOption, textOption, UsageError } from '../command.ts';
 import type { CliIo, Command, CommandArgs, ExitCode } from '../command.ts';
-import { FileFault, faultText, readFhirFile } from '../files/fhir-file.ts';
+import { FhirFileError, formatFhirFileError, readFhirFile } from '../files/fhir-file.ts';
 import type { FhirFile } from '../files/fhir-file.ts';
 
-type Print = (context: RecordContext, words: Wording) => string[];
+type Print = (context: RecordContext, words: DisplayMessages) => string[];
 
 /** What people see of a record, by the place where they see it. */
 const VIEWS: Readonly<Record<string, { readonly title: string; readonly print: Print }>> = {
-  banner: { title: 'Above every page', print: (context, words) => bannerLines(bannerOf(context), words) },
-  list: { title: 'In the list', print: listLines },
-  values: { title: 'Newest values', print: valueLines },
-  curve: { title: 'In curves', print: curveLines },
-  emergency: { title: 'In an emergency', print: emergencyLines },
-  summary: { title: 'In the patient summary', print: summaryLines },
+  banner: {
+    title: 'Above every page',
+    print: (context, words) => bannerLines(buildPatientBanner(context), words),
+  },
+  list: { title: 'In the list', print: resourceListLines },
+  values: { title: 'Newest values', print: latestValueLines },
+  curve: { title: 'In curves', print: trendLines },
+  emergency: { title: 'In an emergency', print: emergencyViewLines },
+  summary: { title: 'In the patient summary', print: patientSummaryLines },
 };
 const NAMES = Object.keys(VIEWS);
 
@@ -59,20 +62,22 @@ async function readFiles({ values, positionals, io }: CommandArgs): Promise<Exit
   for (const [i, name] of positionals.entries()) {
     try {
       const file = await readFhirFile(resolve(io.cwd, name));
-      const context = recordContextOf(file.resources, { nowMs, urls: file.urls, isOneSource: true });
-      const lines = views.map((view) => [view, VIEWS[view]?.print(context, ENGLISH) ?? []] as const);
+      const context = createRecordContext(file.resources, { nowMs, urls: file.urls, isOneSource: true });
+      const lines = views.map(
+        (view) => [view, VIEWS[view]?.print(context, ENGLISH_DISPLAY_MESSAGES) ?? []] as const,
+      );
       io.out(
         isJson
           ? `${JSON.stringify({ file: name, ...Object.fromEntries(lines) })}\n`
           : textOf(name, lines, i, positionals.length),
       );
-      tellOthers(name, context, io);
-      isWhole = tellFaults(name, file, io) && isWhole;
+      warnAboutOtherPatients(name, context, io);
+      isWhole = warnAboutHiddenContent(name, file, io) && isWhole;
     } catch (error) {
-      if (!(error instanceof FileFault)) throw error;
+      if (!(error instanceof FhirFileError)) throw error;
       isWhole = false;
       if (isJson) io.out(`${JSON.stringify({ file: name, error: error.message })}\n`);
-      io.err(`${faultText(name, error)}\n`);
+      io.err(`${formatFhirFileError(name, error)}\n`);
     }
   }
   return isWhole ? EXIT.ok : EXIT.error;
@@ -110,11 +115,11 @@ function textOf(
 }
 
 /** A file of a birth, or of a ward: what is about others stands in the list under their names, and in no other view. */
-function tellOthers(name: string, context: RecordContext, io: CliIo): void {
-  const others = othersIn(context);
+function warnAboutOtherPatients(name: string, context: RecordContext, io: CliIo): void {
+  const others = otherSubjects(context);
   if (others.length === 0) return;
   const count = others.reduce((sum, other) => sum + other.count, 0);
-  const names = others.slice(0, 5).map(({ who }) => phraseText(who, ENGLISH));
+  const names = others.slice(0, 5).map(({ who }) => renderPhrase(who, ENGLISH_DISPLAY_MESSAGES));
   const more = others.length > 5 ? ` and ${others.length - 5} more` : '';
   io.err(
     `${name}: ${count} of its records ${count === 1 ? 'is' : 'are'} about somebody else: ${names.join(', ')}${more}\n`,
@@ -122,7 +127,11 @@ function tellOthers(name: string, context: RecordContext, io: CliIo): void {
 }
 
 /** Says what of a file is not shown; false when something is not. */
-function tellFaults(name: string, { badLines, brokenLine, deleted }: FhirFile, io: CliIo): boolean {
+function warnAboutHiddenContent(
+  name: string,
+  { badLines, brokenLine, deleted }: FhirFile,
+  io: CliIo,
+): boolean {
   if (deleted > 0)
     io.err(
       `${name}: not shown, because they were deleted: ${deleted} ${deleted === 1 ? 'entry' : 'entries'}\n`,

@@ -7,7 +7,7 @@ import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../com
 import type { Command, CommandArgs } from '../command.ts';
 import { PASSPHRASE_CHARACTERS_MIN, readPassphrase } from '../files/passphrase-file.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
-import { readText, writeNew } from '../files/small-file.ts';
+import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 
 /** By `facts.what` of the errors with which a replacement is refused before anything changes. */
 const REFUSALS: Readonly<Record<string, string>> = {
@@ -56,7 +56,7 @@ ${PERSON_HELP}
       : await connectPerson({ values, io });
     const recoveryCode = isResumed ? codeIn(codeFile) : newRecoveryCode(client.backend);
     if (isResumed) io.err('Resuming the replacement whose recovery code is in --code-out.\n');
-    else writeNew(codeFile, `${recoveryCode}\n`);
+    else writeNewPrivateFile(codeFile, `${recoveryCode}\n`);
     if (keystore !== undefined) await writeKeystore(resolve(io.cwd, keystore), recoveryCode, passphrase);
     const credential = name === undefined ? undefined : { name, passphrase };
     const replaced = await client.rotation
@@ -79,7 +79,7 @@ ${PERSON_HELP}
   },
 };
 
-const codeIn = (file: string): string => readText(file).split(/\r?\n/)[0] ?? '';
+const codeIn = (file: string): string => readSmallTextFile(file).split(/\r?\n/)[0] ?? '';
 
 /** With the old credential while it still opens the account, and otherwise with the new code. */
 async function reconnect(args: Pick<CommandArgs, 'values' | 'io'>, codeFile: string): Promise<PhrClient> {
@@ -104,7 +104,7 @@ async function reconnect(args: Pick<CommandArgs, 'values' | 'io'>, codeFile: str
 /** A keystore of an interrupted run is kept; any other file is left alone. */
 async function writeKeystore(file: string, recoveryCode: string, passphrase: string): Promise<void> {
   const root = rootFromRecoveryCode(recoveryCode);
-  if (!existsSync(file)) return writeNew(file, await wrapRoot({ root, passphrase }));
+  if (!existsSync(file)) return writeNewPrivateFile(file, await wrapRoot({ root, passphrase }));
   const found = await unwrapRoot({ wrapped: readFileSync(file), passphrase }).catch(() => undefined);
   if (found === undefined || !equalBytes(found, root))
     throw new UsageError('--out names a file that is there already: choose another name');

@@ -7,7 +7,7 @@ import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts'
 import { readNodeKeyFile } from '#node/node-key.ts';
 
 /** What a node is made of; the caller of `runCli` brings backend and logger. */
-export interface NodeParts {
+export interface NodeStartInputs {
   config: Config;
   /** Canonical genesis bytes. */
   genesis: Uint8Array;
@@ -23,7 +23,7 @@ export interface RunningNode {
   failure?: Promise<unknown>;
 }
 
-export type StartNode = (parts: NodeParts) => Promise<RunningNode>;
+export type StartNode = (parts: NodeStartInputs) => Promise<RunningNode>;
 
 /** How long a node may take to stop before the process ends without it. */
 export const STOP_TIMEOUT_MS = 2_500;
@@ -41,7 +41,7 @@ A genesis or key of a development network is refused unless the configuration sa
     options: { config: { type: 'string' } },
     positionals: { min: 0, max: 0 },
     async run({ values, io }) {
-      const parts = readNodeParts(resolve(io.cwd, requiredOption(values, 'config')));
+      const parts = readNodeStartInputs(resolve(io.cwd, requiredOption(values, 'config')));
       const node = await startNode(parts);
       // Started nodes own ports and locks, so a start that fails midway is stopped like any other.
       try {
@@ -54,7 +54,7 @@ A genesis or key of a development network is refused unless the configuration sa
         if (failed !== undefined) throw failed.reason;
         return EXIT.ok;
       } finally {
-        await withinTime(node.stop(), STOP_TIMEOUT_MS);
+        await withTimeout(node.stop(), STOP_TIMEOUT_MS);
       }
     },
   };
@@ -65,7 +65,7 @@ A genesis or key of a development network is refused unless the configuration sa
  *
  * @throws ConfigError, NodeKeyError, LedgerError
  */
-export function readNodeParts(configFile: string): NodeParts {
+export function readNodeStartInputs(configFile: string): NodeStartInputs {
   const config = loadConfig(configFile);
   const genesis = readGenesisFile(config.genesisFile);
   const key = readNodeKeyFile(config.nodeKeyFile);
@@ -79,7 +79,7 @@ function whenAborted(signal: AbortSignal): Promise<void> {
 }
 
 /** Waits for the work, but no longer than the limit: an operator's stop must end. */
-async function withinTime(work: Promise<void>, timeoutMs: number): Promise<void> {
+async function withTimeout(work: Promise<void>, timeoutMs: number): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const limit = new Promise<void>((done) => {
     timer = setTimeout(done, timeoutMs);

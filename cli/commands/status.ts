@@ -2,9 +2,9 @@ import { resolve } from 'node:path';
 import { loadConfig } from '#node/config';
 import { EXIT, flagOption, numberOption, requiredOption } from '../command.ts';
 import type { Command, ExitCode } from '../command.ts';
-import { certificateText } from './doctor/certificate.ts';
-import { LOST_TEXT } from './check/data-loss-messages.ts';
-import { apiUrlOf, readStatus } from '../fetch-status.ts';
+import { describeCertificateExpiry } from './doctor/certificate.ts';
+import { DATA_LOSS_MESSAGES } from './check/data-loss-messages.ts';
+import { localApiUrl, fetchNodeStatus } from '../fetch-status.ts';
 import type { CopyStatus, NodeStatus } from '#client/sdk';
 
 const TIMEOUT_MS_DEFAULT = 5_000;
@@ -26,7 +26,7 @@ has any more), 4 the node does not answer.
   async run({ values, io }) {
     const timeoutMs = numberOption(values, 'timeout', { min: 1, max: 600_000 }) ?? TIMEOUT_MS_DEFAULT;
     const config = loadConfig(resolve(io.cwd, requiredOption(values, 'config')));
-    const answer = await readStatus(apiUrlOf(config), timeoutMs, io.signal);
+    const answer = await fetchNodeStatus(localApiUrl(config), timeoutMs, io.signal);
     if (!answer.ok) {
       if (flagOption(values, 'json'))
         io.out(`${JSON.stringify({ name: config.name, unavailable: answer.reason })}\n`);
@@ -34,7 +34,7 @@ has any more), 4 the node does not answer.
       return EXIT.unavailable;
     }
     io.out(flagOption(values, 'json') ? `${JSON.stringify(answer.status)}\n` : statusText(answer.status));
-    return exitCodeOf(answer.status);
+    return exitCodeForStatus(answer.status);
   },
 };
 
@@ -64,7 +64,7 @@ export function rulesRows(status: NodeStatus): [string, string][] {
 /** Of the certificate for TLS, where the node serves one itself. */
 function certificateRows({ certificateExpiresAtMs }: NodeStatus): [string, string][] {
   if (certificateExpiresAtMs === undefined) return [];
-  const { isGood, text, mend } = certificateText(certificateExpiresAtMs);
+  const { isGood, text, mend } = describeCertificateExpiry(certificateExpiresAtMs);
   return [
     isGood ? ['certificate', text] : ['CERTIFICATE', `${text}: browsers refuse the pages then. ${mend}`],
   ];
@@ -75,13 +75,13 @@ const unreadyText = ({ name, release, rules }: NodeStatus['validators'][number])
     ? `${name} (has not said)`
     : `${name} (release ${release ?? 'unknown'})`;
 
-export function exitCodeOf(status: NodeStatus): ExitCode {
+export function exitCodeForStatus(status: NodeStatus): ExitCode {
   const isWhole = status.fork === undefined && (status.copies?.lost ?? 0) === 0;
   return status.condition === 'working' && isWhole ? EXIT.ok : EXIT.degraded;
 }
 
 /** The network's condition as one sentence. */
-export function conditionText(status: NodeStatus): string {
+export function describeNetworkCondition(status: NodeStatus): string {
   const share = `${status.reachable} of ${status.validators.length} in reach, ${status.quorum} needed`;
   switch (status.condition) {
     case 'working':
@@ -89,7 +89,7 @@ export function conditionText(status: NodeStatus): string {
     case 'stopped':
       return `stopped, nothing is lost (${share})`;
     case 'syncing': {
-      if (status.joining !== undefined) return `${joiningText(status.joining)} (${share})`;
+      if (status.joining !== undefined) return `${syncText(status.joining)} (${share})`;
       const newest = Math.max(status.height, ...status.validators.map(({ height }) => height ?? 0));
       return `catching up, block ${status.height} of ${newest} (${share})`;
     }
@@ -103,7 +103,7 @@ function statusText(status: NodeStatus): string {
       'network',
       `${status.network} ${status.chainId.slice(0, 16)}${status.devnet ? ' (development network)' : ''}`,
     ],
-    ['condition', conditionText(status)],
+    ['condition', describeNetworkCondition(status)],
     ...(status.fork
       ? [
           ['ALARM', `two certified blocks at height ${status.fork.height}: agreement is broken`] as [
@@ -116,7 +116,7 @@ function statusText(status: NodeStatus): string {
     ['block', status.hash],
     ['state root', status.stateRoot],
     ['waiting', `${status.mempool} transactions`],
-    ['copies', status.copies === undefined ? 'not counted yet' : copiesText(status.copies)],
+    ['copies', status.copies === undefined ? 'not counted yet' : replicationText(status.copies)],
     ...(status.copies?.lost
       ? [
           [
@@ -125,7 +125,7 @@ function statusText(status: NodeStatus): string {
           ] as [string, string],
         ]
       : []),
-    ...(status.lost ?? []).map((part): [string, string] => ['MISSING', LOST_TEXT[part]]),
+    ...(status.lost ?? []).map((part): [string, string] => ['MISSING', DATA_LOSS_MESSAGES[part]]),
     ...certificateRows(status),
     ...rulesRows(status),
     ...status.validators.map((validator): [string, string] => [
@@ -138,14 +138,14 @@ function statusText(status: NodeStatus): string {
   return `${rows.map(([label, text]) => `${label.padEnd(12)} ${text}`).join('\n')}\n`;
 }
 
-function joiningText({ part, done, all }: NonNullable<NodeStatus['joining']>): string {
+function syncText({ part, done, all }: NonNullable<NodeStatus['joining']>): string {
   const share = `${Math.floor((100 * done) / Math.max(1, all))} % is here`;
   return part === 'state'
     ? `taking the ledger from the others, ${share}`
     : `decides with the others, and takes older blocks from them, ${share}`;
 }
 
-function copiesText({ records, short, away, lost, secondsLeft, attachments = 0 }: CopyStatus): string {
+function replicationText({ records, short, away, lost, secondsLeft, attachments = 0 }: CopyStatus): string {
   if (short + attachments === 0) return `complete (${records} records)`;
   const parts = short === 0 ? [] : [`${short} of ${records} records have too few`];
   if (attachments > 0) parts.push(`${attachments} keyrings and key shares are on their way to this node`);

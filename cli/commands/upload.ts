@@ -7,21 +7,21 @@ import { toHex } from '#crypto';
 import { FILE_BYTES_MAX, isLabel } from '#client/sdk';
 import type { FileProgress, FileSource, PhrClient, UploadedFile, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#client/clinical';
-import { TITLE_LENGTH_MAX, titleOf, typeOf } from '../files/file-metadata.ts';
+import { FILE_TITLE_LENGTH_MAX, titleFromPath, mediaTypeFromPath } from '../files/file-metadata.ts';
 import { EXIT, flagOption, textOption, UsageError } from '../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../command.ts';
 import {
   connectPerson,
-  PATIENCE_HELP,
-  PATIENCE_OPTIONS,
-  patienceMsOf,
+  RETRY_HELP,
+  RETRY_OPTIONS,
+  retryTimeoutOption,
   PERSON_HELP,
   PERSON_OPTIONS,
   PERSON_USAGE,
 } from '../connect.ts';
-import { displayOf, progressLine } from '../terminal/progress.ts';
+import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
 import { idOption, timeOption } from '../filter-options.ts';
-import { memoryPeakBytes } from '../terminal/peak-memory.ts';
+import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
 const FILES_MAX = 64;
 
@@ -38,11 +38,11 @@ ${PERSON_HELP}
   --title <text>             what a list shows; default: the name of the file
   --type <media type>        default: by the file's extension, else application/octet-stream
   --date <date>              when it was made, year first: 2026-11-22 or 2026-11-22T10:00:00Z; default: when the file was changed last
-  --label <study>            share with this study too; several separated by commas${PATIENCE_HELP}
+  --label <study>            share with this study too; several separated by commas${RETRY_HELP}
   --json                     one line of JSON for each file`,
   options: {
     ...PERSON_OPTIONS,
-    ...PATIENCE_OPTIONS,
+    ...RETRY_OPTIONS,
     patient: { type: 'string' },
     title: { type: 'string' },
     type: { type: 'string' },
@@ -57,19 +57,19 @@ ${PERSON_HELP}
 async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
   const { values, positionals, io } = args;
   const [title, dateMs] = [textOption(values, 'title'), timeOption(values, 'date')];
-  if (title !== undefined && (title.trim() === '' || title.length > TITLE_LENGTH_MAX))
-    throw new UsageError(`--title takes 1 to ${TITLE_LENGTH_MAX} characters`);
+  if (title !== undefined && (title.trim() === '' || title.length > FILE_TITLE_LENGTH_MAX))
+    throw new UsageError(`--title takes 1 to ${FILE_TITLE_LENGTH_MAX} characters`);
   if (title !== undefined && positionals.length > 1) throw new UsageError('--title is for one file');
   const labels = textOption(values, 'label')?.split(',') ?? [];
   if (!labels.every(isLabel)) throw new UsageError('--label takes names such as study-heart');
-  const patienceMs = patienceMsOf(values);
+  const patienceMs = retryTimeoutOption(values);
   const isJson = flagOption(values, 'json');
   const patient = idOption(values, 'patient');
   const client = await connectPerson(args);
   for (const name of positionals) {
     const path = resolve(io.cwd, name);
     const file = await openFile(path);
-    const display = displayOf(io, isJson);
+    const display = createProgressDisplay(io, isJson);
     const begun = performance.now();
     let last: FileProgress | undefined;
     try {
@@ -80,19 +80,19 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
         {
           patient: patient ?? client.keys.id,
           source: sourceOf(file, size),
-          mediaType: textOption(values, 'type') ?? typeOf(path),
+          mediaType: textOption(values, 'type') ?? mediaTypeFromPath(path),
           describe: (place) =>
             recordOf(client, {
               ...place,
               patient: patient ?? client.keys.id,
-              title: title ?? titleOf(path),
-              contentType: textOption(values, 'type') ?? typeOf(path),
+              title: title ?? titleFromPath(path),
+              contentType: textOption(values, 'type') ?? mediaTypeFromPath(path),
               date: new Date(dateMs ?? mtime).toISOString(),
               labels,
             }),
           onProgress: (progress) => {
             last = progress;
-            display.show(() => progressLine(progress.stored, size, wordsOf(progress)));
+            display.show(() => formatProgressLine(progress.stored, size, uploadKeywords(progress)));
           },
         },
         { signal: io.signal, patienceMs },
@@ -103,7 +103,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
     } catch (error) {
       display.end();
       if (last !== undefined && last.phase !== 'reading')
-        io.err(`${basename(path)}: not finished. ${keptOf(last)}.\n`);
+        io.err(`${basename(path)}: not finished. ${resumeStore(last)}.\n`);
       throw error;
     } finally {
       display.end();
@@ -114,7 +114,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
 }
 
 /** What of an upload outlives its end: whole parts alone, and of the last one this side may not have heard. */
-const keptOf = ({ committed, size }: FileProgress): string =>
+const resumeStore = ({ committed, size }: FileProgress): string =>
   committed === 0
     ? 'Perhaps no part of it is stored yet;\nthe same command finds out, and goes on from there'
     : `What is stored stays, at least ${(committed / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB;\nthe same command goes on behind it`;
@@ -167,7 +167,7 @@ function recordOf(
   return { resource: encodeResource(reference), category, month, keywords, labels };
 }
 
-function wordsOf({ phase, holders, institutions }: FileProgress): string {
+function uploadKeywords({ phase, holders, institutions }: FileProgress): string {
   if (phase === 'reading') return 'reading the file';
   if (phase === 'waiting') return 'waiting for the node';
   return holders === null ? 'storing' : `stored on ${holders} of ${institutions} nodes`;
@@ -184,7 +184,7 @@ function reportOf(name: string, size: number, uploaded: UploadedFile): string {
 
 function jsonOf(name: string, bytes: number, uploaded: UploadedFile, ms: number): string {
   const { file, height, holders, institutions: nodes, known, recordId } = uploaded;
-  const rssBytes = memoryPeakBytes();
+  const rssBytes = peakMemoryBytes();
   const line = { name: basename(name), file, record: toHex(recordId), bytes, known, height, holders, nodes };
   return `${JSON.stringify({ ...line, ms, rssBytes })}\n`;
 }

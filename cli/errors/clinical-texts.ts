@@ -1,7 +1,7 @@
 import type { RecordsErrorCode } from '#client/clinical';
-import type { Text } from './ledger-texts.ts';
+import type { ErrorHelp } from './ledger-texts.ts';
 
-export const RECORDS_TEXTS: Readonly<Record<RecordsErrorCode, Text>> = {
+export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> = {
   'not-json': ['The file is not UTF-8 or not JSON.', 'Check that it was copied whole, and its format.'],
   'too-large': [
     'The file or a part of it is larger than the limit that the facts name.',

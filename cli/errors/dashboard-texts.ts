@@ -1,7 +1,7 @@
-import type { Text } from './ledger-texts.ts';
+import type { ErrorHelp } from './ledger-texts.ts';
 
 /** Of `DashboardError`: a test compares them with its codes, since nothing here may know the dashboard. */
-export const DASHBOARD_TEXTS: Readonly<Record<string, Text>> = {
+export const DASHBOARD_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   'bind-refused': [
     'Without TLS the dashboard binds to a loopback address only.',
     'Set api.tls, or put a proxy with TLS in front and set behindProxy.',

@@ -1,7 +1,7 @@
 import type { GatewayErrorCode } from '#client/gateway';
-import type { Text } from './ledger-texts.ts';
+import type { ErrorHelp } from './ledger-texts.ts';
 
-export const GATEWAY_TEXTS: Readonly<Record<GatewayErrorCode, Text>> = {
+export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> = {
   forged: [
     'The secret or authentication code of a message is wrong, or the request came through a web page.',
     'Pair the device again with the secret that "phr gateway source" prints.',

@@ -1,10 +1,10 @@
 import type { LedgerErrorCode, RefusalCode } from '#consensus/ledger';
 
 /** What a code means, and what to do. */
-export type Text = readonly [meaning: string, action: string];
+export type ErrorHelp = readonly [meaning: string, action: string];
 
 /** Refusals of the ledger: the transaction has no effect. */
-export const REFUSAL_TEXTS: Readonly<Record<RefusalCode, Text>> = {
+export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   malformed: [
     'The transaction does not have the shape of its kind.',
     'Program and network may be of different versions: update.',
@@ -271,7 +271,7 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalCode, Text>> = {
 };
 
 /** Bytes that are not what they claim to be. */
-export const LEDGER_TEXTS: Readonly<Record<LedgerErrorCode, Text>> = {
+export const LEDGER_ERROR_TEXTS: Readonly<Record<LedgerErrorCode, ErrorHelp>> = {
   'transaction-malformed': [
     'The bytes are not a transaction.',
     'Sign it again with a program of this version.',

@@ -1,10 +1,10 @@
 import type { ConsensusErrorCode } from '#consensus';
 import type { StartRefusedCode } from '#node/runtime';
-import type { Text } from './ledger-texts.ts';
+import type { ErrorHelp } from './ledger-texts.ts';
 
 /** Why a node does not start, or stops by itself. */
-export const NODE_TEXTS: Readonly<
-  Record<StartRefusedCode | Exclude<ConsensusErrorCode, 'malformed' | 'too-large'>, Text>
+export const NODE_ERROR_TEXTS: Readonly<
+  Record<StartRefusedCode | Exclude<ConsensusErrorCode, 'malformed' | 'too-large'>, ErrorHelp>
 > = {
   'not-a-member': [
     'The genesis names no institution with this node key, and the configuration names no peers to join by.',
@@ -50,7 +50,7 @@ export const NODE_TEXTS: Readonly<
 };
 
 /** What the operating system says, by the codes of Node.js. */
-export const SYSTEM_TEXTS: Readonly<Record<string, Text>> = {
+export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   EADDRINUSE: [
     'Another program listens on the port already, perhaps this node itself.',
     'Stop it, or change listen or api.port in the configuration.',

@@ -6,9 +6,9 @@ import type { CertificateErrorCode, IdentityRefusalCode } from '#node/services';
 import type { StorageErrorCode } from '#storage';
 import type { ConfigErrorCode, NodeKeyErrorCode } from '#node/config';
 import type { EntryErrorCode } from '../membership/institution-entry.ts';
-import type { Text } from './ledger-texts.ts';
+import type { ErrorHelp } from './ledger-texts.ts';
 
-export const CLI_TEXTS: Readonly<
+export const CLI_ERROR_TEXTS: Readonly<
   Record<
     | ConfigErrorCode
     | NodeKeyErrorCode
@@ -17,7 +17,7 @@ export const CLI_TEXTS: Readonly<
     | 'genesis-unreadable'
     | 'person-key-unknown'
     | 'usage',
-    Text
+    ErrorHelp
   >
 > = {
   usage: ['Wrong arguments for this command.', 'See "phr <command> --help".'],
@@ -77,7 +77,7 @@ export const CLI_TEXTS: Readonly<
   'entries-conflict': ['The entries do not fit together.', 'Ask the named institutions.'],
 };
 
-export const IDENTITY_TEXTS: Readonly<Record<Exclude<IdentityRefusalCode, 'malformed'>, Text>> = {
+export const IDENTITY_ERROR_TEXTS: Readonly<Record<Exclude<IdentityRefusalCode, 'malformed'>, ErrorHelp>> = {
   'applicant-unknown': [
     'The institution sees no open application of a patient at the asking institution.',
     'Repeat in a moment: the block is on its way to it.',
@@ -88,7 +88,7 @@ export const IDENTITY_TEXTS: Readonly<Record<Exclude<IdentityRefusalCode, 'malfo
   ],
 };
 
-export const STORAGE_TEXTS: Readonly<Record<StorageErrorCode, Text>> = {
+export const STORAGE_ERROR_TEXTS: Readonly<Record<StorageErrorCode, ErrorHelp>> = {
   'block-mismatch': ['The bytes are not those that the address names.', 'Get them from another holder.'],
   'block-too-large': ['The block is larger than the limit.', 'Split it.'],
   'block-unsupported': ['Only SHA-256 addresses are stored.', 'Address it by SHA-256.'],
@@ -124,7 +124,7 @@ export const STORAGE_TEXTS: Readonly<Record<StorageErrorCode, Text>> = {
   'write-failed': ['The disk did not take a write.', 'Check free space and permissions.'],
 };
 
-export const NETWORK_TEXTS: Readonly<Record<NetworkErrorCode, Text>> = {
+export const NETWORK_ERROR_TEXTS: Readonly<Record<NetworkErrorCode, ErrorHelp>> = {
   aborted: ['The request was given up.', 'Repeat it if it is still needed.'],
   'block-unavailable': [
     'No institution in reach has this part of the record just now.',
@@ -156,11 +156,11 @@ export const NETWORK_TEXTS: Readonly<Record<NetworkErrorCode, Text>> = {
   'unknown-peer': ['The node is not a member of this network.', 'Check the genesis file.'],
 };
 
-export const CLIENT_TEXTS: Readonly<Record<ClientErrorCode, Text>> = {
+export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = {
   unreachable: ['The node cannot be reached.', 'Check whether it runs, and its address.'],
   'timed-out': ['The time for this ran out.', 'Look whether it took effect before you repeat it.'],
-  aborted: NETWORK_TEXTS.aborted,
-  refused: NETWORK_TEXTS.refused,
+  aborted: NETWORK_ERROR_TEXTS.aborted,
+  refused: NETWORK_ERROR_TEXTS.refused,
   'answer-malformed': [
     'The node’s answer has not the shape of the API.',
     'Program and node may be of different versions.',
@@ -204,13 +204,13 @@ export const CLIENT_TEXTS: Readonly<Record<ClientErrorCode, Text>> = {
   ],
 };
 
-export const PROXY_TEXTS: Readonly<Record<ProxyRefusalCode, Text>> = {
-  malformed: NETWORK_TEXTS.malformed,
+export const PROXY_ERROR_TEXTS: Readonly<Record<ProxyRefusalCode, ErrorHelp>> = {
+  malformed: NETWORK_ERROR_TEXTS.malformed,
   'stale-view': [
     'The proxy cannot be sure that its view of the ledger is fresh.',
     'Try again when a quorum is in reach.',
   ],
-  'ledger-forked': CLIENT_TEXTS['ledger-forked'],
+  'ledger-forked': CLIENT_ERROR_TEXTS['ledger-forked'],
   'not-a-proxy': ['The node is no proxy of this network.', 'Ask a member.'],
   'access-unknown': ['No such access request is agreed.', 'Submit it first: no audit, no key.'],
   'access-too-old': ['The access request is too many blocks old.', 'Submit a new one.'],
@@ -251,14 +251,14 @@ export const PROXY_TEXTS: Readonly<Record<ProxyRefusalCode, Text>> = {
   ],
 };
 
-export const CRYPTO_TEXTS: Readonly<Record<CryptoErrorCode, Text>> = {
+export const CRYPTO_ERROR_TEXTS: Readonly<Record<CryptoErrorCode, ErrorHelp>> = {
   encoding: ['The bytes are not in canonical form.', 'Program versions may differ: update.'],
   'input-invalid': ['An input is out of bounds.', 'Correct it.'],
   'too-large': ['An input is too large.', 'Split it.'],
   'point-invalid': ['A group element is not valid.', 'The sender is not honest or of another version.'],
   'scalar-invalid': ['A scalar is not valid.', 'The sender is not honest or of another version.'],
   'key-invalid': ['A key cannot be used.', 'Make new keys.'],
-  'share-invalid': PROXY_TEXTS['share-invalid'],
+  'share-invalid': PROXY_ERROR_TEXTS['share-invalid'],
   'conversion-invalid': [
     'A proxy’s answer does not verify.',
     'Take another proxy; keep the answer as evidence.',

@@ -1,14 +1,20 @@
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { importBundle, jsonOfXml, parseWritten, RecordsError, standingsOf } from '#client/clinical';
+import {
+  importBundle,
+  convertFhirXml,
+  parseJsonKeepingDecimals,
+  RecordsError,
+  bundleEntryRejections,
+} from '#client/clinical';
 import type { Resource } from '#client/clinical';
 
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 const BUNDLE_DEPTH_MAX = 4;
 
 /** What is wrong with a file, for whoever has it before her. */
-export class FileFault extends Error {
+export class FhirFileError extends Error {
   override readonly name = 'FileFault';
 }
 
@@ -24,59 +30,60 @@ export interface FhirFile {
   deleted: number;
 }
 
-/** The resources of a file as people save it: Bundle, resource, list, NDJSON or XML; with a mark, in UTF-16, packed. @throws FileFault */
+/** The resources of a file as people save it: Bundle, resource, list, NDJSON or XML; with a mark, in UTF-16, packed. @throws FhirFileError */
 export async function readFhirFile(path: string): Promise<FhirFile> {
-  const bytes = bytesIn(path);
-  const text = textIn(isMarkup(bytes) ? await jsonIn(bytes) : bytes).trim();
-  if (text === '') throw new FileFault('it is empty');
+  const bytes = decompress(path);
+  const text = decodeText(isMarkup(bytes) ? await parseJsonResources(bytes) : bytes).trim();
+  if (text === '') throw new FhirFileError('it is empty');
   const file: FhirFile = { resources: [], urls: new Map(), badLines: [], deleted: 0 };
-  const whole = parsed(text);
+  const whole = tryParseJson(text);
   if (whole !== undefined) collect(whole, file, 0);
   else {
     for (const [i, line] of text.split(/\r?\n/).entries())
-      if (line.trim() !== '' && !collect(parsed(line), file, 0)) file.badLines.push(i + 1);
-    if (file.resources.length === 0) await collectBeforeBreak(text, file);
+      if (line.trim() !== '' && !collect(tryParseJson(line), file, 0)) file.badLines.push(i + 1);
+    if (file.resources.length === 0) await collectFromTruncated(text, file);
   }
-  if (file.resources.length + file.deleted === 0) throw new FileFault('no FHIR resource is in it');
+  if (file.resources.length + file.deleted === 0) throw new FhirFileError('no FHIR resource is in it');
   return file;
 }
 
-/** @throws FileFault when it does not break off but is no JSON, or holds nothing before the break */
-async function collectBeforeBreak(text: string, file: FhirFile): Promise<void> {
+/** @throws FhirFileError when it does not break off but is no JSON, or holds nothing before the break */
+async function collectFromTruncated(text: string, file: FhirFile): Promise<void> {
   try {
     for await (const item of importBundle([new TextEncoder().encode(text)]))
       if (item.kind === 'record')
         collect(
           {
             resourceType: 'Bundle',
-            entry: [{ fullUrl: item.url, resource: parsed(new TextDecoder().decode(item.bytes)) }],
+            entry: [{ fullUrl: item.url, resource: tryParseJson(new TextDecoder().decode(item.bytes)) }],
           },
           file,
           0,
         );
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
-    if (error.code !== 'breaks-off') throw new FileFault('it is neither JSON nor one JSON resource a line');
+    if (error.code !== 'breaks-off')
+      throw new FhirFileError('it is neither JSON nor one JSON resource a line');
     const line = Number(error.facts['line']);
     if (file.resources.length === 0)
-      throw new FileFault(`it breaks off in line ${line}, before the end of its first resource`);
+      throw new FhirFileError(`it breaks off in line ${line}, before the end of its first resource`);
     file.badLines.length = 0;
     file.brokenLine = line;
   }
 }
 
-function bytesIn(path: string): Uint8Array {
+function decompress(path: string): Uint8Array {
   const stat = statSync(path, { throwIfNoEntry: false });
-  if (stat === undefined) throw new FileFault('there is no such file');
-  if (stat.isDirectory()) throw new FileFault('it is a folder; name the files in it');
-  if (stat.size > FILE_BYTES_MAX) throw new FileFault('it is larger than 256 MiB');
+  if (stat === undefined) throw new FhirFileError('there is no such file');
+  if (stat.isDirectory()) throw new FhirFileError('it is a folder; name the files in it');
+  if (stat.size > FILE_BYTES_MAX) throw new FhirFileError('it is larger than 256 MiB');
   const bytes = readBytes(path);
-  if (bytes[0] === 0x50 && bytes[1] === 0x4b) throw new FileFault('it is a ZIP archive; unpack it first');
+  if (bytes[0] === 0x50 && bytes[1] === 0x4b) throw new FhirFileError('it is a ZIP archive; unpack it first');
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) return bytes;
   try {
     return gunzipSync(bytes, { maxOutputLength: FILE_BYTES_MAX });
   } catch {
-    throw new FileFault('it is packed with gzip, and damaged or larger than 256 MiB');
+    throw new FhirFileError('it is packed with gzip, and damaged or larger than 256 MiB');
   }
 }
 
@@ -84,12 +91,12 @@ function readBytes(path: string): Uint8Array {
   try {
     return readFileSync(path);
   } catch {
-    throw new FileFault('it cannot be read');
+    throw new FhirFileError('it cannot be read');
   }
 }
 
 /** By its mark, else by where its zero bytes stand, else UTF-8. */
-function textIn(bytes: Uint8Array): string {
+function decodeText(bytes: Uint8Array): string {
   const [a, b] = bytes;
   const isBig = (a === 0xfe && b === 0xff) || (a === 0 && b !== 0);
   const isLittle = (a === 0xff && b === 0xfe) || (a !== 0 && b === 0);
@@ -98,7 +105,7 @@ function textIn(bytes: Uint8Array): string {
       bytes,
     );
   } catch {
-    throw new FileFault('it is no text in UTF-8 or UTF-16');
+    throw new FhirFileError('it is no text in UTF-8 or UTF-16');
   }
 }
 
@@ -107,13 +114,13 @@ const headOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.subarray(0, 4096)).toString('latin1').replaceAll('\0', '');
 const isMarkup = (bytes: Uint8Array): boolean => /^(?:ï»¿|ÿþ|þÿ)?\s*</.test(headOf(bytes));
 
-async function jsonIn(bytes: Uint8Array): Promise<Uint8Array> {
-  if (!headOf(bytes).includes('http://hl7.org/fhir')) throw new FileFault('it is XML or HTML, not FHIR');
+async function parseJsonResources(bytes: Uint8Array): Promise<Uint8Array> {
+  if (!headOf(bytes).includes('http://hl7.org/fhir')) throw new FhirFileError('it is XML or HTML, not FHIR');
   try {
-    return await jsonOfXml([bytes]);
+    return await convertFhirXml([bytes]);
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
-    throw new FileFault(
+    throw new FhirFileError(
       error.code === 'breaks-off'
         ? `it breaks off in line ${error.facts['line']}, or is damaged there`
         : 'it is XML of more than 64 MiB',
@@ -122,9 +129,9 @@ async function jsonIn(bytes: Uint8Array): Promise<Uint8Array> {
 }
 
 /** Undefined for what is no JSON: the engine's own message quotes a patient's data. */
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
-    return parseWritten(text);
+    return parseJsonKeepingDecimals(text);
   } catch {
     return undefined;
   }
@@ -148,7 +155,7 @@ function collect(value: unknown, file: FhirFile, depth: number): boolean {
     file.resources.push(value as Resource);
     return true;
   }
-  const standings = type === 'Bundle' ? standingsOf(value) : [];
+  const standings = type === 'Bundle' ? bundleEntryRejections(value) : [];
   for (const [i, entry] of (Array.isArray(inner) ? inner : []).entries()) {
     if (standings[i] === 'deleted') file.deleted += 1;
     if (standings[i] !== undefined) continue;
@@ -159,4 +166,5 @@ function collect(value: unknown, file: FhirFile, depth: number): boolean {
 }
 
 /** `name: what is wrong`. */
-export const faultText = (path: string, fault: FileFault): string => `${basename(path)}: ${fault.message}`;
+export const formatFhirFileError = (path: string, fault: FhirFileError): string =>
+  `${basename(path)}: ${fault.message}`;

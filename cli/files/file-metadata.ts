@@ -1,9 +1,9 @@
 import { basename, extname } from 'node:path';
 
 /** Characters of a title, as JavaScript counts them. */
-export const TITLE_LENGTH_MAX = 120;
+export const FILE_TITLE_LENGTH_MAX = 120;
 
-const TYPES: Readonly<Record<string, string>> = {
+const MEDIA_TYPES: Readonly<Record<string, string>> = {
   '.avi': 'video/x-msvideo',
   '.bmp': 'image/bmp',
   '.csv': 'text/csv',
@@ -36,15 +36,15 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** The name of the file, cut between characters. */
-export function titleOf(path: string): string {
+export function titleFromPath(path: string): string {
   let title = '';
   for (const { segment } of new Intl.Segmenter().segment(basename(path))) {
-    if (title.length + segment.length > TITLE_LENGTH_MAX) break;
+    if (title.length + segment.length > FILE_TITLE_LENGTH_MAX) break;
     title += segment;
   }
   return title;
 }
 
 /** The media type that the extension says. */
-export const typeOf = (path: string): string =>
-  TYPES[extname(path).toLowerCase()] ?? 'application/octet-stream';
+export const mediaTypeFromPath = (path: string): string =>
+  MEDIA_TYPES[extname(path).toLowerCase()] ?? 'application/octet-stream';

@@ -5,7 +5,7 @@ import { UsageError } from '../command.ts';
 const TEXT_BYTES_MAX = 64 * 1024;
 
 /** A short text that a person handed over. @throws UsageError */
-export const readText = (file: string): string =>
+export const readSmallTextFile = (file: string): string =>
   new TextDecoder().decode(readSmallFile(file, TEXT_BYTES_MAX, basename(file)));
 
 /** A file that a person named; `called` is what she is told about. @throws UsageError */
@@ -21,7 +21,7 @@ export function readSmallFile(file: string, bytesMax: number, called: string): U
 }
 
 /** Writes a file for its owner alone; one that is there is left alone. @throws UsageError */
-export function writeNew(file: string, contents: string | Uint8Array): void {
+export function writeNewPrivateFile(file: string, contents: string | Uint8Array): void {
   try {
     writeFileSync(file, contents, { flag: 'wx', mode: 0o600, flush: true });
   } catch {

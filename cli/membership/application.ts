@@ -4,7 +4,7 @@ import type { Backend, NodeKeys } from '#crypto';
 import { applicantId, chainIdOf, signAdmission, verifyAdmission } from '#consensus/ledger';
 import type { Applicant, Genesis } from '#consensus/ledger';
 import { isDevnetGenesis } from './genesis-file.ts';
-import { EntryError, entrySchema, institutionOf } from './institution-entry.ts';
+import { EntryError, institutionEntrySchema, institutionFromEntry } from './institution-entry.ts';
 import type { InstitutionEntry } from './institution-entry.ts';
 
 /**
@@ -17,12 +17,12 @@ export const applicationSchema = z.strictObject({
   format: z.literal(APPLICATION_FORMAT),
   /** Hex of the network's chain id. */
   chain: z.string().regex(/^[0-9a-f]{64}$/),
-  entry: entrySchema,
+  entry: institutionEntrySchema,
   /** Block time, Unix milliseconds: from then on it is void. */
   expiresAtMs: z.int().min(0),
   signature: z.base64url().length(86),
 });
-export type Application = z.infer<typeof applicationSchema>;
+export type MemberApplication = z.infer<typeof applicationSchema>;
 
 const ADMINISTRATORS_MIN = 2;
 /** Time for the members to decide. */
@@ -30,7 +30,7 @@ const APPLICATION_LIFETIME_MS = 45 * 24 * 3_600_000;
 
 /** @throws EntryError `entry-keys-invalid`, `entries-conflict` for fewer than two administrators */
 function applicantFrom(backend: Backend, entry: InstitutionEntry, expiresAtMs: number): Applicant {
-  const { id: _, ...shown } = institutionOf(backend, entry);
+  const { id: _, ...shown } = institutionFromEntry(backend, entry);
   const applicant = { ...shown, expiresAtMs };
   if (applicant.administrators.length < ADMINISTRATORS_MIN)
     throw new EntryError(
@@ -41,10 +41,10 @@ function applicantFrom(backend: Backend, entry: InstitutionEntry, expiresAtMs: n
 }
 
 /** The application of the institution with these keys to the network of this genesis. @throws EntryError */
-export function applicationOf(
+export function createMemberApplication(
   backend: Backend,
   init: { genesis: Genesis; entry: InstitutionEntry; keys: NodeKeys; nowMs: number },
-): Application {
+): MemberApplication {
   const { genesis, entry, keys } = init;
   if (entry.devnet !== isDevnetGenesis(genesis))
     throw new EntryError(
@@ -66,10 +66,10 @@ export function applicationOf(
 }
 
 /** What a member proposes to admit. @throws EntryError when it is for another network, or was altered */
-export function admissionFrom(
+export function admissionFromApplication(
   backend: Backend,
   genesis: Genesis,
-  application: Application,
+  application: MemberApplication,
 ): Applicant & { signature: Uint8Array } {
   const { chain, entry, expiresAtMs } = application;
   if (chain !== toHex(chainIdOf(genesis)))

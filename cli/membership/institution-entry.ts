@@ -8,7 +8,7 @@ import type { Institution } from '#consensus/ledger';
  * What an institution shows the others before the first block: the public half of its node key, its addresses, and the
  * public keys of its first administrators. Entries are assembled to the genesis file.
  */
-export const ENTRY_FORMAT = 'phr-mesh/institution/1';
+export const INSTITUTION_ENTRY_FORMAT = 'phr-mesh/institution/1';
 const ENTRY_FILE_BYTES_MAX = 256 * 1024;
 
 const key = (bytes: number) => z.base64url().length(Math.ceil((bytes * 4) / 3));
@@ -21,8 +21,8 @@ export const publicKeysTextSchema = z.strictObject({
 });
 export type PublicKeysText = z.infer<typeof publicKeysTextSchema>;
 
-export const entrySchema = z.strictObject({
-  format: z.literal(ENTRY_FORMAT),
+export const institutionEntrySchema = z.strictObject({
+  format: z.literal(INSTITUTION_ENTRY_FORMAT),
   devnet: z.boolean(),
   name: z.string().min(1).max(128),
   validatorKey: key(32),
@@ -31,7 +31,7 @@ export const entrySchema = z.strictObject({
   addresses: z.array(z.string().min(1).max(256)).min(1).max(8),
   administrators: z.array(publicKeysTextSchema).max(16),
 });
-export type InstitutionEntry = z.infer<typeof entrySchema>;
+export type InstitutionEntry = z.infer<typeof institutionEntrySchema>;
 
 export type EntryErrorCode =
   | 'entry-unreadable'
@@ -51,7 +51,7 @@ export class EntryError extends Error {
   }
 }
 
-export function entryOf(init: {
+export function createInstitutionEntry(init: {
   name: string;
   devnet: boolean;
   keys: NodeKeys;
@@ -60,7 +60,7 @@ export function entryOf(init: {
   administrators: PublicKeysText[];
 }): InstitutionEntry {
   return {
-    format: ENTRY_FORMAT,
+    format: INSTITUTION_ENTRY_FORMAT,
     devnet: init.devnet,
     name: init.name,
     validatorKey: toBase64Url(init.keys.validator.publicKey),
@@ -72,7 +72,7 @@ export function entryOf(init: {
 }
 
 /** The genesis entry of an institution, with every administrator's keys verified. @throws EntryError */
-export function institutionOf(backend: Backend, entry: InstitutionEntry): Institution {
+export function institutionFromEntry(backend: Backend, entry: InstitutionEntry): Institution {
   const validatorKey = fromBase64Url(entry.validatorKey);
   const sealKey = fromBase64Url(entry.sealKey);
   const administrators = entry.administrators.map(publicKeysFromText);
@@ -109,8 +109,8 @@ export function publicKeysFromText(text: PublicKeysText): PublicKeys {
 }
 
 /** 16 hex digits that two people can compare by telephone. */
-export function fingerprintOf(entry: InstitutionEntry): string {
-  const bytes = new TextEncoder().encode(JSON.stringify(entrySchema.parse(entry)));
+export function entryFingerprint(entry: InstitutionEntry): string {
+  const bytes = new TextEncoder().encode(JSON.stringify(institutionEntrySchema.parse(entry)));
   return toHex(sha256(bytes)).slice(0, 16);
 }
 

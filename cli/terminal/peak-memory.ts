@@ -5,7 +5,7 @@ import process from 'node:process';
  * The most memory that this process has had, in bytes. On Linux from `/proc`: what `getrusage` says is no less than what
  * the parent had when it started this process.
  */
-export function memoryPeakBytes(): number {
+export function peakMemoryBytes(): number {
   let kibibytes: string | undefined;
   try {
     kibibytes = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];

@@ -1,14 +1,14 @@
 import type { CliIo } from '../command.ts';
-import { REDRAW } from './text.ts';
+import { CLEAR_LINE } from './text.ts';
 
 const WIDTH = 24;
 const REDRAW_MS = 100;
 
-export const megabytesOf = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
+export const formatMegabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 
 /** One line such as `[#####-------------------]  21 %  12.5 MB  340 records`. */
-export function progressLine(done: number, total: number | undefined, counts: string): string {
-  const megabytes = megabytesOf(done);
+export function formatProgressLine(done: number, total: number | undefined, counts: string): string {
+  const megabytes = formatMegabytes(done);
   if (total === undefined || total === 0) return `${megabytes}  ${counts}`;
   const share = Math.min(1, done / total);
   const filled = Math.round(share * WIDTH);
@@ -17,18 +17,18 @@ export function progressLine(done: number, total: number | undefined, counts: st
 }
 
 /** What may take hours: it can be broken off, and says how far it is. */
-export interface LongWork {
+export interface ProgressContext {
   readonly signal?: AbortSignal;
   readonly show?: (line: () => string) => void;
 }
 
 /** Runs it with a line on the terminal. */
-export async function showing<T>(
+export async function withProgress<T>(
   io: CliIo,
   isJson: boolean,
-  run: (work: LongWork) => Promise<T>,
+  run: (work: ProgressContext) => Promise<T>,
 ): Promise<T> {
-  const display = displayOf(io, isJson);
+  const display = createProgressDisplay(io, isJson);
   try {
     return await run({ signal: io.signal, show: (line) => display.show(line) });
   } finally {
@@ -55,18 +55,18 @@ export class ProgressDisplay {
     this.#drawnMs = nowMs;
     this.#hasLine = true;
     // A line that wraps could not be drawn over, and the last column is where some terminals wrap already.
-    this.#write(`${REDRAW}${line().slice(0, Math.max(0, columns - 1))}`);
+    this.#write(`${CLEAR_LINE}${line().slice(0, Math.max(0, columns - 1))}`);
   }
 
   /** Leaves the terminal on a fresh line. */
   end(): void {
-    if (this.#hasLine) this.#write(REDRAW);
+    if (this.#hasLine) this.#write(CLEAR_LINE);
     this.#hasLine = false;
   }
 }
 
 /** Of a command; with `--json` there is none. */
-export const displayOf = (io: CliIo, isJson: boolean): ProgressDisplay =>
+export const createProgressDisplay = (io: CliIo, isJson: boolean): ProgressDisplay =>
   new ProgressDisplay(
     (text) => io.err(text),
     () => (isJson ? undefined : io.columns),

@@ -8,14 +8,14 @@ const ROW = /^( {2,})(\S+(?: \S+)*?)( {2,})(?=\S)/;
 const ITEM = /^[a-z]+(?: \([a-z]+\))?: /;
 
 /** Takes back the line that a progress display has drawn. */
-export const REDRAW = '\r\u001B[2K';
+export const CLEAR_LINE = '\r\u001B[2K';
 // oxlint-disable-next-line no-control-regex -- these are what it takes out
 const CONTROL = /[\u0000-\u0008\u000B-\u001F\u007F-\u009F]/g;
 
 /** Text without characters that steer a terminal: headings, names and messages come from files and from others. */
-export const withoutControls = (text: string): string =>
-  text.startsWith(REDRAW)
-    ? `${REDRAW}${withoutControls(text.slice(REDRAW.length))}`
+export const stripControlCharacters = (text: string): string =>
+  text.startsWith(CLEAR_LINE)
+    ? `${CLEAR_LINE}${stripControlCharacters(text.slice(CLEAR_LINE.length))}`
     : text.replaceAll(CONTROL, '');
 
 interface Paragraph {
@@ -28,14 +28,14 @@ interface Paragraph {
 const isItem = (indent: string, body: string): boolean => indent.length > 4 && ITEM.test(body);
 
 /** Width to which text is folded; 80 when it goes to no terminal. */
-export const foldColumns = (columns: number | undefined): number =>
+export const wrapWidth = (columns: number | undefined): number =>
   Math.min(COLUMNS_MAX, columns ?? COLUMNS_DEFAULT);
 
 /**
  * Help folded between words. Lines of a paragraph are joined first; what follows the name of an option hangs in its
  * column.
  */
-export function foldHelp(text: string, columns: number): string {
+export function wrapHelp(text: string, columns: number): string {
   const paragraphs: (Paragraph | '')[] = [];
   for (const line of text.split('\n')) {
     const last = paragraphs.at(-1);
@@ -50,23 +50,23 @@ export function foldHelp(text: string, columns: number): string {
     else paragraphs.push({ head: indent, indent, body });
   }
   return paragraphs
-    .map((one) => (one === '' ? '' : foldWords(one.head, one.body.split(/ +/), one.indent, columns)))
+    .map((one) => (one === '' ? '' : wrapWords(one.head, one.body.split(/ +/), one.indent, columns)))
     .join('\n');
 }
 
 /** A sentence; what does not fit on its first line is indented. */
-export function foldLine(line: string, columns: number): string {
+export function wrapLine(line: string, columns: number): string {
   const indent = /^ */.exec(line)?.[0] ?? '';
-  return foldWords(indent, line.slice(indent.length).split(' '), indent === '' ? '  ' : indent, columns);
+  return wrapWords(indent, line.slice(indent.length).split(' '), indent === '' ? '  ' : indent, columns);
 }
 
 /** `usage: phr import --node <url> [--json] <file>`: nothing in brackets, and no option from its value, is torn. */
-export function foldUsage(head: string, usage: string, columns: number): string {
-  return foldWords(`usage: ${head} `, usageWords(usage), ' '.repeat(9), columns);
+export function wrapUsage(head: string, usage: string, columns: number): string {
+  return wrapWords(`usage: ${head} `, usageTokens(usage), ' '.repeat(9), columns);
 }
 
 /** The parts of a usage line that belong together. */
-export function usageWords(usage: string): string[] {
+export function usageTokens(usage: string): string[] {
   const words: string[] = [];
   let depth = 0;
   for (const word of usage.split(' ')) {
@@ -79,7 +79,7 @@ export function usageWords(usage: string): string[] {
   return words;
 }
 
-function foldWords(head: string, words: readonly string[], indent: string, columns: number): string {
+function wrapWords(head: string, words: readonly string[], indent: string, columns: number): string {
   const lines: string[] = [];
   let line = head;
   let isEmpty = true;

@@ -10,25 +10,29 @@ export { CATEGORIES, categoryOf } from './category.ts';
 export type { Category } from './category.ts';
 export { clinicalMonthOf } from './clinical-month.ts';
 export { unitText } from './display/datatypes/value.ts';
-export { withYear } from './search/query-dates.ts';
+export { completeQueryYear } from './search/query-dates.ts';
 export { monthsBetween, PERIOD_ALL } from './months.ts';
-export { appointmentOf, appointmentResource, cancelledAppointment } from './fhir/appointment.ts';
+export { toAppointmentEntry, appointmentResource, cancelledAppointment } from './fhir/appointment.ts';
 export type { AppointmentEntry } from './fhir/appointment.ts';
 export { attach, documentReference } from './fhir/attachment.ts';
 export type { AttachInit } from './fhir/attachment.ts';
 export { auditEventOf, auditEventsOf } from './fhir/audit-event.ts';
-export type { AuditFacts } from './fhir/audit-event.ts';
+export type { AuditEventInput } from './fhir/audit-event.ts';
 export { encodeResource, RESOURCE_SCHEMAS } from './fhir/encode-resource.ts';
 export type { Authored, AuthoredType } from './fhir/encode-resource.ts';
 export { CONSENT_CATEGORY, consentOf, consentRecord } from './fhir/consent.ts';
 export type { GrantFacts } from './fhir/consent.ts';
-export { KEY_ENTRY_KINDS, keyEntryOf, keyEntryResource } from './fhir/key-information-entry.ts';
-export type { KeyEntry, KeyEntryKind } from './fhir/key-information-entry.ts';
+export {
+  KEY_INFORMATION_ENTRY_KINDS,
+  toKeyInformationEntry,
+  keyInformationResource,
+} from './fhir/key-information-entry.ts';
+export type { KeyInformationEntry, KeyInformationEntryKind } from './fhir/key-information-entry.ts';
 export { messageResource } from './fhir/communication.ts';
 export type { MessageInit, MessageParty } from './fhir/communication.ts';
 export type { SummaryEntry, SummaryInit } from './fhir/ips-composition.ts';
-export { summaryRecord } from './fhir/ips-entries.ts';
-export { SummarySieve } from './fhir/ips-collector.ts';
+export { linkSummaryEntries } from './fhir/ips-entries.ts';
+export { SummaryCollector } from './fhir/ips-collector.ts';
 export {
   measure,
   measureBloodPressure,
@@ -42,19 +46,19 @@ export type { ExportEntry, ExportFile } from './export/bundle.ts';
 export { importAppleHealth } from './import/apple-health/export-parser.ts';
 export { importCsv } from './import/table/csv-parser.ts';
 export { importBundle, importNdjson } from './import/fhir/json-parser.ts';
-export { standingsOf } from './import/fhir/bundle-entries.ts';
+export { bundleEntryRejections } from './import/fhir/bundle-entries.ts';
 export { IMPORT_FORMATS, REJECT_CODES } from './import/import-item.ts';
 export { openRecords } from './import/open-records.ts';
 export type { OpenedFile } from './import/open-records.ts';
-export { jsonOfXml } from './import/parse-file.ts';
-export type { OpenOptions } from './import/parse-file.ts';
-export { failureOf, OverviewCount, overviewOf } from './import/overview.ts';
-export type { ImportOverview, KindView, LeftOut } from './import/overview.ts';
-export { FilePeople, idsOf, personOf, takenAmong } from './import/file-people.ts';
+export { convertFhirXml } from './import/parse-file.ts';
+export type { OpenRecordsOptions } from './import/parse-file.ts';
+export { importFailure, ImportOverviewBuilder, buildImportOverview } from './import/overview.ts';
+export type { ImportOverview, ImportKindSummary, SkippedImportItem } from './import/overview.ts';
+export { FilePeople, filePersonIds, subjectPatientId, selectPeople } from './import/file-people.ts';
 export type { FilePerson } from './import/file-people.ts';
-export { storedViewOf } from './import/record-preview.ts';
-export type { StoredView } from './import/record-preview.ts';
-export { isWithdrawnBy, struckCopyOf, withdrawnIn } from './import/retraction.ts';
+export { previewResource } from './import/record-preview.ts';
+export type { ResourcePreview } from './import/record-preview.ts';
+export { isRetractedBy, enteredInErrorCopy, retractionIn } from './import/retraction.ts';
 export { REJECT_TEXTS, rejectText, unitName } from './import/reject-messages.ts';
 export type {
   ByteSource,
@@ -64,7 +68,7 @@ export type {
   ImportItem,
   ImportOptions,
   RejectCode,
-  RejectFacts,
+  RejectDetails,
 } from './import/import-item.ts';
 export { flagsOf } from './vitals/legacy-flags.ts';
 export { keywordsOf, KEYWORDS_MAX } from './search/keywords.ts';
@@ -101,19 +105,19 @@ export type { CohortRow } from './export/cohort-table.ts';
 export { exportForResearch } from './export/research-export.ts';
 export type { ResearchReport } from './export/research-export.ts';
 export { safeHarborFindings } from './export/safe-harbor-check.ts';
-export type { Finding } from './export/safe-harbor-check.ts';
+export type { SafeHarborFinding } from './export/safe-harbor-check.ts';
 export { convertUnit, knownUnit, measuredSignOf, ucumOf } from './vitals/units.ts';
 export { isColumnMeaning } from './import/table/layout.ts';
-export { COLUMN_MEANINGS, roleOfWords } from './import/table/column-names.ts';
-export { DAYS_SINCE } from './import/table/serial-date.ts';
-export { StepDays } from './import/table/step-deduplication.ts';
-export type { DaysSince } from './import/table/serial-date.ts';
+export { COLUMN_MEANINGS, columnRoleFor } from './import/table/column-names.ts';
+export { SPREADSHEET_EPOCHS } from './import/table/serial-date.ts';
+export { StepSourceByDay } from './import/table/step-deduplication.ts';
+export type { SpreadsheetEpoch } from './import/table/serial-date.ts';
 export { DATE_ORDERS } from './import/table/parse-time.ts';
 export type { DateOrder } from './import/table/parse-time.ts';
-export { zoneMeant } from './import/table/time-zone.ts';
+export { resolveTimeZoneInput } from './import/table/time-zone.ts';
 export * from './vitals/vital-sign-codes.ts';
 export { simulateWearable } from './vitals/wearable-simulator.ts';
 export type { WearableInit } from './vitals/wearable-simulator.ts';
-export { plainWordsOf, searchTermsOf } from './search/search-terms.ts';
-export { searchedWordsIn, similarWords } from './search/spelling-suggestions.ts';
+export { splitQueryWords, searchTermsOf } from './search/search-terms.ts';
+export { searchableWords, similarWords } from './search/spelling-suggestions.ts';
 export { searchKeywordsOf, wordsOf } from './search/tokenizer.ts';

@@ -4,7 +4,7 @@ import { RecordsError } from './records-error.ts';
 export const JSON_DEPTH_MAX = 128;
 
 /** Half-open byte range of one JSON value, without the white space around it. */
-export interface Span {
+export interface JsonSpan {
   readonly start: number;
   readonly end: number;
 }
@@ -40,7 +40,7 @@ function endOfString(bytes: Uint8Array, at: number): number {
  * The text must already have passed `JSON.parse`: this finds where values lie, it does not judge grammar.
  * @throws RecordsError `not-json` when the nesting passes `JSON_DEPTH_MAX` or the text ends too soon.
  */
-export function spanOfValue(bytes: Uint8Array, at: number): Span {
+export function jsonValueSpan(bytes: Uint8Array, at: number): JsonSpan {
   const start = skipSpace(bytes, at);
   let depth = 0;
   let i = start;
@@ -68,12 +68,15 @@ export function spanOfValue(bytes: Uint8Array, at: number): Span {
 }
 
 /** Members of the object at `span`, names decoded, in order and with repetitions. */
-export function* membersOf(bytes: Uint8Array, span: Span): Generator<{ name: string; value: Span }> {
+export function* jsonMembers(
+  bytes: Uint8Array,
+  span: JsonSpan,
+): Generator<{ name: string; value: JsonSpan }> {
   let i = skipSpace(bytes, span.start + 1);
   while (i < span.end && bytes[i] === QUOTE) {
     const nameEnd = endOfString(bytes, i);
     const name: unknown = JSON.parse(new TextDecoder().decode(bytes.subarray(i, nameEnd)));
-    const value = spanOfValue(bytes, skipSpace(bytes, nameEnd) + 1);
+    const value = jsonValueSpan(bytes, skipSpace(bytes, nameEnd) + 1);
     yield { name: String(name), value };
     i = skipSpace(bytes, value.end);
     if (bytes[i] === COMMA) i = skipSpace(bytes, i + 1);
@@ -81,23 +84,23 @@ export function* membersOf(bytes: Uint8Array, span: Span): Generator<{ name: str
 }
 
 /** Where the value of a member begins in an object whose end may be missing; undefined when the text ends before. */
-export function startOfMember(bytes: Uint8Array, at: number, name: string): number | undefined {
+export function jsonMemberStart(bytes: Uint8Array, at: number, name: string): number | undefined {
   let i = skipSpace(bytes, skipSpace(bytes, at) + 1);
   while (bytes[i] === QUOTE) {
     const nameEnd = endOfString(bytes, i);
     const value = skipSpace(bytes, skipSpace(bytes, nameEnd) + 1);
     if (new TextDecoder().decode(bytes.subarray(i + 1, nameEnd - 1)) === name) return value;
-    i = skipSpace(bytes, spanOfValue(bytes, value).end);
+    i = skipSpace(bytes, jsonValueSpan(bytes, value).end);
     if (bytes[i] === COMMA) i = skipSpace(bytes, i + 1);
   }
   return undefined;
 }
 
 /** Elements of the array at `span`, in order. */
-export function* elementsOf(bytes: Uint8Array, span: Span): Generator<Span> {
+export function* jsonElements(bytes: Uint8Array, span: JsonSpan): Generator<JsonSpan> {
   let i = skipSpace(bytes, span.start + 1);
   while (i < span.end && bytes[i] !== CLOSE_ARRAY) {
-    const element = spanOfValue(bytes, i);
+    const element = jsonValueSpan(bytes, i);
     yield element;
     i = skipSpace(bytes, element.end);
     if (bytes[i] === COMMA) i = skipSpace(bytes, i + 1);
@@ -105,9 +108,9 @@ export function* elementsOf(bytes: Uint8Array, span: Span): Generator<Span> {
 }
 
 /** The one member called `name`, or undefined. @throws RecordsError `ambiguous` when it occurs twice. */
-export function memberOf(bytes: Uint8Array, span: Span, name: string): Span | undefined {
-  let found: Span | undefined;
-  for (const member of membersOf(bytes, span)) {
+export function findJsonMember(bytes: Uint8Array, span: JsonSpan, name: string): JsonSpan | undefined {
+  let found: JsonSpan | undefined;
+  for (const member of jsonMembers(bytes, span)) {
     if (member.name !== name) continue;
     if (found) throw new RecordsError('ambiguous', { at: member.value.start });
     found = member.value;

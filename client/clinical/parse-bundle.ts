@@ -1,4 +1,4 @@
-import { elementsOf, memberOf, spanOfValue } from './json-span.ts';
+import { jsonElements, findJsonMember, jsonValueSpan } from './json-span.ts';
 import { isObject } from './resource.ts';
 import { RecordsError } from './records-error.ts';
 import type { Resource } from './resource.ts';
@@ -57,17 +57,17 @@ export function parseBundle(source: Uint8Array): { entries: BundleEntry[] } {
   const bytes = marked ? source.subarray(3) : source;
   const bundle = parseText(decodeText(bytes));
   if (!isObject(bundle) || bundle['resourceType'] !== 'Bundle') throw new RecordsError('not-a-bundle');
-  const root = spanOfValue(bytes, 0);
-  const list = memberOf(bytes, root, 'entry');
+  const root = jsonValueSpan(bytes, 0);
+  const list = findJsonMember(bytes, root, 'entry');
   if (!list) return { entries: [] };
   if (!Array.isArray(bundle['entry'])) throw new RecordsError('not-a-bundle');
   if (bundle['entry'].length > BUNDLE_ENTRIES_MAX) {
     throw new RecordsError('too-large', { entriesMax: BUNDLE_ENTRIES_MAX });
   }
   const entries: BundleEntry[] = [];
-  for (const element of elementsOf(bytes, list)) {
+  for (const element of jsonElements(bytes, list)) {
     if (bytes[element.start] !== 0x7b) throw new RecordsError('not-a-bundle', { at: element.start });
-    const span = memberOf(bytes, element, 'resource');
+    const span = findJsonMember(bytes, element, 'resource');
     if (!span) continue;
     const slice = bytes.slice(span.start, span.end);
     entries.push({ bytes: slice, resource: parseResource(slice) });

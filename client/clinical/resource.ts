@@ -16,7 +16,7 @@ export const numberOf = (value: unknown): number | undefined =>
   typeof value === 'number' && Number.isFinite(value) ? value : undefined;
 
 /** What a table has under a key that came from outside: nothing for `constructor`. */
-export const entryOf = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
+export const lookupOwn = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined;
 
 /** Follows member names through objects, the first element of arrays taken; undefined when the path ends. */
@@ -51,7 +51,7 @@ export function codingsOf(concept: unknown): Coding[] {
 export const resourceTypeOf = (resource: unknown): string => textOf(at(resource, 'resourceType')) ?? '';
 
 /** What `make` makes of a value, which is remembered of objects that are frozen, as the constants of our own readings are. */
-export function knownOfFrozen<T>(make: (value: unknown) => T): (value: unknown) => T {
+export function memoizeFrozen<T>(make: (value: unknown) => T): (value: unknown) => T {
   const known = new WeakMap<object, T>();
   return (value) => {
     if (typeof value !== 'object' || value === null || !Object.isFrozen(value)) return make(value);

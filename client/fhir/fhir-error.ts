@@ -1,7 +1,7 @@
 import type { Resource } from '#client/clinical';
 
 /** http://hl7.org/fhir/R4/valueset-issue-type.html, as far as this server uses it. */
-export type IssueCode =
+export type OutcomeIssueCode =
   | 'structure'
   | 'required'
   | 'value'
@@ -24,9 +24,9 @@ export type IssueCode =
   | 'exception'
   | 'informational';
 
-export interface Issue {
+export interface OutcomeIssue {
   readonly severity?: 'error' | 'warning' | 'information';
-  readonly code: IssueCode;
+  readonly code: OutcomeIssueCode;
   /** For a person; quotes nothing but the caller's own request. */
   readonly diagnostics: string;
   /** The element or parameter at fault, as a path such as `Observation.component[0].code`. */
@@ -37,12 +37,12 @@ export interface Issue {
 export class FhirError extends Error {
   override readonly name = 'FhirError';
   readonly status: number;
-  readonly issues: readonly Issue[];
+  readonly issues: readonly OutcomeIssue[];
   readonly headers: Readonly<Record<string, string>>;
 
   constructor(
     status: number,
-    issues: Issue | readonly Issue[],
+    issues: OutcomeIssue | readonly OutcomeIssue[],
     headers: Readonly<Record<string, string>> = {},
   ) {
     const all = [issues].flat();
@@ -53,7 +53,7 @@ export class FhirError extends Error {
   }
 }
 
-export const outcomeOf = (issues: readonly Issue[]): Resource => ({
+export const operationOutcome = (issues: readonly OutcomeIssue[]): Resource => ({
   resourceType: 'OperationOutcome',
   issue: issues.map(({ severity = 'error', code, diagnostics, expression }) => ({
     severity,

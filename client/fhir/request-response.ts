@@ -1,9 +1,9 @@
 import type { Resource } from '#client/clinical';
 import type { CallOptions } from '#client/sdk';
-import type { Access } from './auth/access.ts';
+import type { AccessScopes } from './auth/access.ts';
 
 /** Who asks, and how long she waits. */
-export type Asker = CallOptions & { readonly access: Access };
+export type FhirCaller = CallOptions & { readonly access: AccessScopes };
 
 /** One call as the router takes it, whatever brought it. */
 export interface FhirRequest {
@@ -18,11 +18,11 @@ export interface FhirRequest {
   readonly publicBase: string;
   readonly signal: AbortSignal;
   /** What the caller may do. */
-  readonly access: Access;
+  readonly access: AccessScopes;
   readonly header: (name: string) => string | undefined;
 }
 
-export interface FhirAnswer {
+export interface FhirResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly resource?: Resource;
@@ -34,18 +34,18 @@ export const etagOf = ({ meta }: Resource): string =>
   `W/"${typeof meta === 'object' && meta !== null && 'versionId' in meta ? String(meta.versionId) : ''}"`;
 
 /** Whether a writer gets back what is there now; who may not read it does not. */
-export const isReturned = (request: FhirRequest, type: string): boolean =>
+export const shouldReturnResource = (request: FhirRequest, type: string): boolean =>
   request.access.allows(type, 'r') && !/return\s*=\s*minimal/.test(request.header('prefer') ?? '');
 
 const lastUpdatedOf = ({ meta }: Resource): string =>
   typeof meta === 'object' && meta !== null && 'lastUpdated' in meta ? String(meta.lastUpdated) : '';
 
 /** A resource with what caches and careful writers need. */
-export const answerWith = (
+export const resourceResponse = (
   resource: Resource,
   status = 200,
   headers: Readonly<Record<string, string>> = {},
-): FhirAnswer => ({
+): FhirResponse => ({
   status,
   headers: {
     etag: etagOf(resource),

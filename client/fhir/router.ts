@@ -1,61 +1,64 @@
-import { bannerOf, recordContextOf, textOf } from '#client/clinical';
+import { buildPatientBanner, createRecordContext, textOf } from '#client/clinical';
 import type { Resource } from '#client/clinical';
-import { Access } from './auth/access.ts';
-import type { Account, Holder } from './account/account.ts';
+import { AccessScopes } from './auth/access.ts';
+import type { FhirAccount, AccountHolder } from './account/account.ts';
 import { BulkExports } from './handlers/bulk-export.ts';
-import { capabilityOf } from './handlers/capability-statement.ts';
-import { Changing } from './handlers/write-handlers.ts';
-import type { FhirAnswer, FhirRequest } from './request-response.ts';
+import { capabilityStatement } from './handlers/capability-statement.ts';
+import { WriteHandlers } from './handlers/write-handlers.ts';
+import type { FhirResponse, FhirRequest } from './request-response.ts';
 import { FhirError } from './fhir-error.ts';
-import { operationQuery, validate } from './handlers/operations.ts';
-import { Reading } from './handlers/read-handlers.ts';
-import { everything, lastN } from './handlers/record-operations.ts';
-import { isType } from './search/parameters.ts';
-import { Subscriptions } from './subscriptions/subscription-manager.ts';
-import type { Authority, SubscriptionsInit } from './subscriptions/subscription-manager.ts';
-import { Transactions } from './handlers/transaction.ts';
+import { operationParameters, validateOperation } from './handlers/operations.ts';
+import { ReadHandlers } from './handlers/read-handlers.ts';
+import { everythingOperation, lastNOperation } from './handlers/record-operations.ts';
+import { isSupportedType } from './search/parameters.ts';
+import { SubscriptionManager } from './subscriptions/subscription-manager.ts';
+import type {
+  SubscriptionAuthorizer,
+  SubscriptionManagerInit,
+} from './subscriptions/subscription-manager.ts';
+import { TransactionHandler } from './handlers/transaction.ts';
 
 const ID = /^[A-Za-z0-9.-]{1,64}$/;
 
 /** Of all that the account may read; there are no groups. */
 const EXPORT = /^(?:Patient\/)?\$export$/;
 
-export interface RouterInit {
-  readonly account: Account;
+export interface FhirRouterInit {
+  readonly account: FhirAccount;
   /** The most that anybody may do here, as SMART scopes; all that the account can unless it is given. */
   readonly scopes?: string;
   readonly version: string;
   /** How subscribers are told. */
-  readonly notify?: Pick<SubscriptionsInit, 'origins' | 'store' | 'pollMs' | 'onOff'>;
+  readonly notify?: Pick<SubscriptionManagerInit, 'origins' | 'store' | 'pollMs' | 'onOff'>;
   /** Told of what goes wrong behind an answer. */
   onFailure(this: void, error: unknown): void;
 }
 
 /** The calls of http://hl7.org/fhir/R4/http.html that this server knows, each sent to its work. */
-export class Router {
+export class FhirRouter {
   readonly #version: string;
-  readonly #most: Access;
+  readonly #most: AccessScopes;
   readonly #startedMs = Date.now();
-  readonly #account: Account;
-  readonly #reading: Reading;
-  readonly #changing: Changing;
-  readonly #transactions: Transactions;
+  readonly #account: FhirAccount;
+  readonly #reading: ReadHandlers;
+  readonly #changing: WriteHandlers;
+  readonly #transactions: TransactionHandler;
   readonly #exports: BulkExports;
-  readonly #subscriptions: Subscriptions;
+  readonly #subscriptions: SubscriptionManager;
 
-  constructor({ account, scopes, version, notify, onFailure }: RouterInit) {
+  constructor({ account, scopes, version, notify, onFailure }: FhirRouterInit) {
     this.#version = version;
     this.#account = account;
-    this.#most = scopes === undefined ? Access.whole : new Access(scopes);
-    this.#reading = new Reading(this.#account);
-    this.#changing = new Changing(this.#account, this.#reading);
+    this.#most = scopes === undefined ? AccessScopes.whole : new AccessScopes(scopes);
+    this.#reading = new ReadHandlers(this.#account);
+    this.#changing = new WriteHandlers(this.#account, this.#reading);
     this.#exports = new BulkExports(account, this.#reading);
-    this.#subscriptions = new Subscriptions({ ...notify, onFailure, account, reading: this.#reading });
-    this.#transactions = new Transactions(this.#changing, (request) => this.#route(request));
+    this.#subscriptions = new SubscriptionManager({ ...notify, onFailure, account, reading: this.#reading });
+    this.#transactions = new TransactionHandler(this.#changing, (request) => this.#route(request));
   }
 
   /** Loads the stored subscriptions and starts delivering to those that `authority` still allows. */
-  startNotifying(authority: Authority): void {
+  startNotifying(authority: SubscriptionAuthorizer): void {
     this.#subscriptions.start(authority);
   }
 
@@ -67,19 +70,19 @@ export class Router {
 
   /** By name, for the person who chooses one. */
   async patients(request: FhirRequest): Promise<{ id: string; name: string }[]> {
-    const asker = { signal: request.signal, access: Access.whole };
+    const asker = { signal: request.signal, access: AccessScopes.whole };
     const views = await this.#account.views(await this.#account.patients(asker), 'person', asker);
     return [...views].map(([id, { all }]) => {
-      const context = recordContextOf(
+      const context = createRecordContext(
         all.map(({ resource }) => resource),
         { nowMs: Date.now() },
       );
-      const names = [bannerOf(context).name, textOf(context.patient?.['birthDate'])];
+      const names = [buildPatientBanner(context).name, textOf(context.patient?.['birthDate'])];
       return { id, name: names.filter(Boolean).join(', ') || id };
     });
   }
 
-  holder(request: FhirRequest): Promise<Holder | undefined> {
+  holder(request: FhirRequest): Promise<AccountHolder | undefined> {
     return this.#account.holder(request);
   }
 
@@ -89,14 +92,14 @@ export class Router {
   }
 
   /** @throws FhirError, ClientError */
-  async answer(request: FhirRequest): Promise<FhirAnswer> {
+  async answer(request: FhirRequest): Promise<FhirResponse> {
     return await this.#route({ ...request, access: request.access.within(this.#most) });
   }
 
-  async #route(request: FhirRequest): Promise<FhirAnswer> {
+  async #route(request: FhirRequest): Promise<FhirResponse> {
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const [type = '', ...rest] = request.path.split('/');
-    if (Router.isPublic(request)) return { status: 200, resource: this.#capability(request) };
+    if (FhirRouter.isPublic(request)) return { status: 200, resource: this.#capability(request) };
     if (request.path === '' && method === 'POST') return await this.#transactions.run(request);
     if (EXPORT.test(request.path) && (method === 'GET' || method === 'POST'))
       return this.#exports.start(request);
@@ -107,7 +110,7 @@ export class Router {
     if (request.path === '_search' && method === 'POST')
       return await this.#reading.search(formOf(request), undefined);
     if (request.path === '_history' && method === 'GET') return await this.#reading.histories(request);
-    if (!isType(type))
+    if (!isSupportedType(type))
       throw new FhirError(404, {
         code: 'not-supported',
         diagnostics: `there is nothing at /${request.path.slice(0, 128)}`,
@@ -117,9 +120,9 @@ export class Router {
     if (method === 'GET') return await this.#get(request, type, rest);
     const [id] = rest;
     const last = rest.at(-1) ?? '';
-    if (method === 'POST' && last === '$validate') return validate(request, type);
+    if (method === 'POST' && last === '$validate') return validateOperation(request, type);
     if (method === 'POST' && last.startsWith('$'))
-      return await this.#get({ ...request, query: operationQuery(request), method: 'GET' }, type, rest);
+      return await this.#get({ ...request, query: operationParameters(request), method: 'GET' }, type, rest);
     if (method === 'POST' && id === undefined) return await this.#changing.create(request, type);
     if ((method === 'PUT' || method === 'PATCH') && rest.length <= 1)
       return await this.#changing.update(request, type, id);
@@ -133,7 +136,7 @@ export class Router {
 
   #capability({ base, access }: FhirRequest): Resource {
     const most = this.#most;
-    return capabilityOf(base, {
+    return capabilityStatement(base, {
       most,
       startedMs: this.#startedMs,
       version: this.#version,
@@ -141,21 +144,21 @@ export class Router {
     });
   }
 
-  async #get(request: FhirRequest, type: string, rest: readonly string[]): Promise<FhirAnswer> {
+  async #get(request: FhirRequest, type: string, rest: readonly string[]): Promise<FhirResponse> {
     const [id, what, version] = rest;
     if (id === undefined) return await this.#reading.search(request, type);
     if (id === '_history' && what === undefined) return await this.#reading.histories(request, type);
     if (request.path === 'Patient/$everything')
-      return await everything(this.#reading, request, await this.#account.patients(request));
-    if (request.path === 'Observation/$lastn') return await lastN(this.#reading, request);
+      return await everythingOperation(this.#reading, request, await this.#account.patients(request));
+    if (request.path === 'Observation/$lastn') return await lastNOperation(this.#reading, request);
     if (!ID.test(id)) throw new FhirError(404, { code: 'not-found', diagnostics: 'this is no id' });
     if (what === undefined) return await this.#reading.read(request, type, id);
     if (what === '_history' && rest.length <= 3)
       return await this.#reading.history(request, [type, id], version);
     if (type === 'Patient' && rest.length === 2) {
-      if (what === '$everything') return await everything(this.#reading, request, [id]);
+      if (what === '$everything') return await everythingOperation(this.#reading, request, [id]);
       if (what === '$summary') return await this.#reading.summary(request, id);
-      if (isType(what)) return await this.#reading.search(request, what, id);
+      if (isSupportedType(what)) return await this.#reading.search(request, what, id);
       if (what === '*') return await this.#reading.search(request, undefined, id);
     }
     throw new FhirError(404, {

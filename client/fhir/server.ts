@@ -1,17 +1,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ClientError } from '#client/sdk';
-import { jsonOfXml } from '#client/clinical';
+import { convertFhirXml } from '#client/clinical';
 import { LocalServer, readBody } from '../local-server.ts';
-import { Access } from './auth/access.ts';
-import type { FhirAnswer, FhirRequest } from './request-response.ts';
-import { FhirError, outcomeOf } from './fhir-error.ts';
+import { AccessScopes } from './auth/access.ts';
+import type { FhirResponse, FhirRequest } from './request-response.ts';
+import { FhirError, operationOutcome } from './fhir-error.ts';
 import type { RegisteredClient } from './auth/registered-clients.ts';
-import { Router } from './router.ts';
-import { SignIn } from './auth/oauth-server.ts';
-import { encodeXml, isXmlAlone } from './format/xml-encoder.ts';
+import { FhirRouter } from './router.ts';
+import { OAuthServer } from './auth/oauth-server.ts';
+import { encodeFhirXml, acceptsOnlyXml } from './format/xml-encoder.ts';
 
 /** Of one call, which is several Bundles of a laboratory or one large document. */
-export const BODY_BYTES_MAX = 32 * 1024 * 1024;
+export const FHIR_BODY_BYTES_MAX = 32 * 1024 * 1024;
 const CONNECTIONS_MAX = 256;
 const REQUEST_TIMEOUT_MS = 60_000;
 const HOST = /^[A-Za-z0-9.-]{1,253}(?::\d{1,5})?$|^\[[0-9a-f:]{2,45}\](?::\d{1,5})?$/;
@@ -29,7 +29,7 @@ const CROSS_ORIGIN = {
 };
 
 export interface FhirServerInit {
-  readonly router: Router;
+  readonly router: FhirRouter;
   /** 0 for any. */
   readonly port: number;
   /** 32 random bytes or more, as text. */
@@ -45,13 +45,13 @@ export interface FhirServerInit {
 /** The router over HTTP, on this machine alone: others come through a proxy with TLS. */
 export class FhirServer extends LocalServer {
   readonly #init: FhirServerInit;
-  readonly #signIn: SignIn;
+  readonly #signIn: OAuthServer;
 
   constructor(init: FhirServerInit) {
     super({ port: init.port, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
     this.#init = init;
     const { clients = [], url, router, token } = init;
-    this.#signIn = new SignIn({
+    this.#signIn = new OAuthServer({
       clients,
       url,
       token,
@@ -63,24 +63,24 @@ export class FhirServer extends LocalServer {
 
   protected async serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const gone = new AbortController();
-    const isXml = isXmlAlone(acceptedBy(incoming));
+    const isXml = acceptsOnlyXml(acceptedFormat(incoming));
     response.on('close', () => gone.abort());
     try {
       if (incoming.method === 'OPTIONS') return void response.writeHead(204, CROSS_ORIGIN).end();
       const request = await this.#requestOf(incoming, gone.signal);
-      const answered = SignIn.isPublic(request)
+      const answered = OAuthServer.isPublic(request)
         ? this.#signIn.answer(request)
         : this.#init.router.answer(request);
       send(response, request, { ...(await answered), isXml });
     } catch (error) {
       if (gone.signal.aborted) return;
-      const refused = error instanceof FhirError ? error : refusalOf(error);
+      const refused = error instanceof FhirError ? error : toFhirError(error);
       if (refused.status >= 500) this.#init.onFailure(error);
       const { status, issues, headers } = refused;
       send(
         response,
         { method: incoming.method ?? '' },
-        { status, headers, resource: outcomeOf(issues), isXml },
+        { status, headers, resource: operationOutcome(issues), isXml },
       );
       // The rest of an enormous body is not read to its end.
       if (!incoming.complete) incoming.destroy();
@@ -102,14 +102,14 @@ export class FhirServer extends LocalServer {
     const method = incoming.method ?? '';
     const header = (name: string): string | undefined => [incoming.headers[name]].flat()[0];
     const token = inPath ?? (header('authorization') ?? '').replace(/^Bearer +/i, '');
-    const isPublic = Router.isPublic({ method, path }) || SignIn.isPublic({ path });
-    const access = isPublic && inPath === undefined ? Access.none : this.#accessOf(token);
-    if (!path.startsWith('Binary/')) checkFormat(acceptedBy(incoming));
+    const isPublic = FhirRouter.isPublic({ method, path }) || OAuthServer.isPublic({ path });
+    const access = isPublic && inPath === undefined ? AccessScopes.none : this.#accessOf(token);
+    if (!path.startsWith('Binary/')) checkFormat(acceptedFormat(incoming));
     const publicBase = this.#init.url ?? `http://${host}/fhir`;
     const base = inPath === undefined ? publicBase : publicBase.replace(/\/fhir$/, `/${inPath}/fhir`);
-    const body = await readBody(incoming, BODY_BYTES_MAX);
+    const body = await readBody(incoming, FHIR_BODY_BYTES_MAX);
     if (body === undefined)
-      throw new FhirError(413, { code: 'too-long', diagnostics: `at most ${BODY_BYTES_MAX} bytes` });
+      throw new FhirError(413, { code: 'too-long', diagnostics: `at most ${FHIR_BODY_BYTES_MAX} bytes` });
     const request = {
       method,
       path: decoded(path),
@@ -124,7 +124,7 @@ export class FhirServer extends LocalServer {
     return isResourceInXml(request) ? await inJson(request) : request;
   }
 
-  #accessOf(token: string): Access {
+  #accessOf(token: string): AccessScopes {
     const access = this.#signIn.accessOf(token);
     if (access !== undefined) return access;
     throw new FhirError(
@@ -144,7 +144,7 @@ function decoded(path: string): string {
 }
 
 /** The form that a caller wants, as the address or else the header says. */
-const acceptedBy = ({ url = '', headers }: IncomingMessage): string =>
+const acceptedFormat = ({ url = '', headers }: IncomingMessage): string =>
   URL.parse(url, 'http://host')?.searchParams.get('_format') ?? headers.accept ?? '';
 
 /** A file can be any XML; a resource that comes so says it. */
@@ -155,7 +155,7 @@ const isResourceInXml = ({ path, body, header }: FhirRequest): boolean =>
 /** @throws FhirError 400 */
 async function inJson(request: FhirRequest): Promise<FhirRequest> {
   try {
-    const body = await jsonOfXml([request.body]);
+    const body = await convertFhirXml([request.body]);
     const header: FhirRequest['header'] = (name) =>
       name === 'content-type' ? 'application/fhir+json' : request.header(name);
     return { ...request, body, header };
@@ -175,7 +175,7 @@ function checkFormat(accepted: string): void {
 }
 
 /** What the network said, in words that hold nothing of a record. */
-function refusalOf(error: unknown): FhirError {
+function toFhirError(error: unknown): FhirError {
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
   if (code === 'no-access')
     return new FhirError(403, {
@@ -196,12 +196,12 @@ function refusalOf(error: unknown): FhirError {
 function send(
   response: ServerResponse,
   { method }: Pick<FhirRequest, 'method'>,
-  answer: FhirAnswer & { readonly isXml: boolean },
+  answer: FhirResponse & { readonly isXml: boolean },
 ): void {
   const { resource, isXml } = answer;
   const { mediaType, content: text } = answer.text ?? {
     mediaType: `application/fhir+${isXml ? 'xml' : 'json'}; charset=utf-8`,
-    content: resource === undefined ? '' : isXml ? encodeXml(resource) : JSON.stringify(resource),
+    content: resource === undefined ? '' : isXml ? encodeFhirXml(resource) : JSON.stringify(resource),
   };
   response.writeHead(answer.status, {
     ...CROSS_ORIGIN,

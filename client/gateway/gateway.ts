@@ -3,21 +3,26 @@ import { join } from 'node:path';
 import { equalBytes } from '#crypto';
 import type { Backend } from '#crypto';
 import { ClientError, ledgerRefusalOf } from '#client/sdk';
-import { Door } from './intake/router.ts';
+import { IntakeRouter } from './intake/router.ts';
 import { GatewayClock } from './gateway-clock.ts';
 import type { ClockSources } from './gateway-clock.ts';
-import { enrolmentDirectory, ENROLMENTS_MAX, removeEnrolment, withdrawalOf } from './enrolment/folders.ts';
-import { EnrolmentWatch } from './enrolment/watcher.ts';
+import {
+  enrolmentDirectory,
+  ENROLMENTS_MAX,
+  removeEnrolment,
+  readWithdrawalMode,
+} from './enrolment/folders.ts';
+import { EnrolmentWatcher } from './enrolment/watcher.ts';
 import { GatewayError } from './gateway-error.ts';
-import type { GatewayHome } from './enrolment/enrolment-file.ts';
+import type { GatewayEnrolment } from './enrolment/enrolment-file.ts';
 import { HttpIntake } from './intake/http-intake.ts';
 import { Intake } from './intake/intake.ts';
-import { Lane } from './lane.ts';
+import { GatewayLane } from './lane.ts';
 import { MqttIntake } from './intake/mqtt-intake.ts';
 import type { MqttState } from './intake/mqtt-intake.ts';
 import type { QueuedObject } from './queue/queue.ts';
-import { enrolmentOfLane, QUEUE_FILE, QueueFile } from './queue/database.ts';
-import { SendLine } from './upload/round-robin.ts';
+import { enrolmentOfLane, QUEUE_FILE, QueueDatabase } from './queue/database.ts';
+import { RoundRobin } from './upload/round-robin.ts';
 
 /** Soon enough for a doctor who looks at a patient. */
 export const SEGMENT_MS_DEFAULT = 2 * 60_000;
@@ -34,13 +39,13 @@ const UPKEEP_MS = 15_000;
  */
 const CLIENTS_OLD = 2 ** 47;
 /** How soon a new enrolment, and the end of one, is seen. */
-const LOOK_MS = 2_000;
+const ENROLMENT_SCAN_MS = 2_000;
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 60_000;
 
 export interface GatewayInit {
   /** Of one network; the first one's directory of the gateway holds the queue. */
-  readonly homes: readonly GatewayHome[];
+  readonly homes: readonly GatewayEnrolment[];
   /** Enrolments that are there and did not open: what the queue has of them is kept. */
   readonly leftOut?: readonly string[];
   readonly backend: Backend;
@@ -56,7 +61,7 @@ export interface GatewayInit {
   readonly fetch?: typeof fetch;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
   /** Opens an enrolment that comes while the gateway runs; without it, what comes waits for the next run. */
-  readonly open?: (name: string) => Promise<GatewayHome>;
+  readonly open?: (name: string) => Promise<GatewayEnrolment>;
   /** Enrolments that are served at the same time. */
   readonly enrolmentsMax?: number;
   readonly onEnrolment?: (event: EnrolmentEvent) => void;
@@ -91,24 +96,24 @@ export interface GatewayStatus {
 
 /** A gateway: one intake, one queue and one line of senders for the lanes of all its enrolments. */
 export class Gateway {
-  readonly #file: QueueFile;
+  readonly #file: QueueDatabase;
   readonly #clock: GatewayClock;
   readonly #intake: Intake;
-  readonly #lanes: Map<string, Lane>;
-  readonly #line: SendLine<Lane>;
-  readonly #door: Door;
+  readonly #lanes: Map<string, GatewayLane>;
+  readonly #line: RoundRobin<GatewayLane>;
+  readonly #door: IntakeRouter;
   readonly #http: HttpIntake;
   readonly #mqtt: MqttIntake | undefined;
   readonly #onFailure: NonNullable<GatewayInit['onFailure']>;
   readonly #onEnrolment: NonNullable<GatewayInit['onEnrolment']>;
   readonly #directory: string;
-  readonly #laneOf: (home: GatewayHome) => Lane;
-  readonly #watch: EnrolmentWatch | undefined;
+  readonly #laneOf: (home: GatewayEnrolment) => GatewayLane;
+  readonly #watch: EnrolmentWatcher | undefined;
   /** Lanes of which it was said that they are withdrawn. */
-  readonly #withdrawn = new Set<Lane>();
+  readonly #withdrawn = new Set<GatewayLane>();
   readonly #ended = new AbortController();
   readonly #timers: NodeJS.Timeout[] = [];
-  readonly #retries = new Map<Lane, NodeJS.Timeout>();
+  readonly #retries = new Map<GatewayLane, NodeJS.Timeout>();
   #failure: string | null = null;
 
   /** @throws GatewayError `not-enrolled`, `already-running`, `queue-failed`, `transport-insecure` */
@@ -117,7 +122,7 @@ export class Gateway {
     const [first] = homes;
     if (first === undefined) throw new GatewayError('not-enrolled');
     this.#directory = first.gatewayDirectory;
-    this.#file = new QueueFile(join(this.#directory, QUEUE_FILE));
+    this.#file = new QueueDatabase(join(this.#directory, QUEUE_FILE));
     const sources = init.clock ?? { wall: () => Date.now(), monotonic: () => performance.now() };
     this.#clock = new GatewayClock(sources, this.#file.number('time') ?? 0);
     this.#onFailure = init.onFailure ?? (() => undefined);
@@ -134,13 +139,13 @@ export class Gateway {
       ...(fetch === undefined ? {} : { fetch }),
       ...(onAnchored === undefined ? {} : { onAnchored }),
     };
-    this.#laneOf = (home) => new Lane({ home, ...shared });
+    this.#laneOf = (home) => new GatewayLane({ home, ...shared });
     this.#lanes = new Map(homes.map((home) => [home.name, this.#laneOf(home)]));
     this.#dropKeyless(leftOut);
     this.#watch = this.#watchOf(init, first.genesis);
     this.#intake = new Intake({ file: this.#file, now: () => this.#clock.now() });
-    this.#line = new SendLine((lane) => this.#turn(lane));
-    this.#door = new Door({
+    this.#line = new RoundRobin((lane) => this.#turn(lane));
+    this.#door = new IntakeRouter({
       lanes: this.#lanes,
       intake: this.#intake,
       monotonic: () => sources.monotonic(),
@@ -154,9 +159,9 @@ export class Gateway {
   #watchOf(
     { open, enrolmentsMax = ENROLMENTS_MAX, leftOut = [] }: GatewayInit,
     genesis: Uint8Array,
-  ): EnrolmentWatch | undefined {
+  ): EnrolmentWatcher | undefined {
     if (open === undefined) return undefined;
-    return new EnrolmentWatch({
+    return new EnrolmentWatcher({
       directory: this.#directory,
       enrolmentsMax,
       open,
@@ -166,7 +171,7 @@ export class Gateway {
         if (!equalBytes(genesis, home.genesis)) throw new GatewayError('other-network');
         const lane = this.#laneOf(home);
         this.#lanes.set(home.name, lane);
-        void lane.watch(this.#ended.signal);
+        void lane.pollViewers(this.#ended.signal);
         this.#onEnrolment({ kind: 'taken-up', enrolment: home.name });
       },
       onLeftOut: (enrolment, error) => this.#onEnrolment({ kind: 'left-out', enrolment, error }),
@@ -188,11 +193,12 @@ export class Gateway {
     // What an earlier run took in has waited long enough.
     this.segment();
     const { signal } = this.#ended;
-    for (const [i, lane] of [...this.#lanes.values()].entries()) void lane.watch(signal, i * SIGN_IN_MS);
+    for (const [i, lane] of [...this.#lanes.values()].entries())
+      void lane.pollViewers(signal, i * SIGN_IN_MS);
     this.#timers.push(
       setInterval(() => this.segmentDue(), TICK_MS),
       setInterval(() => this.compact(), UPKEEP_MS),
-      setInterval(() => void this.look(), LOOK_MS),
+      setInterval(() => void this.scanEnrolments(), ENROLMENT_SCAN_MS),
     );
     return port;
   }
@@ -243,8 +249,8 @@ export class Gateway {
     }
   }
 
-  #statusOf(lanes: readonly Lane[], refusals: Readonly<Record<string, number>>): GatewayStatus {
-    const sum = (of: (lane: Lane) => number): number => lanes.reduce((all, lane) => all + of(lane), 0);
+  #statusOf(lanes: readonly GatewayLane[], refusals: Readonly<Record<string, number>>): GatewayStatus {
+    const sum = (of: (lane: GatewayLane) => number): number => lanes.reduce((all, lane) => all + of(lane), 0);
     const failure = lanes.map((lane) => lane.failure).find((one) => one !== null) ?? null;
     return {
       messages: sum(({ queue }) => queue.intakeRows),
@@ -259,14 +265,14 @@ export class Gateway {
   }
 
   /** One lane's failure is its own. */
-  #each(work: (lane: Lane) => void, lanes: Iterable<Lane> = this.#lanes.values()): void {
+  #each(work: (lane: GatewayLane) => void, lanes: Iterable<GatewayLane> = this.#lanes.values()): void {
     for (const lane of lanes) {
       this.#try(lane, work);
       this.#ask(lane);
     }
   }
 
-  #try(lane: Lane, work: (lane: Lane) => void): void {
+  #try(lane: GatewayLane, work: (lane: GatewayLane) => void): void {
     try {
       work(lane);
     } catch (error) {
@@ -274,7 +280,7 @@ export class Gateway {
     }
   }
 
-  #fail(error: unknown, lane?: Lane): void {
+  #fail(error: unknown, lane?: GatewayLane): void {
     if (lane === undefined) this.#failure = codeOf(error);
     else lane.failure = codeOf(error);
     this.#onFailure(error, lane?.name ?? null);
@@ -289,12 +295,12 @@ export class Gateway {
   }
 
   /** Takes up enrolments that are new, and ends those that are withdrawn and may end. */
-  async look(): Promise<void> {
+  async scanEnrolments(): Promise<void> {
     if (this.#ended.signal.aborted) return;
     try {
       for (const lane of this.#lanes.values()) if (!lane.isOpen) this.#try(lane, () => this.#end(lane));
       for (const name of this.leftOut) this.#endUnopened(name);
-      await this.#watch?.look();
+      await this.#watch?.scan();
     } catch (error) {
       this.#fail(error);
     }
@@ -306,7 +312,7 @@ export class Gateway {
   }
 
   /** Ends a lane that was withdrawn, when it has sent what it had or is to give that up. */
-  #end(lane: Lane): void {
+  #end(lane: GatewayLane): void {
     const { name, queue, withdrawal, hasFiles } = lane;
     if (!this.#withdrawn.has(lane)) {
       this.#withdrawn.add(lane);
@@ -329,7 +335,7 @@ export class Gateway {
 
   /** One that does not open can send nothing: it ends when it has nothing to send, or is to give that up. */
   #endUnopened(name: string): void {
-    const withdrawal = withdrawalOf(enrolmentDirectory(this.#directory, name));
+    const withdrawal = readWithdrawalMode(enrolmentDirectory(this.#directory, name));
     const lanes = this.#file.lanes().filter((lane) => enrolmentOfLane(lane) === name);
     const isEmpty = lanes.every((lane) => this.#file.unsentOf(lane).rows === 0);
     if (withdrawal === null || !(isEmpty || withdrawal === 'give-up')) return;
@@ -348,11 +354,11 @@ export class Gateway {
     }
   }
 
-  #ask(lane: Lane): void {
-    if (!this.#ended.signal.aborted && !this.#retries.has(lane)) this.#line.ask(lane);
+  #ask(lane: GatewayLane): void {
+    if (!this.#ended.signal.aborted && !this.#retries.has(lane)) this.#line.enqueue(lane);
   }
 
-  async #turn(lane: Lane): Promise<boolean> {
+  async #turn(lane: GatewayLane): Promise<boolean> {
     const { signal } = this.#ended;
     try {
       const hasMore = await lane.send(signal);
@@ -365,7 +371,7 @@ export class Gateway {
       lane.failures += 1;
       const again = (): void => {
         this.#retries.delete(lane);
-        this.#line.ask(lane);
+        this.#line.enqueue(lane);
       };
       this.#retries.set(lane, setTimeout(again, retryMs(lane.failures)));
     }

@@ -2,32 +2,32 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { recordIdOf, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { DiskSeal } from './queue/disk-encryption.ts';
+import { DiskCipher } from './queue/disk-encryption.ts';
 import type { GatewayClock } from './gateway-clock.ts';
-import { withdrawalOf } from './enrolment/folders.ts';
-import type { Withdrawal } from './enrolment/folders.ts';
-import { clientOf } from './enrolment/enrolment-file.ts';
-import type { GatewayHome } from './enrolment/enrolment-file.ts';
-import { HomeMark } from './enrolment/file-fingerprint.ts';
-import { Pace } from './upload/flush-policy.ts';
-import type { PaceInit } from './upload/flush-policy.ts';
-import { Queue } from './queue/queue.ts';
+import { readWithdrawalMode } from './enrolment/folders.ts';
+import type { WithdrawalMode } from './enrolment/folders.ts';
+import { createGatewayClient } from './enrolment/enrolment-file.ts';
+import type { GatewayEnrolment } from './enrolment/enrolment-file.ts';
+import { EnrolmentFingerprint } from './enrolment/file-fingerprint.ts';
+import { FlushPolicy } from './upload/flush-policy.ts';
+import type { FlushPolicyInit } from './upload/flush-policy.ts';
+import { EnrolmentQueue } from './queue/queue.ts';
 import type { QueuedObject } from './queue/queue.ts';
-import type { QueueFile } from './queue/database.ts';
-import type { JudgedReading } from './intake/device-reading.ts';
+import type { QueueDatabase } from './queue/database.ts';
+import type { FlaggedReading } from './intake/device-reading.ts';
 import { Segmenter } from './upload/segmenter.ts';
-import { Sender } from './upload/uploader.ts';
+import { QueueUploader } from './upload/uploader.ts';
 import { SourceEpochs } from './intake/source-epochs.ts';
 import { SourceSecrets } from './intake/source-secrets.ts';
 
 /** Between two questions whether somebody looks: while the node waits with its answer, after it said yes, and else. */
-const ASK_MS = 15_000;
+const VIEWER_POLL_MS = 15_000;
 const WATCHED_MS = 60_000;
 
-export interface LaneInit extends PaceInit {
-  readonly home: GatewayHome;
+export interface GatewayLaneInit extends FlushPolicyInit {
+  readonly home: GatewayEnrolment;
   readonly backend: Backend;
-  readonly file: QueueFile;
+  readonly file: QueueDatabase;
   readonly clock: GatewayClock;
   /** Milliseconds; never goes back. */
   readonly monotonic: () => number;
@@ -40,11 +40,11 @@ export interface LaneInit extends PaceInit {
  * One enrolment of a gateway: one patient, and keys, kits, secrets of sources, rows of the queue and failures of its
  * own. What happens to one lane happens to no other.
  */
-export class Lane {
+export class GatewayLane {
   readonly name: string;
   /** Hex. */
   readonly patient: string;
-  readonly queue: Queue;
+  readonly queue: EnrolmentQueue;
   readonly secrets: SourceSecrets;
   readonly refusals: Record<string, number> = {};
   /** Failures to send, one after the other. */
@@ -52,29 +52,29 @@ export class Lane {
   failure: string | null = null;
   readonly #directory: string;
   readonly #monotonic: () => number;
-  readonly #pace: Pace;
-  readonly #mark: HomeMark;
-  readonly #file: QueueFile;
+  readonly #pace: FlushPolicy;
+  readonly #mark: EnrolmentFingerprint;
+  readonly #file: QueueDatabase;
   readonly #client: PhrClient;
   readonly #segmenter: Segmenter;
-  readonly #sender: Sender;
+  readonly #sender: QueueUploader;
 
-  constructor(init: LaneInit) {
+  constructor(init: GatewayLaneInit) {
     const { home, backend, file, clock, fetch, onAnchored } = init;
     this.name = home.name;
     this.patient = toHex(home.patient);
     this.#directory = home.directory;
-    this.#mark = new HomeMark(home.directory);
+    this.#mark = new EnrolmentFingerprint(home.directory);
     this.#monotonic = init.monotonic;
-    this.#pace = new Pace(init);
-    this.queue = new Queue(file, {
+    this.#pace = new FlushPolicy(init);
+    this.queue = new EnrolmentQueue(file, {
       name: home.name,
-      seal: new DiskSeal(home.keys.root),
+      seal: new DiskCipher(home.keys.root),
       recordIdOf: (nonce) => recordIdOf(home.patient, home.keys.id, nonce),
     });
     home.vault.newestHeight = Math.max(home.vault.newestHeight, this.queue.number('height') ?? 0);
     this.#file = file;
-    this.#client = clientOf(home, backend, fetch);
+    this.#client = createGatewayClient(home, backend, fetch);
     // The sealed vault is written only once, at enrolment, so the verified members are kept in the queue file.
     home.vault.trust ??= file.memberTrust(this.#client.chainId);
     const epochs = new SourceEpochs(home.directory, home.keys.root);
@@ -83,7 +83,7 @@ export class Lane {
     // Not all gateways in the same minute.
     const graceMs = Math.round(init.graceMs * (1 + (home.keys.id[0] ?? 0) / 256));
     this.#segmenter = new Segmenter({ queue, random: (length) => backend.random(length), graceMs });
-    this.#sender = new Sender({
+    this.#sender = new QueueUploader({
       queue,
       client: this.#client,
       clock,
@@ -100,8 +100,8 @@ export class Lane {
   }
 
   /** How it was withdrawn; null also when its files are simply gone. */
-  get withdrawal(): Withdrawal | null {
-    return this.hasFiles ? withdrawalOf(this.#directory) : null;
+  get withdrawal(): WithdrawalMode | null {
+    return this.hasFiles ? readWithdrawalMode(this.#directory) : null;
   }
 
   /** False when its files are gone, or are another enrolment's by now. */
@@ -114,16 +114,16 @@ export class Lane {
     return this.queue.intakeRows === 0 && this.queue.waitingObjects === 0;
   }
 
-  /** Whether what has come is to be sealed now, see `Pace`. */
+  /** Whether what has come is to be sealed now, see `FlushPolicy`. */
   get isDue(): boolean {
     return this.#pace.isDue(this.#monotonic());
   }
 
-  readonly onTaken = (readings: readonly JudgedReading[]): void =>
-    this.#pace.take(readings, this.#monotonic());
+  readonly onTaken = (readings: readonly FlaggedReading[]): void =>
+    this.#pace.addReadings(readings, this.#monotonic());
 
   segment(nowMs: number): void {
-    this.#pace.run(this.#monotonic(), () => this.#segmenter.cut(nowMs));
+    this.#pace.flush(this.#monotonic(), () => this.#segmenter.cut(nowMs));
   }
 
   /** What still waits of a day that is over goes into its object, and into no segment. */
@@ -134,13 +134,13 @@ export class Lane {
   }
 
   /** Asks the node whether somebody looks at the patient, for as long as this lane is served; in doubt somebody does. */
-  async watch(signal: AbortSignal, afterMs = 0): Promise<void> {
+  async pollViewers(signal: AbortSignal, afterMs = 0): Promise<void> {
     await delay(afterMs, undefined, { signal }).catch(() => undefined);
     while (!signal.aborted && this.hasFiles) {
       const askedMs = this.#monotonic();
       const isWatched = await this.#client.records.isWatched({ signal }).catch(() => true);
       this.#pace.isWatched = isWatched;
-      const pauseMs = isWatched ? WATCHED_MS : Math.max(0, ASK_MS - (this.#monotonic() - askedMs));
+      const pauseMs = isWatched ? WATCHED_MS : Math.max(0, VIEWER_POLL_MS - (this.#monotonic() - askedMs));
       await delay(pauseMs, undefined, { signal }).catch(() => undefined);
     }
   }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { MESSAGE_READINGS_MAX } from './intake/device-reading.ts';
-import type { Reading } from './intake/device-reading.ts';
+import type { DeviceReading } from './intake/device-reading.ts';
 import { simulateSource } from './simulated-source.ts';
 
 const RETRY_MS = 250;
@@ -14,7 +14,7 @@ const refusalSchema = z.object({
   error: z.object({ code: z.string(), facts: z.object({ next: z.number().optional() }).optional() }),
 });
 
-export interface LoadInit {
+export interface GatewayLoadInit {
   /** Origin of the gateway. */
   readonly url: string;
   readonly secretOf: (source: string) => string;
@@ -28,7 +28,7 @@ export interface LoadInit {
   readonly signal: AbortSignal;
 }
 
-export interface LoadReport {
+export interface GatewayLoadReport {
   readonly sent: number;
   /** Readings whose acceptance the gateway confirmed, in whatever answer. */
   readonly accepted: number;
@@ -50,13 +50,14 @@ interface Tally {
   answerMs: number[];
 }
 
-export const sourceName = (index: number): string => `wearable-${String(index + 1).padStart(3, '0')}`;
+export const simulatedSourceName = (index: number): string =>
+  `wearable-${String(index + 1).padStart(3, '0')}`;
 
 /**
  * Wearables that send in real time, each a message a second at a moment of its own. One whose gateway is away keeps
  * its readings and sends them when it is back, as a device does.
  */
-export async function runLoad(init: LoadInit): Promise<LoadReport> {
+export async function runGatewayLoad(init: GatewayLoadInit): Promise<GatewayLoadReport> {
   const tally: Tally = { sent: 0, accepted: 0, flagged: 0, retries: 0, refusals: {}, answerMs: [] };
   const begun = performance.now();
   await Promise.all(Array.from({ length: init.wearables }, (_, i) => runWearable(init, i, begun, tally)));
@@ -67,26 +68,31 @@ export async function runLoad(init: LoadInit): Promise<LoadReport> {
   return { ...counts, seconds, answerMs: { p50: at(0.5), p95: at(0.95) } };
 }
 
-async function runWearable(init: LoadInit, index: number, begun: number, tally: Tally): Promise<void> {
+async function runWearable(init: GatewayLoadInit, index: number, begun: number, tally: Tally): Promise<void> {
   const { seed, startMs, seconds, hz, signal, wearables } = init;
   const phaseMs = (1000 * index) / wearables;
-  let kept: Reading[] = [];
+  let kept: DeviceReading[] = [];
   for (const { atMs, readings } of simulateSource({ seed: seed + index, startMs, seconds, hz })) {
     const waitMs = begun + atMs + phaseMs - performance.now();
     if (waitMs > 0) await delay(waitMs, undefined, { signal });
     kept.push(...readings);
     tally.sent += readings.length;
-    kept = await sendOnce(init, sourceName(index), kept, tally);
+    kept = await sendOnce(init, simulatedSourceName(index), kept, tally);
   }
   const giveUpAt = performance.now() + AWAY_MS_MAX;
   while (kept.length > 0 && performance.now() < giveUpAt) {
     await delay(RETRY_MS, undefined, { signal });
-    kept = await sendOnce(init, sourceName(index), kept, tally);
+    kept = await sendOnce(init, simulatedSourceName(index), kept, tally);
   }
 }
 
 /** @returns what the gateway has not confirmed */
-async function sendOnce(init: LoadInit, source: string, kept: Reading[], tally: Tally): Promise<Reading[]> {
+async function sendOnce(
+  init: GatewayLoadInit,
+  source: string,
+  kept: DeviceReading[],
+  tally: Tally,
+): Promise<DeviceReading[]> {
   const readings = kept.slice(0, MESSAGE_READINGS_MAX);
   const begun = performance.now();
   try {

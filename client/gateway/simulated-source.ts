@@ -1,6 +1,6 @@
 import { simulateWearable } from '#client/clinical';
 import type { VitalSignsObservation } from '#client/clinical';
-import type { Reading } from './intake/device-reading.ts';
+import type { DeviceReading } from './intake/device-reading.ts';
 
 /** Chance in a second that the sensor loses contact, and for how long it does. */
 const GAP_CHANCE = 0.002;
@@ -12,7 +12,7 @@ const ARTEFACT_VALUES = [0, 999] as const;
 export interface SimulatedMessage {
   /** When it is sent, after the start. */
   readonly atMs: number;
-  readonly readings: readonly Reading[];
+  readonly readings: readonly DeviceReading[];
 }
 
 /** mulberry32, as the simulated wearable itself; never for keys. */
@@ -59,7 +59,7 @@ export function* simulateSource(init: {
   }
 }
 
-function readingOf(observation: VitalSignsObservation, n: number, random: () => number): Reading {
+function readingOf(observation: VitalSignsObservation, n: number, random: () => number): DeviceReading {
   const quantities =
     'component' in observation
       ? observation.component.map(({ valueQuantity }) => valueQuantity)

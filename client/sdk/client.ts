@@ -16,22 +16,22 @@ import { Profiles } from './people/profile.ts';
 import type { ProvenValues } from './ledger/proven-state.ts';
 import type { Submitted } from './ledger/submission.ts';
 import type { Vault } from './account/vault.ts';
-import { Advice } from './sharing/consults.ts';
+import { Consults } from './sharing/consults.ts';
 import { Audit } from './audit/audit.ts';
 import { Care } from './care/care.ts';
 import { Chain } from './ledger/chain.ts';
 import { Consortium } from './consortium/consortium.ts';
 import { Emergencies } from './emergency/emergency.ts';
-import { EmergencyUpkeep } from './emergency/summary-updater.ts';
+import { EmergencySummaryUpdater } from './emergency/summary-updater.ts';
 import { Erasure } from './records/erasure.ts';
 import type { SignInOptions } from './transport/session.ts';
 import { Files } from './files/files.ts';
 import { Guardians } from './care/guardians.ts';
 import { Identities } from './people/identity-matching.ts';
-import { MailNotices } from './account/email-notifications.ts';
+import { EmailSubscriptions } from './account/email-notifications.ts';
 import { People } from './people/people.ts';
 import { Records } from './records/records.ts';
-import { AnsweredUploader } from './records/idempotent-uploader.ts';
+import { IdempotentUploader } from './records/idempotent-uploader.ts';
 import { Recoveries } from './account/recovery.ts';
 import { Rotation } from './key-rotation/rotation.ts';
 import { Sharing } from './sharing/sharing.ts';
@@ -71,7 +71,7 @@ export interface PhrClient {
   readonly account: Account;
   readonly profiles: Profiles;
   /** Messages between the issuer of a grant and its delegate. */
-  readonly advice: Methods<Advice>;
+  readonly advice: Methods<Consults>;
   readonly audit: Methods<Audit>;
   readonly care: Methods<Care>;
   /** Certified blocks, one by one. */
@@ -82,7 +82,7 @@ export interface PhrClient {
   readonly files: Methods<Files>;
   readonly guardians: Methods<Guardians>;
   readonly identities: Methods<Identities>;
-  readonly mail: Methods<MailNotices>;
+  readonly mail: Methods<EmailSubscriptions>;
   readonly people: Methods<People>;
   readonly records: Methods<Records>;
   readonly recoveries: Methods<Recoveries>;
@@ -140,7 +140,7 @@ export function createClient(init: ConnectionInit): PhrClient {
     receipts: (args, options) => blocks.receipts(args, options),
     account: new Account(connection),
     profiles: new Profiles(connection),
-    advice: bindMethods(new Advice(connection)),
+    advice: bindMethods(new Consults(connection)),
     audit: bindMethods(new Audit(connection)),
     care: bindMethods(new Care(connection, keyrings)),
     chain: bindMethods(new Chain(connection)),
@@ -152,7 +152,7 @@ export function createClient(init: ConnectionInit): PhrClient {
     files: bindMethods(new Files(connection, { keyrings, records, sharing })),
     guardians: bindMethods(new Guardians(connection, keyrings)),
     identities: bindMethods(new Identities(connection)),
-    mail: bindMethods(new MailNotices(connection)),
+    mail: bindMethods(new EmailSubscriptions(connection)),
     people: bindMethods(new People(connection)),
     records: bindMethods(records),
     recoveries: bindMethods(new Recoveries(connection, keyrings)),
@@ -177,8 +177,8 @@ function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): Ac
 function recordsWithUpkeep(
   connection: Connection,
   keyrings: Keyrings,
-): { records: Records; upkeep: EmergencyUpkeep } {
-  const uploader = new AnsweredUploader(connection, keyrings);
+): { records: Records; upkeep: EmergencySummaryUpdater } {
+  const uploader = new IdempotentUploader(connection, keyrings);
   const records = new Records(connection, keyrings, {
     async upload(init, options = {}) {
       const uploaded = await uploader.upload(init, options);
@@ -186,7 +186,12 @@ function recordsWithUpkeep(
       return uploaded;
     },
   });
-  const upkeep: EmergencyUpkeep = new EmergencyUpkeep({ connection, keyrings, records, uploader });
+  const upkeep: EmergencySummaryUpdater = new EmergencySummaryUpdater({
+    connection,
+    keyrings,
+    records,
+    uploader,
+  });
   keyrings.afterRenewal((patient, options) => upkeep.afterRenewal(patient, options));
   return { records, upkeep };
 }

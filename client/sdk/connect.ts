@@ -11,14 +11,14 @@ import type { PhrClient } from './client.ts';
 import { ClientError } from '#node/api';
 import type { ConnectionInit } from './connection.ts';
 import type { CallOptions } from './transport/call-options.ts';
-import { NodeApi } from './transport/http-client.ts';
+import { NodeHttpClient } from './transport/http-client.ts';
 
 /** Whose client it is: keys at hand, or a way into an account as the pages know it. */
-type WayIn =
+type KeysOrUnlock =
   | { readonly keys: PersonKeys; readonly unlock?: never }
   | { readonly unlock: Unlock; readonly keys?: never };
 
-export type ConnectInit = WayIn &
+export type ConnectInit = KeysOrUnlock &
   Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch' | 'reportStore'> & {
     /** Origin of the institution's node, such as `https://phr.hospital.example`. */
     readonly node: string;
@@ -35,7 +35,7 @@ export type ConnectInit = WayIn &
 export async function connect(init: ConnectInit, options: CallOptions = {}): Promise<PhrClient> {
   const { node: baseUrl, backend = nobleBackend, genesis, vault = emptyVault(), members } = init;
   const fetchFunction: typeof fetch = init.fetch ?? ((input, request) => globalThis.fetch(input, request));
-  const api = new NodeApi(baseUrl, fetchFunction);
+  const api = new NodeHttpClient(baseUrl, fetchFunction);
   const { node: nodeId } = await api.json(
     { method: 'GET', path: '/status' },
     statusSchema,

@@ -1,17 +1,17 @@
 import type { Backend, PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
-import { BlockExchange } from './transport/block-client.ts';
+import { BlockClient } from './transport/block-client.ts';
 import { ClientError } from '#node/api';
-import { EvidenceShelf } from './evidence/evidence-store.ts';
-import { GoodSignatures } from './ledger/signature-preverifier.ts';
+import { ClientEvidenceStore } from './evidence/evidence-store.ts';
+import { SignaturePreverifier } from './ledger/signature-preverifier.ts';
 import { MemberHistory } from './ledger/member-history.ts';
-import { NodeApi } from './transport/http-client.ts';
+import { NodeHttpClient } from './transport/http-client.ts';
 import { ProvenState } from './ledger/proven-state.ts';
 import { Session } from './transport/session.ts';
-import { Submission } from './ledger/submission.ts';
+import { TransactionSubmitter } from './ledger/submission.ts';
 import { emptyVault } from './account/vault.ts';
-import type { KeptKeyrings } from './keyring/open-keyring.ts';
+import type { KeyringCache } from './keyring/open-keyring.ts';
 import type { ReportStore } from './audit/report-queue.ts';
 import type { Vault } from './account/vault.ts';
 
@@ -39,7 +39,7 @@ export interface ConnectionInit {
   /** Where a search compares: see `SearchResult.matched`. `questions` is for who can not hold the log of a life. */
   readonly matching?: 'device' | 'questions';
   /** Asked for with the first keyring of somebody else. */
-  readonly keptKeyrings?: () => Promise<KeptKeyrings>;
+  readonly keptKeyrings?: () => Promise<KeyringCache>;
   /**
    * Lets a doctor or guardian read while the network cannot commit: audit lines wait here, and the program must call
    * `Records.flushReports` at its start and from time to time. Without it, nothing opens before its line is committed.
@@ -51,7 +51,7 @@ export interface ConnectionInit {
 export class Connection {
   /** Remembers which of the signatures were found good. */
   readonly backend: Backend;
-  readonly signatures: GoodSignatures;
+  readonly signatures: SignaturePreverifier;
   readonly genesisBytes: Uint8Array;
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
@@ -63,18 +63,18 @@ export class Connection {
   readonly matching: 'device' | 'questions';
   readonly keptKeyrings: ConnectionInit['keptKeyrings'];
   readonly reportStore: ReportStore | undefined;
-  readonly api: NodeApi;
+  readonly api: NodeHttpClient;
   readonly state: ProvenState;
-  readonly evidence: EvidenceShelf;
+  readonly evidence: ClientEvidenceStore;
   readonly session: Session;
-  readonly blocks: BlockExchange;
+  readonly blocks: BlockClient;
   /** Ids (hex) of records that this client erased or found erased: a search does not name them again. */
   readonly erased = new Set<string>();
-  readonly submission: Submission;
+  readonly submission: TransactionSubmitter;
   readonly #keys: PersonKeys | undefined;
 
   constructor(init: ConnectionInit) {
-    this.signatures = new GoodSignatures(init.backend);
+    this.signatures = new SignaturePreverifier(init.backend);
     this.backend = this.signatures.backend;
     this.genesisBytes = init.genesis;
     this.genesis = decodeGenesis(init.genesis);
@@ -89,16 +89,19 @@ export class Connection {
     this.#keys = init.keys;
     // Wrapped, because a browser's fetch refuses to be called as a method of something else.
     const given = init.fetch;
-    this.api = new NodeApi(init.baseUrl, given ?? ((input, options) => globalThis.fetch(input, options)));
+    this.api = new NodeHttpClient(
+      init.baseUrl,
+      given ?? ((input, options) => globalThis.fetch(input, options)),
+    );
     this.session = new Session(this);
     this.api.onUnauthorized = (options) => this.session.renew(options);
-    this.evidence = new EvidenceShelf();
+    this.evidence = new ClientEvidenceStore();
     const { members } = init;
     const { api, backend, clock, evidence, genesis, signatures, vault } = this;
     const history = new MemberHistory({ api, signatures, genesis, vault, clock, members });
     this.state = new ProvenState({ api, backend, genesis, evidence, history }, vault.newestHeight);
-    this.blocks = new BlockExchange(this.api, init.backend);
-    this.submission = new Submission(this);
+    this.blocks = new BlockClient(this.api, init.backend);
+    this.submission = new TransactionSubmitter(this);
   }
 
   get hasKeys(): boolean {

@@ -1,27 +1,39 @@
 export * from '#node/api';
 export { Account, ACCOUNT_NAME_LENGTH_MAX, unlockAccount } from './account/account.ts';
-export type { AccountNode, Unlock, WrapLine } from './account/account.ts';
+export type { AccountNode, Unlock, CredentialInfo } from './account/account.ts';
 export { credentialChangeDigest } from './account/credential-change.ts';
 export { Audit, recordedBy } from './audit/audit.ts';
-export type { AuditList, PlacedLine } from './audit/audit.ts';
-export { AUDIT_FILE_BYTES_MAX, auditBegun, auditStretches, verifyAudit } from './audit/audit-file.ts';
-export type { AuditFacts, AuditStretch, VerifiedAudit } from './audit/audit-file.ts';
-export type { ByteSource } from './audit/cbor-stream.ts';
-export { auditCsv, auditNdjson, auditRange, auditTable, heightsIn, linesIn } from './audit/audit-table.ts';
+export type { AuditList, NumberedAuditLine } from './audit/audit.ts';
+export {
+  AUDIT_FILE_BYTES_MAX,
+  verifyPartialAudit,
+  verifyAuditSegments,
+  verifyAudit,
+} from './audit/audit-file.ts';
+export type { AuditFileSummary, AuditFileSegment, VerifiedAudit } from './audit/audit-file.ts';
+export type { AuditByteSource } from './audit/cbor-stream.ts';
+export {
+  auditCsv,
+  auditNdjson,
+  auditRange,
+  auditTable,
+  resolveHeightRange,
+  auditLinesInRange,
+} from './audit/audit-table.ts';
 export type { AuditRange, HeightRange } from './audit/audit-table.ts';
 export type { StoredBlock } from './transport/block-client.ts';
-export type { AdviceNote, AdviceThread } from './sharing/consults.ts';
+export type { ConsultNote, ConsultThread } from './sharing/consults.ts';
 export { Care } from './care/care.ts';
-export { letterIn, LETTER_MESSAGE_LENGTH_MAX } from './sharing/covering-letter.ts';
+export { parseCoveringLetter, LETTER_MESSAGE_LENGTH_MAX } from './sharing/covering-letter.ts';
 export type { CoveringLetter } from './sharing/covering-letter.ts';
-export type { EnrolDeviceInit, Reader } from './care/care.ts';
+export type { EnrolDeviceInit, KeyringReader } from './care/care.ts';
 export { Chain } from './ledger/chain.ts';
-export { decodeCertified } from './ledger/certified-blocks.ts';
+export { decodeCertifiedTransaction } from './ledger/certified-blocks.ts';
 export type { CertifiedBlock } from './ledger/certified-blocks.ts';
 export { ChainReplay, REPLAY_EVENTS_MAX } from './ledger/chain-replay.ts';
 export type { ReplayedEvent, ReplayReport } from './ledger/chain-replay.ts';
-export type { EventRange, EventStretch } from './directory/event-pages.ts';
-export type { LedgerLine } from './directory/ledger-events.ts';
+export type { EventRange, LedgerEventPage } from './directory/event-pages.ts';
+export type { LedgerEventSummary } from './directory/ledger-events.ts';
 export type { Directory } from './directory/directory.ts';
 export { directoryRootBytes } from './directory/list-head-verifier.ts';
 export { createClient } from './client.ts';
@@ -29,31 +41,31 @@ export type { PhrClient } from './client.ts';
 export { connect } from './connect.ts';
 export type { ConnectInit } from './connect.ts';
 export type { ConnectionInit } from './connection.ts';
-export type { KeptKeyrings } from './keyring/open-keyring.ts';
+export type { KeyringCache } from './keyring/open-keyring.ts';
 export type { ReportStore } from './audit/report-queue.ts';
 export { mapConcurrently } from './transport/concurrency.ts';
 export { Consortium } from './consortium/consortium.ts';
-export type { Departure } from './consortium/departure-impact.ts';
+export type { DepartureImpact } from './consortium/departure-impact.ts';
 export type { ConsortiumView } from './consortium/consortium.ts';
-export { firstRoster, rosterKeys } from './consortium/roster.ts';
+export { genesisRoster, rosterKeys } from './consortium/roster.ts';
 export type { RosterEntry } from './consortium/roster.ts';
 export type { RecordContent } from './records/content.ts';
 export {
-  answerOf,
+  encodeDeviceAnswer,
   deviceAnswer,
   encodeEnrolmentCode,
   ENROLMENT_TIMEOUT_MS,
   inviteDevice,
-  readAnswer,
+  readDeviceAnswer,
   readEnrolmentCode,
 } from './care/device-enrolment.ts';
 export type { EnrolmentCode } from './care/device-enrolment.ts';
-export { isLoopback, isPrivateWay } from './transport/secure-origin.ts';
+export { isLoopback, isSecureOrigin } from './transport/secure-origin.ts';
 export { CALL_TIMEOUT_MS } from './transport/call-options.ts';
 export type { CallOptions, KnownValue, Progress } from './transport/call-options.ts';
 export { Emergencies } from './emergency/emergency.ts';
 export { mayReview } from './emergency/notices.ts';
-export type { Newest } from './ledger/newest-items.ts';
+export type { NewestItems } from './ledger/newest-items.ts';
 export type { EmergencyNotice } from './emergency/notices.ts';
 export type { EmergencyOpening } from './emergency/open-records.ts';
 export type { SummaryStatus } from './emergency/summary-status.ts';
@@ -62,12 +74,12 @@ export type { EmergencyReasonText } from './emergency/reason.ts';
 export { emergencyFacts, verifyEmergencyReceipt } from './evidence/emergency-receipt.ts';
 export type { VerifiedEmergency } from './evidence/emergency-receipt.ts';
 export { Erasure } from './records/erasure.ts';
-export { filesIn, openAttached } from './files/attachments.ts';
+export { listAttachedFiles, openAttached } from './files/attachments.ts';
 export type { AttachedFile, AttachedFiles } from './files/attachments.ts';
 export { blobSource, FILE_BYTES_MAX, FILE_PART_BYTES, fileInUrl } from './files/manifest.ts';
 export type { FileSource } from './files/manifest.ts';
 export type { Files } from './files/files.ts';
-export type { FilePlace, StoredFile } from './files/files.ts';
+export type { FileLocation, StoredFile } from './files/files.ts';
 export type { FileProgress, FileUpload, UploadedFile } from './files/upload.ts';
 export { keysUnderId } from './key-rotation/former-keys.ts';
 export { reviewAccess } from './key-rotation/access-review.ts';
@@ -108,21 +120,21 @@ export { Recoveries } from './account/recovery.ts';
 export type { Resealed } from './account/recovery.ts';
 export type { FalseRelease } from './threshold/collect-releases.ts';
 export { Records } from './records/records.ts';
-export type { Selection } from './records/records.ts';
+export type { RecordSelection } from './records/records.ts';
 export { Rotation } from './key-rotation/rotation.ts';
 export { purposeCommitment } from './sharing/sealed-note.ts';
 export type { SearchGap } from './search/search-gaps.ts';
 export type { Hit, SearchResult } from './search/search.ts';
-export type { Liar, SharedOpening } from './sharing/open-shared.ts';
+export type { FaultyProxy, SharedOpening } from './sharing/open-shared.ts';
 export { Sharing } from './sharing/sharing.ts';
 export type { GrantPart, ReceivedGrant } from './sharing/received-grant.ts';
 export type { GrantInit } from './sharing/sharing.ts';
 export { monthsUntil } from './sharing/grant-issuer.ts';
 export type { Submitted } from './ledger/submission.ts';
-export { ERASURES, erasurePlace } from './search/erasure-tracker.ts';
-export type { LaneStretch } from './search/lane-log.ts';
+export { ERASURE_LANE, erasurePosition } from './search/erasure-tracker.ts';
+export type { LaneRange } from './search/lane-log.ts';
 export { isLabel } from './records/seal-and-upload.ts';
-export { restore, versionOf, withdraw } from './records/withdrawal.ts';
+export { restoreWithdrawn, buildNextVersion, withdrawImported } from './records/withdrawal.ts';
 export type { UploadedRecord, UploadRecord } from './records/seal-and-upload.ts';
 export * as wire from '#node/api/wire-shape.ts';
 export { emptyVault, openVault, sealedVaultSchema, sealVault } from './account/vault.ts';

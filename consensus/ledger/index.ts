@@ -44,7 +44,7 @@ export { LEDGER_ERROR_CODES, LedgerError, REFUSAL_CODES } from './ledger-error.t
 export type { Facts, LedgerErrorCode, Refusal, RefusalCode } from './ledger-error.ts';
 export { LedgerState, restoreState } from './ledger-state.ts';
 export { StoredStates } from './stored-states.ts';
-export { passReadsOn, readsOf } from './reads.ts';
+export { carryOverReads, readsOf } from './reads.ts';
 export type { StateChange } from './ledger-state.ts';
 export {
   provenReader,

@@ -58,6 +58,6 @@ export function readsOf(state: LedgerState): Get {
 }
 
 /** What was read of a state stands in the next one as well, but for the `changes` of the block between them. */
-export function passReadsOn(from: LedgerState, to: LedgerState, changes: readonly StateChange[]): void {
+export function carryOverReads(from: LedgerState, to: LedgerState, changes: readonly StateChange[]): void {
   if (from.reads !== undefined && from !== to) to.reads = from.reads.passOn(to, changes);
 }

@@ -4,15 +4,15 @@ import { credentialChangeDigest } from '#client/sdk';
 import type { CredentialChange, CredentialProof } from '#client/sdk';
 import { ServiceError } from '#node/services';
 import type { NodeServices } from '#node/services';
-import { bytesOf } from '../api/handler-types.ts';
-import type { Call } from '../api/handler-types.ts';
+import { decodeBase64Field } from '../api/handler-types.ts';
+import type { HandlerRequest } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
 import type { Challenges } from '../security/challenges.ts';
 import type { Sessions } from '../security/sessions.ts';
 
 const SIGNATURE_BYTES = 64;
 
-export interface CredentialProofParts {
+export interface CredentialProofDeps {
   services: Pick<NodeServices, 'chainId' | 'nodeId'>;
   backend: Backend;
   challenges: Challenges;
@@ -27,8 +27,8 @@ export interface CredentialProofParts {
  * @throws ServiceError `unauthorized` without a signature, `forbidden` for one that is wrong, expired or already used
  */
 export function requireCredentialProof(
-  { services, backend, challenges, sessions }: CredentialProofParts,
-  { actor, token = '', body }: Call<CredentialChange & { proof?: CredentialProof | undefined }>,
+  { services, backend, challenges, sessions }: CredentialProofDeps,
+  { actor, token = '', body }: HandlerRequest<CredentialChange & { proof?: CredentialProof | undefined }>,
 ): void {
   const { proof, ...change } = body;
   if (actor.kind !== 'account') throw new ServiceError('unauthorized');
@@ -37,8 +37,8 @@ export function requireCredentialProof(
     throw new ServiceError('unauthorized', { signature: 'missing' });
   }
   const { id: person, signPublicKey, state } = actor.account;
-  const challenge = bytesOf(proof.challenge, 'challenge');
-  const signature = bytesOf(proof.signature, 'signature', SIGNATURE_BYTES);
+  const challenge = decodeBase64Field(proof.challenge, 'challenge');
+  const signature = decodeBase64Field(proof.signature, 'signature', SIGNATURE_BYTES);
   const { chainId, nodeId } = services;
   const digest = credentialChangeDigest({ chainId, nodeId, person }, challenge, change);
   const isSigned = verifyTagged(backend, DOMAIN.credential, digest, signature, signPublicKey);

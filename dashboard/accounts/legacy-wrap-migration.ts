@@ -2,35 +2,35 @@ import { sealAccountBox } from '#crypto';
 import type { Backend } from '#crypto';
 import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import type { NodeServices } from '#node/services';
-import type { Clock, Logger } from '../options.ts';
+import type { DashboardClock, DashboardLogger } from '../options.ts';
 import type { PassphraseBudget } from '../security/passphrase-budget.ts';
-import type { Door, WrapStore } from './wrap-store.ts';
+import type { StoredHardenedWrap, WrapStore } from './wrap-store.ts';
 
 const FIRST_MS = 10_000;
-const AGAIN_MS = 60_000;
+const RETRY_MS = 60_000;
 const SIGN_IN_WAIT_MS = 5_000;
 const AT_ONCE = 100;
 
-interface FormerWrapsInit {
+interface LegacyWrapMigrationInit {
   readonly wraps: WrapStore;
   readonly services: Pick<NodeServices, 'hardenings'>;
   readonly budget: Pick<PassphraseBudget, 'takeForUpgrade'>;
   readonly backend: Backend;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  readonly clock: DashboardClock;
+  readonly logger: DashboardLogger;
 }
 
 /**
  * Adds doors to the passphrases that earlier releases stored without another institution. Current clients sign in only
  * through a door. The unprotected wrap itself is replaced when its owner next signs in.
  */
-export class FormerWraps {
-  readonly #init: FormerWrapsInit;
+export class LegacyWrapMigration {
+  readonly #init: LegacyWrapMigrationInit;
   readonly #stopped = new AbortController();
   #cancel: (() => void) | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(init: FormerWrapsInit) {
+  constructor(init: LegacyWrapMigrationInit) {
     this.#init = init;
   }
 
@@ -75,11 +75,11 @@ export class FormerWraps {
     } catch (error) {
       logger.warn({ what: error instanceof Error ? error.name : 'unknown' }, 'passphrases-not-strengthened');
     } finally {
-      if (!this.#stopped.signal.aborted) this.#later(AGAIN_MS);
+      if (!this.#stopped.signal.aborted) this.#later(RETRY_MS);
     }
   }
 
-  async #doorsTo(wrap: Door): Promise<Door[]> {
+  async #doorsTo(wrap: StoredHardenedWrap): Promise<StoredHardenedWrap[]> {
     const { services, backend } = this.#init;
     const item = blindSecrets(backend, wrap);
     const question = { blinded: item.blinded, isNew: true };

@@ -1,5 +1,5 @@
 /** What a person recognises her own device by. */
-export interface AgentWords {
+export interface UserAgentSummary {
   readonly browser: (typeof BROWSERS)[number][0] | 'program' | 'other';
   readonly system: (typeof SYSTEMS)[number][0] | 'other';
 }
@@ -22,7 +22,7 @@ const SYSTEMS = [
 ] as const;
 
 /** Browser and system of a User-Agent, as words of a fixed list: the text itself is somebody's word and is not kept. */
-export function agentWords(userAgent: string | undefined): AgentWords {
+export function summarizeUserAgent(userAgent: string | undefined): UserAgentSummary {
   const text = (userAgent ?? '').slice(0, 512);
   const system = SYSTEMS.find(([, pattern]) => pattern.test(text))?.[0] ?? 'other';
   const browser = BROWSERS.find(([, pattern]) => pattern.test(text))?.[0];

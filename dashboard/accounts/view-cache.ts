@@ -24,7 +24,7 @@ const SCHEMA = `
  * What pages said last, sealed by those who read them: a new device of theirs shows it while it makes it anew. Nothing here is
  * of use to anybody else, and nothing is lost without it.
  */
-export class ViewStore {
+export class EncryptedViewCache {
   readonly #database: DatabaseSync;
 
   /** @param accountsFile beside which they lie, in a file of their own; in memory when there is none */

@@ -9,7 +9,7 @@ import {
   expectMap,
   expectText,
 } from '#crypto';
-import type { Shelf } from '#node/services';
+import type { PeerBackupSource } from '#node/services';
 
 /** Beside the tables of the first release: when the wraps on each page were changed last. */
 const REVISIONS =
@@ -25,7 +25,7 @@ const ON_PAGE = 'lookup >= ? AND lookup < ?';
  * The wraps in pages that other institutions keep, sealed: the disk of this node is the only place where they are, and people
  * open their accounts with them.
  */
-export class WrapPages implements Shelf {
+export class WrapBackupPages implements PeerBackupSource {
   readonly #database: DatabaseSync;
   readonly #now: () => number;
   /** All pages are asked for in a row. */

@@ -5,7 +5,7 @@ import type { SQLOutputValue } from 'node:sqlite';
 import { DOMAIN, encode, kdf, utf8 } from '#crypto';
 import type { WrapKind } from '#client/sdk';
 import { DashboardError } from '../options.ts';
-import { WrapPages } from './wrap-backup-pages.ts';
+import { WrapBackupPages } from './wrap-backup-pages.ts';
 
 /** A passphrase, a recovery code, and a passkey for each of a person's devices. */
 export const WRAPS_PER_PERSON_MAX = 16;
@@ -43,17 +43,17 @@ const DOORS = `
   CREATE INDEX IF NOT EXISTS doors_by_wrap ON doors (wrap);
 `;
 /** Made with a passphrase alone: its id is what that gives, so whoever has it can try passphrases. */
-const IS_FORMER = `kind = 'passphrase' AND lookup NOT IN (SELECT lookup FROM doors)`;
-const HAS_NO_DOOR = `${IS_FORMER} AND lookup NOT IN (SELECT wrap FROM doors)`;
+const IS_LEGACY = `kind = 'passphrase' AND lookup NOT IN (SELECT lookup FROM doors)`;
+const IS_UNHARDENED = `${IS_LEGACY} AND lookup NOT IN (SELECT wrap FROM doors)`;
 
 /** One institution's id and box of a wrap. */
-export interface Door {
+export interface StoredHardenedWrap {
   readonly lookup: Uint8Array;
   readonly box: Uint8Array;
 }
 
 /** One way to unlock an account, as the node keeps it. The node can open neither box nor label. */
-export interface Wrap {
+export interface StoredWrap {
   /** 32 bytes; nobody can name it without the secret that opens the box. */
   readonly lookup: Uint8Array;
   readonly kind: WrapKind;
@@ -69,7 +69,7 @@ export interface Wrap {
  */
 export class WrapStore {
   /** The same in pages, for others to keep. */
-  readonly pages: WrapPages;
+  readonly pages: WrapBackupPages;
   readonly #database: DatabaseSync;
   readonly #decoyKey: Uint8Array;
   /** Whether there may be wraps without doors; looked up again after a change. */
@@ -89,7 +89,7 @@ export class WrapStore {
       this.#database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
       this.#decoyKey = this.#prepare(random);
       this.#database.exec(DOORS);
-      this.pages = new WrapPages(this.#database, now);
+      this.pages = new WrapBackupPages(this.#database, now);
       // What was removed while a backup was reading is still in the log.
       this.#scrub();
     } catch (cause) {
@@ -104,9 +104,9 @@ export class WrapStore {
    */
   put(
     person: Uint8Array,
-    wrap: Omit<Wrap, 'createdAtMs'>,
+    wrap: Omit<StoredWrap, 'createdAtMs'>,
     nowMs: number,
-    doors: readonly Door[] = [],
+    doors: readonly StoredHardenedWrap[] = [],
   ): 'kept' | 'taken' | 'full' {
     const outcome = this.#transaction(() => {
       const known = [wrap.lookup, ...doors.map(({ lookup }) => this.#wrapOf(lookup))];
@@ -115,7 +115,7 @@ export class WrapStore {
         .filter((row) => row !== undefined);
       if (owners.some((owner) => !Buffer.from(person).equals(blob(owner['person'])))) return 'taken';
       for (const id of known) {
-        const former = this.#database.prepare(`DELETE FROM wraps WHERE lookup = ? AND ${IS_FORMER}`);
+        const former = this.#database.prepare(`DELETE FROM wraps WHERE lookup = ? AND ${IS_LEGACY}`);
         if (Number(former.run(id).changes) > 0) this.pages.changed(id);
       }
       if (owners.length === 0 && this.#isFull(person)) return 'full';
@@ -131,24 +131,24 @@ export class WrapStore {
 
   /** Whether a passphrase here has no door yet, so that current clients cannot sign in with it. */
   hasFormer(): boolean {
-    this.#hasFormer ??= this.#get(`SELECT 1 FROM wraps WHERE ${HAS_NO_DOOR} LIMIT 1`) !== undefined;
+    this.#hasFormer ??= this.#get(`SELECT 1 FROM wraps WHERE ${IS_UNHARDENED} LIMIT 1`) !== undefined;
     return this.#hasFormer;
   }
 
   /** Some of the wraps without doors. */
-  former(most: number): Door[] {
-    const rows = this.#database.prepare(`SELECT lookup, box FROM wraps WHERE ${HAS_NO_DOOR} LIMIT ?`);
+  former(most: number): StoredHardenedWrap[] {
+    const rows = this.#database.prepare(`SELECT lookup, box FROM wraps WHERE ${IS_UNHARDENED} LIMIT ?`);
     return rows.all(most).map((row) => ({ lookup: blob(row['lookup']), box: blob(row['box']) }));
   }
 
   /** Further ways to a wrap that is there. */
-  addDoors(wrap: Uint8Array, doors: readonly Door[]): void {
+  addDoors(wrap: Uint8Array, doors: readonly StoredHardenedWrap[]): void {
     this.#transaction(() => {
       if (this.#get('SELECT 1 FROM wraps WHERE lookup = ?', wrap) !== undefined) this.#putDoors(wrap, doors);
     });
   }
 
-  #putDoors(wrap: Uint8Array, doors: readonly Door[]): void {
+  #putDoors(wrap: Uint8Array, doors: readonly StoredHardenedWrap[]): void {
     this.#hasFormer = undefined;
     this.pages.changed(wrap);
     this.#database.prepare('DELETE FROM doors WHERE wrap = ?').run(wrap);
@@ -163,7 +163,7 @@ export class WrapStore {
   }
 
   /** A person's wraps, oldest first. */
-  list(person: Uint8Array): Wrap[] {
+  list(person: Uint8Array): StoredWrap[] {
     const rows = this.#database
       .prepare('SELECT * FROM wraps WHERE person = ? ORDER BY created, lookup')
       .all(person);
@@ -205,7 +205,7 @@ export class WrapStore {
 
   /** Whether this id is a door to a wrap that was made with a passphrase alone. */
   isDoorToFormer(lookup: Uint8Array): boolean {
-    const sql = `SELECT 1 FROM wraps WHERE lookup = (SELECT wrap FROM doors WHERE lookup = ?) AND ${IS_FORMER}`;
+    const sql = `SELECT 1 FROM wraps WHERE lookup = (SELECT wrap FROM doors WHERE lookup = ?) AND ${IS_LEGACY}`;
     return this.#get(sql, lookup) !== undefined;
   }
 

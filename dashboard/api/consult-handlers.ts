@@ -1,29 +1,31 @@
 import { fromHex, toBase64Url, toHex } from '#crypto';
 import type { NodeServices } from '#node/services';
-import { bytesOf, json } from './handler-types.ts';
-import type { Handlers } from './handler-types.ts';
-import { ownId } from '../accounts/handlers.ts';
+import { decodeBase64Field, replyJson } from './handler-types.ts';
+import type { RouteHandlers } from './handler-types.ts';
+import { sessionPersonId } from '../accounts/handlers.ts';
 
-type AdviceRoutes = 'GET /advice' | 'POST /advice' | 'POST /advice/read';
+type ConsultRoutes = 'GET /advice' | 'POST /advice' | 'POST /advice/read';
 
 /** Sealed notes under a grant. Who reads or writes is said by the session, never by the request. */
-export const adviceHandlers = (services: Pick<NodeServices, 'advice'>): Pick<Handlers, AdviceRoutes> => ({
+export const consultHandlers = (
+  services: Pick<NodeServices, 'advice'>,
+): Pick<RouteHandlers, ConsultRoutes> => ({
   'GET /advice': ({ actor }) =>
-    json({
+    replyJson({
       threads: services.advice
-        .threads(ownId(actor))
+        .threads(sessionPersonId(actor))
         .map((one) => ({ ...one, grant: toHex(one.grant), patient: toHex(one.patient) })),
     }),
   'POST /advice': async ({ actor, body, signal }) => {
-    const boxes = { box: bytesOf(body.box, 'box'), copy: bytesOf(body.copy, 'copy') };
-    const place = { writer: ownId(actor), grant: fromHex(body.grant), note: fromHex(body.note) };
+    const boxes = { box: decodeBase64Field(body.box, 'box'), copy: decodeBase64Field(body.copy, 'copy') };
+    const place = { writer: sessionPersonId(actor), grant: fromHex(body.grant), note: fromHex(body.note) };
     await services.advice.send({ ...place, ...boxes }, { signal });
     return { kind: 'none' };
   },
   'POST /advice/read': ({ actor, body }) =>
-    json({
+    replyJson({
       notes: services.advice
-        .read(ownId(actor), fromHex(body.grant))
+        .read(sessionPersonId(actor), fromHex(body.grant))
         .map(({ note, isOwn, box }) => ({ note: toHex(note), isOwn, box: toBase64Url(box) })),
     }),
 });

@@ -1,15 +1,19 @@
 import type { ApiErrorBody } from '#client/sdk';
 import { ERROR_TEXTS, SERVICE_ERROR_CODES, ServiceError } from '#node/services';
-import type { ApiErrorCode, Facts, HttpErrorCode } from '#node/services';
+import type { ApiErrorCode, ServiceErrorDetails, HttpErrorCode } from '#node/services';
 
 /** A refusal of the HTTP layer; `facts` as in a ServiceError: no plaintext, keys, keywords or names. */
 export class HttpError extends Error {
   override readonly name = 'HttpError';
   readonly code: HttpErrorCode;
-  readonly facts: Facts;
+  readonly facts: ServiceErrorDetails;
   readonly headers: Readonly<Record<string, string>>;
 
-  constructor(code: HttpErrorCode, facts: Facts = {}, headers: Readonly<Record<string, string>> = {}) {
+  constructor(
+    code: HttpErrorCode,
+    facts: ServiceErrorDetails = {},
+    headers: Readonly<Record<string, string>> = {},
+  ) {
     super(code);
     this.code = code;
     this.facts = facts;
@@ -17,15 +21,15 @@ export class HttpError extends Error {
   }
 }
 
-export interface ErrorAnswer {
+export interface ErrorResponse {
   status: number;
   headers: Readonly<Record<string, string>>;
   body: { error: ApiErrorBody };
 }
 
 /** The answer for anything thrown. What nobody foresaw is `internal`, and nothing of it is shown. */
-export function answerFor(error: unknown): ErrorAnswer {
-  if (error instanceof HttpError) return answerOf(error.code, error.facts, error.headers);
+export function toErrorResponse(error: unknown): ErrorResponse {
+  if (error instanceof HttpError) return buildErrorResponse(error.code, error.facts, error.headers);
   if (error instanceof ServiceError && SERVICE_ERROR_CODES.includes(error.code)) {
     const retryAfterMs = error.facts['retryAfterMs'];
     const headers: Record<string, string> = {};
@@ -33,12 +37,16 @@ export function answerFor(error: unknown): ErrorAnswer {
       headers['Retry-After'] = String(Math.max(1, Math.ceil(retryAfterMs / 1000)));
     }
     if (error.code === 'unauthorized') headers['WWW-Authenticate'] = 'Bearer';
-    return answerOf(error.code, error.facts, headers);
+    return buildErrorResponse(error.code, error.facts, headers);
   }
-  return answerOf('internal', {}, {});
+  return buildErrorResponse('internal', {}, {});
 }
 
-function answerOf(code: ApiErrorCode, facts: Facts, headers: Readonly<Record<string, string>>): ErrorAnswer {
+function buildErrorResponse(
+  code: ApiErrorCode,
+  facts: ServiceErrorDetails,
+  headers: Readonly<Record<string, string>>,
+): ErrorResponse {
   const { status, message, safe, action } = ERROR_TEXTS[code];
   const error: ApiErrorBody = { code, message, safe, action };
   if (Object.keys(facts).length > 0) error.facts = facts;

@@ -1,12 +1,12 @@
 import { fromBase64Url } from '#crypto';
 import { ServiceError } from '#node/services';
-import type { Actor } from '../security/authorize.ts';
+import type { Requester } from '../security/authorize.ts';
 import type { SecurityEvent } from '../security/security-log.ts';
-import type { RequestOf, Route, RouteKey } from './schemas.ts';
+import type { RequestOf, ApiRoute, RouteKey } from './schemas.ts';
 
 /** What a handler is given: everything is decoded, shape-checked and allowed already. */
-export interface Call<Body> {
-  actor: Actor;
+export interface HandlerRequest<Body> {
+  actor: Requester;
   body: Body;
   parameters: Readonly<Record<string, string>>;
   /** The session token that the request came with. */
@@ -25,18 +25,20 @@ export interface Call<Body> {
   signal: AbortSignal;
 }
 
-export type Answer =
+export type HandlerResponse =
   | { kind: 'json'; value: unknown; headers?: Readonly<Record<string, string>>; event?: SecurityEvent }
   | { kind: 'bytes'; bytes: Uint8Array }
   | { kind: 'none'; headers?: Readonly<Record<string, string>>; event?: SecurityEvent }
   | { kind: 'events' };
 
-export type Handlers = {
-  [R in Route as RouteKey<R>]: (call: Call<RequestOf<R>>) => Answer | Promise<Answer>;
+export type RouteHandlers = {
+  [R in ApiRoute as RouteKey<R>]: (
+    call: HandlerRequest<RequestOf<R>>,
+  ) => HandlerResponse | Promise<HandlerResponse>;
 };
 
 /** Decoded base64url; `malformed` names the field, never its content. */
-export function bytesOf(text: string, field: string, length?: number): Uint8Array {
+export function decodeBase64Field(text: string, field: string, length?: number): Uint8Array {
   let bytes: Uint8Array;
   try {
     bytes = fromBase64Url(text);
@@ -49,18 +51,18 @@ export function bytesOf(text: string, field: string, length?: number): Uint8Arra
 }
 
 /** @param more headers of the answer, and what it puts into the log */
-export function json(
+export function replyJson(
   value: unknown,
   more: { headers?: Readonly<Record<string, string>>; event?: SecurityEvent } = {},
-): Answer {
+): HandlerResponse {
   return { kind: 'json', value, ...more };
 }
 
 /** Success without a body. */
-export function done(
+export function replyEmpty(
   name: SecurityEvent['name'],
   more: { headers?: Readonly<Record<string, string>> } & Omit<SecurityEvent, 'name'> = {},
-): Answer {
+): HandlerResponse {
   const { headers, ...about } = more;
   return { kind: 'none', event: { name, ...about }, ...(headers === undefined ? {} : { headers }) };
 }

@@ -10,35 +10,35 @@ import {
   verifyTagged,
 } from '#crypto';
 import { accountHandlers } from '../accounts/handlers.ts';
-import { adviceHandlers } from './consult-handlers.ts';
-import { agentWords } from '../accounts/user-agent.ts';
-import type { AccountHandlerParts } from '../accounts/handlers.ts';
+import { consultHandlers } from './consult-handlers.ts';
+import { summarizeUserAgent } from '../accounts/user-agent.ts';
+import type { AccountHandlerDeps } from '../accounts/handlers.ts';
 import { recoveredHandler } from '../accounts/recovered-handler.ts';
 import { basicStatusSchema, CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#client/sdk';
 import { ServiceError } from '#node/services';
-import type { CertifiedHead, Conversions, DirectoryAnswer, NodeServices } from '#node/services';
+import type { CertifiedHead, CollectedConversions, DirectoryResult, NodeServices } from '#node/services';
 import { mailHandlers } from '../mail/handlers.ts';
-import type { Mailing } from '../mail/mail-notifier.ts';
+import type { MailNotifier } from '../mail/mail-notifier.ts';
 import { bindingOf, mayHoldSession } from '../security/authorize.ts';
-import { LEAVING, sessionCookie } from '../security/sessions.ts';
+import { SIGN_OUT_HEADERS, sessionCookie } from '../security/sessions.ts';
 import { HttpError } from './errors.ts';
-import { bytesOf, done, json } from './handler-types.ts';
-import type { Answer, Handlers } from './handler-types.ts';
+import { decodeBase64Field, replyEmpty, replyJson } from './handler-types.ts';
+import type { HandlerResponse, RouteHandlers } from './handler-types.ts';
 import type { RouteKey } from './schemas.ts';
 
 const SIGNATURE_BYTES = 64;
 
-export interface HandlerParts extends AccountHandlerParts {
+export interface HandlerDeps extends AccountHandlerDeps {
   services: NodeServices;
   openApi: () => object;
   /** Undefined where the node serves no certificate for TLS. */
   certificateExpiresAtMs: () => number | undefined;
   /** Undefined where the institution has no mail server for it. */
-  mailing: () => Mailing | undefined;
+  mailing: () => MailNotifier | undefined;
 }
 
 /** One handler for every route of ROUTES: the type demands all of them and no other. */
-export function createHandlers(parts: HandlerParts): Handlers {
+export function createHandlers(parts: HandlerDeps): RouteHandlers {
   return {
     ...networkHandlers(parts),
     ...sessionHandlers(parts),
@@ -47,19 +47,19 @@ export function createHandlers(parts: HandlerParts): Handlers {
     ...recordHandlers(parts),
     ...identityHandlers(parts),
     ...accountHandlers(parts),
-    ...adviceHandlers(parts.services),
+    ...consultHandlers(parts.services),
     ...recoveredHandler(parts.services),
     ...mailHandlers(parts.mailing),
   };
 }
 
-type HandlersOf<Keys extends RouteKey> = Pick<Handlers, Keys>;
+type HandlersOf<Keys extends RouteKey> = Pick<RouteHandlers, Keys>;
 
 function networkHandlers({
   services,
   certificateExpiresAtMs,
   openApi,
-}: HandlerParts): HandlersOf<
+}: HandlerDeps): HandlersOf<
   | 'GET /status'
   | 'GET /status/details'
   | 'GET /events'
@@ -71,20 +71,20 @@ function networkHandlers({
 > {
   return {
     // Parsing keeps only the fields that the schema lists.
-    'GET /status': () => json(basicStatusSchema.parseAnswer(services.status())),
+    'GET /status': () => replyJson(basicStatusSchema.parseAnswer(services.status())),
     'GET /status/details': () => {
       const expiresAtMs = certificateExpiresAtMs();
-      return json({ ...services.status(), ...(expiresAtMs && { certificateExpiresAtMs: expiresAtMs }) });
+      return replyJson({ ...services.status(), ...(expiresAtMs && { certificateExpiresAtMs: expiresAtMs }) });
     },
     'GET /events': () => ({ kind: 'events' }),
-    'GET /genesis': () => json({ genesis: toBase64Url(services.genesis()) }),
+    'GET /genesis': () => replyJson({ genesis: toBase64Url(services.genesis()) }),
     'GET /head': () => {
       const head = services.head();
       if (head === undefined) throw new ServiceError('not-found', { height: 0 });
-      return json(headOf(head));
+      return replyJson(headOf(head));
     },
     'GET /changes': () =>
-      json({
+      replyJson({
         changes: services.changes().map(({ validators, ...head }) => ({
           ...headOf(head),
           validators: validators.map(({ id, publicKey }) => ({ id: toHex(id), publicKey: toHex(publicKey) })),
@@ -92,14 +92,14 @@ function networkHandlers({
       }),
     'GET /institutions': () => {
       const { institutions, admissions, proof, ...head } = services.institutions();
-      return json({
+      return replyJson({
         ...headOf(head),
         proof: toBase64Url(proof),
         institutions: institutions.map(toHex),
         admissions: admissions.map(toHex),
       });
     },
-    'GET /openapi.json': () => json(openApi()),
+    'GET /openapi.json': () => replyJson(openApi()),
   };
 }
 
@@ -109,18 +109,18 @@ function sessionHandlers({
   browsers,
   challenges,
   sessions,
-}: HandlerParts): HandlersOf<
+}: HandlerDeps): HandlersOf<
   'POST /session/challenge' | 'POST /session' | 'DELETE /session' | 'GET /session/wrapping-key'
 > {
   return {
     'POST /session/challenge': ({ body }) => {
       const { challenge, expiresAtMs } = challenges.issue(fromHex(body.person));
-      return json({ challenge: toBase64Url(challenge), expiresAtMs });
+      return replyJson({ challenge: toBase64Url(challenge), expiresAtMs });
     },
     'POST /session': ({ body, fromBrowser, agent, token: presented }) => {
       const person = fromHex(body.person);
-      const challenge = bytesOf(body.challenge, 'challenge');
-      const signature = bytesOf(body.signature, 'signature', SIGNATURE_BYTES);
+      const challenge = decodeBase64Field(body.challenge, 'challenge');
+      const signature = decodeBase64Field(body.signature, 'signature', SIGNATURE_BYTES);
       const account = services.account(person);
       if (account === undefined || !challenges.isOpen(person, challenge))
         throw new ServiceError('unauthorized');
@@ -136,17 +136,23 @@ function sessionHandlers({
       if (isShutOut || !mayHoldSession(account))
         throw new ServiceError('forbidden', { state: account.state });
       const tentative = account.state === 'pending';
-      const opened = sessions.open(person, bindingOf(account), tentative, agentWords(agent), !fromBrowser);
+      const opened = sessions.open(
+        person,
+        bindingOf(account),
+        tentative,
+        summarizeUserAgent(agent),
+        !fromBrowser,
+      );
       if (opened === undefined) throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       // The session that it came with is over: nobody goes on with a token from before the sign-in.
       if (presented !== undefined) sessions.replace(presented, opened.token);
       const { id, ...session } = opened;
       const facts = { session: id, by: fromBrowser ? 'browser' : 'program', state: account.state };
       const event = { name: 'signed-in', account: person, facts } as const;
-      if (!fromBrowser) return json(session, { event });
+      if (!fromBrowser) return replyJson(session, { event });
       // A script of the page never sees the token: the browser keeps it.
       const headers = { 'Set-Cookie': sessionCookie(session.token) };
-      return json({ ...session, token: '' }, { headers, event });
+      return replyJson({ ...session, token: '' }, { headers, event });
     },
     'GET /session/wrapping-key': ({ actor, token }) => {
       const key = token === undefined ? undefined : sessions.wrappingKeyOf(token);
@@ -154,18 +160,21 @@ function sessionHandlers({
       const { id, state } = actor.account;
       // The pages ask for this key after every sign-in. Anybody can register, so only approval makes a browser known.
       const known = state === 'active' ? { headers: { 'Set-Cookie': browsers.cookieFor(id) } } : {};
-      return json({ person: toHex(id), key: toBase64Url(key) }, known);
+      return replyJson({ person: toHex(id), key: toBase64Url(key) }, known);
     },
     'DELETE /session': ({ token, session = '', fromBrowser }) => {
       if (token !== undefined) sessions.end(token);
-      return done('signed-out', { facts: { session }, ...(fromBrowser ? { headers: LEAVING } : {}) });
+      return replyEmpty('signed-out', {
+        facts: { session },
+        ...(fromBrowser ? { headers: SIGN_OUT_HEADERS } : {}),
+      });
     },
   };
 }
 
 function ledgerHandlers({
   services,
-}: HandlerParts): HandlersOf<
+}: HandlerDeps): HandlersOf<
   | 'POST /transactions'
   | 'POST /state'
   | 'POST /directory'
@@ -177,18 +186,20 @@ function ledgerHandlers({
 > {
   return {
     'POST /transactions': async ({ body, signal }) => {
-      if (body.profile !== undefined) await keepProfile(services, body.transaction, body.profile);
-      const { hash, height } = await services.submit(bytesOf(body.transaction, 'transaction'), { signal });
-      return json({ hash: toHex(hash), height });
+      if (body.profile !== undefined) await storeProfile(services, body.transaction, body.profile);
+      const { hash, height } = await services.submit(decodeBase64Field(body.transaction, 'transaction'), {
+        signal,
+      });
+      return replyJson({ hash: toHex(hash), height });
     },
     'POST /state': ({ body }) => {
       const proven = services.read(body.keys.map((key) => fromHex(key)));
-      return json({ ...headOf(proven), proof: toBase64Url(proven.proof) });
+      return replyJson({ ...headOf(proven), proof: toBase64Url(proven.proof) });
     },
     'POST /directory': async ({ body }) => {
       const asked = body.lists.map(({ list, before }) => ({ list: fromHex(list), before }));
       const { ends, lists } = await services.directory({ lists: asked, lines: body.lines });
-      return json({
+      return replyJson({
         ...(ends && { ends: endsOf(ends) }),
         lists: lists.map(({ before, lines }) => ({ before: toHex(before), lines: lines.map(toBase64Url) })),
       });
@@ -198,29 +209,31 @@ function ledgerHandlers({
       return { kind: 'bytes', bytes: encode(services.log(fromHex(body.patient), lanes)) };
     },
     'POST /log/tags': async ({ body, signal }) => {
-      const found = await services.tags(fromHex(body.patient), bytesOf(body.tags, 'tags'), { signal });
-      return json({ found: toBase64Url(found) });
+      const found = await services.tags(fromHex(body.patient), decodeBase64Field(body.tags, 'tags'), {
+        signal,
+      });
+      return replyJson({ found: toBase64Url(found) });
     },
     'GET /watched': async ({ actor, signal }) => {
       if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-      return json({ watched: await services.isWatched(actor.account.id, { signal }) });
+      return replyJson({ watched: await services.isWatched(actor.account.id, { signal }) });
     },
     'GET /ledger/:height': ({ parameters }) => {
       const height = heightOf(parameters['height'] ?? '');
       const found = services.ledgerBlock(height);
       if (found === undefined) throw new ServiceError('not-found', { height });
-      return json(blockJson(found));
+      return replyJson(blockJson(found));
     },
     'GET /chain/:height': ({ parameters }) => {
       const height = heightOf(parameters['height'] ?? '');
       const blocks = stretchFrom(services, height);
       if (blocks.length === 0) throw new ServiceError('not-found', { height });
-      return json({ blocks });
+      return replyJson({ blocks });
     },
   };
 }
 
-const endsOf = ({ root, proof, signatures, ...head }: NonNullable<DirectoryAnswer['ends']>) => ({
+const endsOf = ({ root, proof, signatures, ...head }: NonNullable<DirectoryResult['ends']>) => ({
   ...headOf(head),
   root: toHex(root),
   signatures: signatures.map(({ node, signature }) => ({
@@ -257,21 +270,21 @@ function stretchFrom(services: NodeServices, first: number): ReturnType<typeof b
  * Stores the block that a registration links: whoever registers has no account that could store it first.
  * @throws ServiceError `malformed` when the transaction links another block, or none
  */
-async function keepProfile(services: NodeServices, transaction: string, profile: string): Promise<void> {
-  const bytes = bytesOf(profile, 'profile');
-  const { profile: linked } = services.describe(bytesOf(transaction, 'transaction'));
+async function storeProfile(services: NodeServices, transaction: string, profile: string): Promise<void> {
+  const bytes = decodeBase64Field(profile, 'profile');
+  const { profile: linked } = services.describe(decodeBase64Field(transaction, 'transaction'));
   if (linked !== String(linkOf('raw', bytes))) throw new ServiceError('malformed', { field: 'profile' });
   await services.putBlocks([{ codec: 'raw', bytes }]);
 }
 
 function storeHandlers({
   services,
-}: HandlerParts): HandlersOf<'POST /store' | 'GET /store/:cid' | 'POST /store/read' | 'POST /receipts'> {
+}: HandlerDeps): HandlersOf<'POST /store' | 'GET /store/:cid' | 'POST /store/read' | 'POST /receipts'> {
   return {
     'POST /store': async ({ actor, body }) => {
       if (actor.kind !== 'account') throw new ServiceError('unauthorized');
       const cids = await services.putBlocks(body.blocks, actor.account.id);
-      return json({ cids: cids.map(String) });
+      return replyJson({ cids: cids.map(String) });
     },
     'GET /store/:cid': async ({ parameters, signal }) => ({
       kind: 'bytes',
@@ -290,7 +303,7 @@ function storeHandlers({
     'POST /receipts': async ({ body, signal }) => {
       const headers = body.headers.map(linkFrom);
       const receipts = await services.receipts({ patient: fromHex(body.patient), headers }, { signal });
-      return json({
+      return replyJson({
         receipts: receipts.map(({ node, signature }) => ({
           node: toHex(node),
           signature: toBase64Url(signature),
@@ -302,7 +315,7 @@ function storeHandlers({
 
 function recordHandlers({
   services,
-}: HandlerParts): HandlersOf<'POST /conversions' | 'POST /releases' | 'GET /refusals' | 'GET /backups'> {
+}: HandlerDeps): HandlersOf<'POST /conversions' | 'POST /releases' | 'GET /refusals' | 'GET /backups'> {
   return {
     'POST /conversions': async ({ actor, body, signal }) => {
       if (actor.kind !== 'account') throw new ServiceError('unauthorized');
@@ -320,11 +333,11 @@ function recordHandlers({
     },
     'GET /backups': ({ actor }) => {
       if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-      return json({ backups: services.backups(actor.account) });
+      return replyJson({ backups: services.backups(actor.account) });
     },
     'GET /refusals': ({ actor }) => {
       if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-      return json({
+      return replyJson({
         refusals: services.refusals(actor.account).map(({ access, about, ...rest }) => ({
           ...rest,
           access: toHex(access),
@@ -341,18 +354,18 @@ function recordHandlers({
 
 function identityHandlers({
   services,
-}: HandlerParts): Pick<Handlers, 'GET /identity/key' | 'POST /identity/evaluations'> {
+}: HandlerDeps): Pick<RouteHandlers, 'GET /identity/key' | 'POST /identity/evaluations'> {
   return {
     'GET /identity/key': () => {
       const { publicKey, signature } = services.identityKey();
-      return json({ publicKey: toHex(publicKey), signature: toBase64Url(signature) });
+      return replyJson({ publicKey: toHex(publicKey), signature: toBase64Url(signature) });
     },
     'POST /identity/evaluations': async ({ actor, body, signal }) => {
       if (actor.kind !== 'account') throw new ServiceError('unauthorized');
       const blinded = body.blinded.map((point) => fromHex(point));
       const args = { applicant: fromHex(body.applicant), blinded, requester: actor.account.id };
       const { answers, refusals } = await services.identities(args, { signal });
-      return json({
+      return replyJson({
         answers: answers.map(({ node, evaluated, proof }) => ({
           node: toHex(node),
           evaluated: evaluated.map(toHex),
@@ -364,8 +377,8 @@ function identityHandlers({
   };
 }
 
-function answersOf({ answers, refusals }: Conversions): Answer {
-  return json({
+function answersOf({ answers, refusals }: CollectedConversions): HandlerResponse {
+  return replyJson({
     answers: answers.map((answer) => toBase64Url(answer)),
     refusals: refusals.map(({ node, code }) => ({ node: toHex(node), code })),
   });

@@ -7,11 +7,11 @@ import {
   errorSchema,
 } from '#client/sdk';
 import { ERROR_TEXTS } from '#node/services';
-import { ROUTE_TEXTS } from './route-summaries.ts';
-import { keyOf, REQUEST_SCHEMAS, RESPONSE_SCHEMAS } from './schemas.ts';
-import type { Route } from './schemas.ts';
+import { ROUTE_SUMMARIES } from './route-summaries.ts';
+import { routeKey, REQUEST_SCHEMAS, RESPONSE_SCHEMAS } from './schemas.ts';
+import type { ApiRoute } from './schemas.ts';
 
-const ACCESS_TEXTS: Record<Route['access'], string> = {
+const ACCESS_TEXTS: Record<ApiRoute['access'], string> = {
   public: 'Anybody.',
   'register-or-session':
     'A person.register transaction without a session; any other from the session of its sender. A suspended account can only object.',
@@ -64,11 +64,11 @@ export function openApiDocument(version: string): object {
   };
 }
 
-function operation(route: Route): object {
+function operation(route: ApiRoute): object {
   const parameter = /:([a-z]+)/.exec(route.path)?.[1];
   return {
     operationId: `${route.method.toLowerCase()}${route.path.replaceAll(/[^a-z]+([a-z])/g, (_, letter: string) => letter.toUpperCase())}`,
-    summary: ROUTE_TEXTS[keyOf(route)],
+    summary: ROUTE_SUMMARIES[routeKey(route)],
     description: ACCESS_TEXTS[route.access],
     'x-access': route.access,
     security: securityOf(route.access),
@@ -83,13 +83,13 @@ function operation(route: Route): object {
   };
 }
 
-function securityOf(access: Route['access']): object[] {
+function securityOf(access: ApiRoute['access']): object[] {
   const session = [{ bearer: [] }, { cookie: [] }];
   if (access === 'public') return [];
   return access === 'register-or-session' ? [{}, ...session] : session;
 }
 
-function requestContent(name: Extract<Route, { request: string }>['request']): object {
+function requestContent(name: Extract<ApiRoute, { request: string }>['request']): object {
   if (name !== 'dag-cbor') return { 'application/json': { schema: reference(name) } };
   return {
     [STORE_CONTENT_TYPE]: {
@@ -102,7 +102,7 @@ function requestContent(name: Extract<Route, { request: string }>['request']): o
   };
 }
 
-function response(name: Route['response']): object {
+function response(name: ApiRoute['response']): object {
   switch (name) {
     case 'none':
       return { description: 'Done; no content.' };

@@ -2,24 +2,24 @@ import type { Context } from 'koa';
 import { toHex } from '#crypto';
 import { ServiceError } from '#node/services';
 import type { NodeServices } from '#node/services';
-import type { EventHub } from '../server-sent-events.ts';
-import type { Clock, DashboardLimits } from '../options.ts';
+import type { SseHub } from '../server-sent-events.ts';
+import type { DashboardClock, DashboardLimits } from '../options.ts';
 import { authorize } from '../security/authorize.ts';
-import type { Action, Actor } from '../security/authorize.ts';
+import type { RequestedAction, Requester } from '../security/authorize.ts';
 import { isFromBrowser } from '../security/allowed-hosts.ts';
 import type { RateLimiter } from '../security/rate-limits.ts';
 import type { SecurityLog } from '../security/security-log.ts';
 import type { BodyReader } from './body-reader.ts';
-import { bytesOf } from './handler-types.ts';
-import type { Answer, Call } from './handler-types.ts';
+import { decodeBase64Field } from './handler-types.ts';
+import type { HandlerResponse, HandlerRequest } from './handler-types.ts';
 import { bodyKindOf, requestSchemaOf, responseSchemaOf } from './schemas.ts';
-import type { Route } from './schemas.ts';
+import type { ApiRoute } from './schemas.ts';
 
 /** Who sent a request, found out once for every request, before any route. */
 export interface Caller {
   /** Counts up with the requests of this process: joins the lines that a log has of one. */
   request: number;
-  actor: Actor;
+  actor: Requester;
   /** The key under which limits count the address. */
   address: string;
   /** The whole IP address. */
@@ -30,12 +30,12 @@ export interface Caller {
   agent?: string | undefined;
 }
 
-export interface PipelineParts {
+export interface PipelineDeps {
   services: NodeServices;
-  clock: Clock;
+  clock: DashboardClock;
   limits: DashboardLimits;
   bodies: BodyReader;
-  hub: EventHub;
+  hub: SseHub;
   signIns: RateLimiter;
   registrations: RateLimiter;
   log: SecurityLog;
@@ -43,7 +43,7 @@ export interface PipelineParts {
 }
 
 /** Where somebody without a session tries secrets. */
-const DOORS: ReadonlySet<string> = new Set([
+const SIGN_IN_ROUTES: ReadonlySet<string> = new Set([
   '/session/challenge',
   '/unlock',
   '/unlock/evaluations',
@@ -51,21 +51,21 @@ const DOORS: ReadonlySet<string> = new Set([
 ]);
 
 /** A handler of one route, whichever its body. */
-export type AnyHandler = (call: Call<never>) => Answer | Promise<Answer>;
+export type AnyHandler = (call: HandlerRequest<never>) => HandlerResponse | Promise<HandlerResponse>;
 
 /**
  * The way of every request of the API: access, body under its limit, shape, handler under a deadline, shape of the
  * answer. Routes differ in their row of ROUTES and their handler only.
  */
-export async function serve(
+export async function handleApiRequest(
   ctx: Context,
-  route: Route,
+  route: ApiRoute,
   handler: AnyHandler,
   caller: Caller,
-  parts: PipelineParts,
+  parts: PipelineDeps,
 ): Promise<void> {
-  if (route.path === '/session' && route.method === 'POST') admit(parts.signIns, caller.address);
-  if (DOORS.has(route.path)) admit(parts.signIns, caller.address);
+  if (route.path === '/session' && route.method === 'POST') enforceRateLimit(parts.signIns, caller.address);
+  if (SIGN_IN_ROUTES.has(route.path)) enforceRateLimit(parts.signIns, caller.address);
   if (route.access !== 'register-or-session') enforce(caller.actor, { access: route.access });
   const received = await parts.bodies.receive(ctx.req, bodyKindOf(route));
   try {
@@ -73,7 +73,7 @@ export async function serve(
     if (route.access === 'register-or-session') enforceTransaction(body, caller, parts);
     const parameters: unknown = ctx['params'];
     const answer = await withDeadline(ctx, route, parts, (signal) => {
-      const call: Call<unknown> = {
+      const call: HandlerRequest<unknown> = {
         actor: caller.actor,
         body,
         parameters: parameters as Record<string, string>,
@@ -86,9 +86,9 @@ export async function serve(
         browserTag: () => parts.browserTagOf(ctx),
         signal,
       };
-      return (handler as (call: Call<unknown>) => Answer | Promise<Answer>)(call);
+      return (handler as (call: HandlerRequest<unknown>) => HandlerResponse | Promise<HandlerResponse>)(call);
     });
-    if ('event' in answer && answer.event !== undefined) parts.log.note(answer.event, subjectOf(caller));
+    if ('event' in answer && answer.event !== undefined) parts.log.note(answer.event, logSubject(caller));
     send(ctx, route, answer, caller, parts.hub);
   } finally {
     received.release();
@@ -96,24 +96,24 @@ export async function serve(
 }
 
 /** @throws ServiceError `rate-limited` */
-export function admit(limiter: RateLimiter, key: string): void {
+export function enforceRateLimit(limiter: RateLimiter, key: string): void {
   const admission = limiter.take(key);
   if (!admission.admitted) throw new ServiceError('rate-limited', { retryAfterMs: admission.retryAfterMs });
 }
 
-function enforce(actor: Actor, action: Action): void {
+function enforce(actor: Requester, action: RequestedAction): void {
   const decision = authorize(actor, action);
   if (!decision.allowed) throw new ServiceError(decision.code, decision.facts);
 }
 
-function enforceTransaction(body: unknown, caller: Caller, parts: PipelineParts): void {
+function enforceTransaction(body: unknown, caller: Caller, parts: PipelineDeps): void {
   const { transaction } = body as { transaction: string };
-  const described = parts.services.describe(bytesOf(transaction, 'transaction'));
+  const described = parts.services.describe(decodeBase64Field(transaction, 'transaction'));
   enforce(caller.actor, { access: 'register-or-session', transaction: described });
-  if (caller.actor.kind === 'stranger') admit(parts.registrations, caller.address);
+  if (caller.actor.kind === 'stranger') enforceRateLimit(parts.registrations, caller.address);
 }
 
-function checked(route: Route, value: unknown): unknown {
+function checked(route: ApiRoute, value: unknown): unknown {
   const schema = requestSchemaOf(route);
   if (schema === undefined) return undefined;
   const result = schema.safeParse(value);
@@ -125,10 +125,10 @@ function checked(route: Route, value: unknown): unknown {
 /** Runs the handler until it answers, the client goes away, or its time is over. */
 async function withDeadline(
   ctx: Context,
-  route: Route,
-  { clock, limits }: PipelineParts,
-  run: (signal: AbortSignal) => Answer | Promise<Answer>,
-): Promise<Answer> {
+  route: ApiRoute,
+  { clock, limits }: PipelineDeps,
+  run: (signal: AbortSignal) => HandlerResponse | Promise<HandlerResponse>,
+): Promise<HandlerResponse> {
   const controller = new AbortController();
   // Made when it is needed: an error notes where it was made, which takes longer than all else here.
   const late = (): ServiceError =>
@@ -154,7 +154,7 @@ async function withDeadline(
   }
 }
 
-function send(ctx: Context, route: Route, answer: Answer, caller: Caller, hub: EventHub): void {
+function send(ctx: Context, route: ApiRoute, answer: HandlerResponse, caller: Caller, hub: SseHub): void {
   switch (answer.kind) {
     case 'json': {
       const schema = responseSchemaOf(route);
@@ -189,12 +189,12 @@ function send(ctx: Context, route: Route, answer: Answer, caller: Caller, hub: E
 }
 
 /** The key under which limits count an account. */
-export function accountKey(actor: Actor): string | undefined {
+export function accountKey(actor: Requester): string | undefined {
   return actor.kind === 'account' ? toHex(actor.account.id) : undefined;
 }
 
 /** Whom a line of the log is about, as far as it is known. */
-export function subjectOf({ request, address, actor }: Caller): {
+export function logSubject({ request, address, actor }: Caller): {
   request: number;
   address: string;
   account: Uint8Array | undefined;

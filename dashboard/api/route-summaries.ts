@@ -1,7 +1,7 @@
 import type { RouteKey } from './schemas.ts';
 
 /** What each route is for: the summaries of the OpenAPI document and of docs/API.md. */
-export const ROUTE_TEXTS: Readonly<Record<RouteKey, string>> = {
+export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'GET /status': 'The node and the network as release 0.1.0 described them.',
   'GET /status/details': 'The same, with copies, versions of the rules and all that came later.',
   'GET /events': 'Server-sent events: blocks, status, peers, and the end of the session.',

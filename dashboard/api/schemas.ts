@@ -133,32 +133,34 @@ export const RESPONSE_SCHEMAS = {
   recoveredSchema,
 } as const;
 
-export type Route = (typeof ROUTES)[number];
-export type RouteKey<R extends Route = Route> = R extends Route ? `${R['method']} ${R['path']}` : never;
+export type ApiRoute = (typeof ROUTES)[number];
+export type RouteKey<R extends ApiRoute = ApiRoute> = R extends ApiRoute
+  ? `${R['method']} ${R['path']}`
+  : never;
 
-export type RequestOf<R extends Route> = R extends { request: infer Name }
+export type RequestOf<R extends ApiRoute> = R extends { request: infer Name }
   ? Name extends keyof typeof REQUEST_SCHEMAS
     ? wire.ShapeOf<(typeof REQUEST_SCHEMAS)[Name]>
     : wire.ShapeOf<typeof storeRequestSchema>
   : undefined;
 
-export function keyOf(route: Route): RouteKey {
+export function routeKey(route: ApiRoute): RouteKey {
   return `${route.method} ${route.path}` as RouteKey;
 }
 
-export function bodyKindOf(route: Route): BodyKind {
+export function bodyKindOf(route: ApiRoute): BodyKind {
   if (!('request' in route)) return 'none';
   return route.request === 'dag-cbor' ? 'dag-cbor' : 'json';
 }
 
 /** What the decoded body of a route is checked with; undefined for a route without a body. */
-export function requestSchemaOf(route: Route): wire.Shape<unknown> | undefined {
+export function requestSchemaOf(route: ApiRoute): wire.Shape<unknown> | undefined {
   if (!('request' in route)) return undefined;
   return route.request === 'dag-cbor' ? storeRequestSchema : REQUEST_SCHEMAS[route.request];
 }
 
 /** What a JSON answer is checked with before it leaves, so that nothing goes out that the wire does not name. */
-export function responseSchemaOf(route: Route): wire.Shape<unknown> | undefined {
+export function responseSchemaOf(route: ApiRoute): wire.Shape<unknown> | undefined {
   return isResponseSchema(route.response) ? RESPONSE_SCHEMAS[route.response] : undefined;
 }
 
@@ -168,7 +170,7 @@ const PATTERNS = ROUTES.map((route) => {
 });
 
 /** Methods of every path of the API, for 405 answers. */
-export function methodsOf(path: string): string[] {
+export function allowedMethods(path: string): string[] {
   return PATTERNS.filter(({ pattern }) => pattern.test(path)).map(({ method }) => method);
 }
 

@@ -4,19 +4,19 @@ import './design/styles/forms.css';
 import './design/styles/components.css';
 import './shell/shell.css';
 import { render } from 'preact';
-import { keepApp } from './offline/register.ts';
-import { followLinks } from './router/location.ts';
-import { followSession } from './state/resume-session.ts';
+import { registerServiceWorker } from './offline/register.ts';
+import { interceptLinks } from './router/location.ts';
+import { resumeAndPersistSession } from './state/resume-session.ts';
 import { Shell } from './shell/shell.tsx';
-import { chooseLanguage, startLanguage } from './i18n/translate.ts';
+import { chooseLanguage, initLanguage } from './i18n/translate.ts';
 
 const root = document.getElementById('app');
 if (root === null) throw new Error('the page has no place for the app');
-followLinks(document.documentElement);
+interceptLinks(document.documentElement);
 // No top-level await: a language's script may import this one, and the two would wait for each other.
-void chooseLanguage(startLanguage()).then(() => {
-  followSession();
+void chooseLanguage(initLanguage()).then(() => {
+  resumeAndPersistSession();
   root.replaceChildren();
   render(<Shell />, root);
-  keepApp();
+  registerServiceWorker();
 });

@@ -1,5 +1,5 @@
-import { answerOf } from './offline/cache-strategy.ts';
-import type { Kept } from './offline/cache-strategy.ts';
+import { respondToFetch } from './offline/cache-strategy.ts';
+import type { ShellCache } from './offline/cache-strategy.ts';
 
 /** Put in by the build: what the page needs to stand, and the name of the cache, which changes with any of it. */
 declare const SHELL: readonly string[];
@@ -26,7 +26,7 @@ const scope = globalThis as unknown as {
 };
 
 /** Caches of earlier builds go when no window uses them any more: the browser waits with this event until then. */
-async function dropOlder(): Promise<void> {
+async function deleteOldCaches(): Promise<void> {
   for (const name of await caches.keys()) if (name !== SHELL_NAME) await caches.delete(name);
 }
 
@@ -34,9 +34,11 @@ scope.addEventListener('install', (event) => {
   event.waitUntil(caches.open(SHELL_NAME).then((cache) => cache.addAll(SHELL)));
 });
 // The window that installed it is served by it at once.
-scope.addEventListener('activate', (event) => event.waitUntil(dropOlder().then(() => scope.clients.claim())));
+scope.addEventListener('activate', (event) =>
+  event.waitUntil(deleteOldCaches().then(() => scope.clients.claim())),
+);
 scope.addEventListener('fetch', (event) => {
-  const kept: Kept = {
+  const kept: ShellCache = {
     match: async (path) => (await caches.open(SHELL_NAME)).match(path),
     put: async (path, response) => (await caches.open(SHELL_NAME)).put(path, response),
   };
@@ -44,6 +46,6 @@ scope.addEventListener('fetch', (event) => {
     ask: (request: Request) => fetch(request),
     pause: async (ms: number) => await new Promise<void>((done) => void setTimeout(done, ms)),
   };
-  const answer = answerOf(event.request, scope.location.origin, kept, network);
+  const answer = respondToFetch(event.request, scope.location.origin, kept, network);
   if (answer !== undefined) event.respondWith(answer);
 });

@@ -21,6 +21,6 @@ function ownScript(url: string): string {
 }
 
 /** @throws TypeError for anything but a script of this node */
-export function scriptUrl(url: string): unknown {
+export function trustedScriptUrl(url: string): unknown {
   return policy === undefined ? ownScript(url) : policy.createScriptURL(url);
 }

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { toHex } from '#crypto';
 import { ServiceError } from '#node/services';
-import type { Clock } from '../options.ts';
+import type { DashboardClock } from '../options.ts';
 import { RateLimiter } from '../security/rate-limits.ts';
 import type { Subscriber } from './subscriber-store.ts';
 
@@ -9,10 +9,10 @@ import type { Subscriber } from './subscriber-store.ts';
 export const CODES_PER_HOUR = 3;
 export const CODE_LIFETIME_MS = 30 * 60_000;
 const TRIES_MAX = 5;
-const OPEN_MAX = 10_000;
+const PENDING_MAX = 10_000;
 const CODE_DIGITS = 6;
 
-interface Open {
+interface PendingVerification {
   readonly wish: Subscriber;
   readonly code: string;
   readonly untilMs: number;
@@ -20,13 +20,13 @@ interface Open {
 }
 
 /** Addresses that nobody has confirmed yet: in memory alone, for half an hour. */
-export class AddressCheck {
-  readonly #clock: Clock;
-  readonly #open = new Map<string, Open>();
+export class AddressVerification {
+  readonly #clock: DashboardClock;
+  readonly #open = new Map<string, PendingVerification>();
   readonly #people: RateLimiter;
   readonly #addresses: RateLimiter;
 
-  constructor(clock: Clock) {
+  constructor(clock: DashboardClock) {
     this.#clock = clock;
     const rate = { perSecond: CODES_PER_HOUR / 3600, burst: CODES_PER_HOUR };
     this.#people = new RateLimiter(rate, clock);
@@ -45,7 +45,7 @@ export class AddressCheck {
     }
     const nowMs = this.#clock.now();
     for (const [key, { untilMs }] of this.#open) if (untilMs <= nowMs) this.#open.delete(key);
-    if (this.#open.size >= OPEN_MAX) throw new ServiceError('unavailable');
+    if (this.#open.size >= PENDING_MAX) throw new ServiceError('unavailable');
     const code = String(randomInt(10 ** CODE_DIGITS)).padStart(CODE_DIGITS, '0');
     const untilMs = nowMs + CODE_LIFETIME_MS;
     this.#open.set(toHex(person), { wish, code, untilMs, triesLeft: TRIES_MAX });

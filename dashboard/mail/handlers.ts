@@ -1,15 +1,15 @@
 import { ServiceError } from '#node/services';
-import type { Account } from '#node/services';
-import { json } from '../api/handler-types.ts';
-import type { Call, Handlers } from '../api/handler-types.ts';
+import type { LedgerAccount } from '#node/services';
+import { replyJson } from '../api/handler-types.ts';
+import type { HandlerRequest, RouteHandlers } from '../api/handler-types.ts';
 import { MailError } from './smtp-client.ts';
-import type { Mailing } from './mail-notifier.ts';
+import type { MailNotifier } from './mail-notifier.ts';
 
 type MailRoutes = 'GET /mail' | 'POST /mail' | 'POST /mail/confirmation' | 'DELETE /mail';
 
 /** What the institution mails to a person. Whose address it is is said by the session, never by the request. */
-export function mailHandlers(mailing: () => Mailing | undefined): Pick<Handlers, MailRoutes> {
-  const offered = (): Mailing => {
+export function mailHandlers(mailing: () => MailNotifier | undefined): Pick<RouteHandlers, MailRoutes> {
+  const offered = (): MailNotifier => {
     const found = mailing();
     if (found === undefined) throw new ServiceError('not-found');
     return found;
@@ -17,18 +17,22 @@ export function mailHandlers(mailing: () => Mailing | undefined): Pick<Handlers,
   return {
     'GET /mail': ({ actor }) => {
       const { address, topics = [] } = mailing()?.find(accountOf(actor).id) ?? {};
-      return json({ isOffered: mailing() !== undefined, topics, ...(address !== undefined && { address }) });
+      return replyJson({
+        isOffered: mailing() !== undefined,
+        topics,
+        ...(address !== undefined && { address }),
+      });
     },
     'POST /mail': async ({ actor, body }) => {
       try {
-        return json({ isConfirmed: await offered().choose(accountOf(actor), body) });
+        return replyJson({ isConfirmed: await offered().choose(accountOf(actor), body) });
       } catch (cause) {
         // Why is for the operator, who has it in the log.
         throw cause instanceof MailError ? new ServiceError('unavailable', { what: 'mail' }) : cause;
       }
     },
     'POST /mail/confirmation': ({ actor, body }) =>
-      json({ isConfirmed: offered().confirm(accountOf(actor), body.code) }),
+      replyJson({ isConfirmed: offered().confirm(accountOf(actor), body.code) }),
     'DELETE /mail': ({ actor }) => {
       mailing()?.forget(accountOf(actor).id);
       return { kind: 'none' };
@@ -36,7 +40,7 @@ export function mailHandlers(mailing: () => Mailing | undefined): Pick<Handlers,
   };
 }
 
-function accountOf(actor: Call<unknown>['actor']): Account {
+function accountOf(actor: HandlerRequest<unknown>['actor']): LedgerAccount {
   if (actor.kind !== 'account') throw new ServiceError('unauthorized');
   return actor.account;
 }

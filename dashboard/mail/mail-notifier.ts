@@ -1,31 +1,31 @@
 import { equalBytes, toHex } from '#crypto';
-import type { Account, Concern, NodeServices } from '#node/services';
+import type { LedgerAccount, NotificationTarget, NodeServices } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
-import type { Clock, Logger } from '../options.ts';
-import { AddressCheck } from './address-verification.ts';
-import { letterOf } from './templates.ts';
-import type { Message } from './templates.ts';
-import { MailBook } from './subscriber-store.ts';
-import type { Subscriber, Untold } from './subscriber-store.ts';
+import type { DashboardClock, DashboardLogger } from '../options.ts';
+import { AddressVerification } from './address-verification.ts';
+import { renderMail } from './templates.ts';
+import type { MailContent } from './templates.ts';
+import { SubscriberStore } from './subscriber-store.ts';
+import type { Subscriber, PendingNotifications } from './subscriber-store.ts';
 import { MailError, sendMail } from './smtp-client.ts';
 import type { MailOptions } from './smtp-client.ts';
 
 /** Whoever was told of something new hears of the rest this much later, all in one mail. What is urgent never waits. */
-export const GATHER_MS = 3 * 60 * 60_000;
+export const MAIL_DIGEST_DELAY_MS = 3 * 60 * 60_000;
 /** Delay before a person's mail is sent again; it doubles with each failure. */
 const RETRY_MS = 60_000;
 const RETRY_MS_MAX = 10 * 60_000;
-const LOOK_MS = 60_000;
+const POLL_INTERVAL_MS = 60_000;
 const BLOCKS_AT_ONCE = 20;
 /** Nothing for anybody: how far that goes is noted now and then. */
 const NOTED_EACH = 1_000;
-const LETTERS_AT_ONCE = 50;
+const SEND_CONCURRENCY = 50;
 
-interface MailingInit {
+interface MailNotifierInit {
   readonly options: MailOptions;
   readonly services: NodeServices;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  readonly clock: DashboardClock;
+  readonly logger: DashboardLogger;
   /** Of the accounts. */
   readonly file: string;
   /** Where people sign in. */
@@ -33,7 +33,7 @@ interface MailingInit {
 }
 
 /** Since the start, and how many people wait for a mail now. */
-export interface MailFigures {
+export interface MailMetrics {
   readonly sent: number;
   readonly failed: number;
   readonly waiting: number;
@@ -43,10 +43,10 @@ export interface MailFigures {
  * Tells people by e-mail that something is new. What concerns whom is read from committed blocks, from where it stopped, so
  * that nothing is missed while the node or the mail server is away.
  */
-export class Mailing {
-  readonly #init: MailingInit;
-  readonly #book: MailBook;
-  readonly #check: AddressCheck;
+export class MailNotifier {
+  readonly #init: MailNotifierInit;
+  readonly #book: SubscriberStore;
+  readonly #check: AddressVerification;
   readonly #stopping = new AbortController();
   readonly #unsubscribe: () => void;
   /** Mails that failed, by the person's id in hex. After a restart they are all due at once. */
@@ -58,26 +58,26 @@ export class Mailing {
   #cancelSending: (() => void) | undefined;
   #sending: Promise<void> | undefined;
   #isAsked = false;
-  /** The last round ended because the mail server failed; the next one waits for `LOOK_MS`. */
+  /** The last round ended because the mail server failed; the next one waits for `POLL_INTERVAL_MS`. */
   #isPaused = false;
   #sent = 0;
   #failed = 0;
 
   /** Undefined where no mail server is configured: then no address is kept either. */
   static open(
-    init: Omit<MailingInit, 'options'> & { options: MailOptions | undefined },
-  ): Mailing | undefined {
+    init: Omit<MailNotifierInit, 'options'> & { options: MailOptions | undefined },
+  ): MailNotifier | undefined {
     const { options, file } = init;
-    if (options !== undefined) return new Mailing({ ...init, options });
-    MailBook.forgetAll(file);
+    if (options !== undefined) return new MailNotifier({ ...init, options });
+    SubscriberStore.forgetAll(file);
     return undefined;
   }
 
-  constructor(init: MailingInit) {
+  constructor(init: MailNotifierInit) {
     const { services, clock, file } = init;
     this.#init = init;
-    this.#book = new MailBook(file, services.ownBoxes);
-    this.#check = new AddressCheck(clock);
+    this.#book = new SubscriberStore(file, services.ownBoxes);
+    this.#check = new AddressVerification(clock);
     this.#newest = services.status().height;
     this.#height = this.#book.height ?? this.#newest;
     this.#noted = this.#height;
@@ -102,7 +102,7 @@ export class Mailing {
     this.#book.close();
   }
 
-  get figures(): MailFigures {
+  get figures(): MailMetrics {
     return { sent: this.#sent, failed: this.#failed, waiting: this.#book.waiting };
   }
 
@@ -111,7 +111,7 @@ export class Mailing {
   }
 
   /** Gives whether the choice counts at once; else a code was mailed. @throws ServiceError `rate-limited`, `unavailable` */
-  async choose(account: Account, wish: Subscriber): Promise<boolean> {
+  async choose(account: LedgerAccount, wish: Subscriber): Promise<boolean> {
     if (this.#book.find(account.id)?.address === wish.address) {
       this.#keep(account, wish);
       return true;
@@ -121,7 +121,7 @@ export class Mailing {
     return false;
   }
 
-  confirm(account: Account, code: string): boolean {
+  confirm(account: LedgerAccount, code: string): boolean {
     const wish = this.#check.finish(account.id, code);
     if (wish !== undefined) this.#keep(account, wish);
     return wish !== undefined;
@@ -133,7 +133,7 @@ export class Mailing {
     this.#book.forget(person);
   }
 
-  #keep(account: Account, wish: Subscriber): void {
+  #keep(account: LedgerAccount, wish: Subscriber): void {
     // What happened before anybody wanted to hear of it is no news.
     if (this.#book.isEmpty) this.#height = this.#newest;
     this.#book.put(account.id, wish, account.role === 'administrator');
@@ -158,7 +158,7 @@ export class Mailing {
   }
 
   #take(from: number): void {
-    const found: Concern[] = [];
+    const found: NotificationTarget[] = [];
     for (let height = from; height <= this.#height; height++)
       found.push(...this.#init.services.concerns(height));
     for (const { kind, people } of found)
@@ -181,7 +181,7 @@ export class Mailing {
     }
   }
 
-  #note(told: Parameters<MailBook['count']>[1]): void {
+  #note(told: Parameters<SubscriberStore['count']>[1]): void {
     this.#book.count(this.#height, told);
     this.#noted = this.#height;
   }
@@ -193,7 +193,8 @@ export class Mailing {
       this.#isAsked = this.#sending !== undefined;
       this.#sending ??= this.#tellAll().finally(() => {
         this.#sending = undefined;
-        if (!this.#stopping.signal.aborted) this.#sendAfter(this.#isAsked && !this.#isPaused ? 0 : LOOK_MS);
+        if (!this.#stopping.signal.aborted)
+          this.#sendAfter(this.#isAsked && !this.#isPaused ? 0 : POLL_INTERVAL_MS);
       });
     }, ms);
   }
@@ -211,19 +212,19 @@ export class Mailing {
   }
 
   /** The next mails to send. Those that failed least come first, so that no address can block the queue. */
-  #due(): Untold[] {
+  #due(): PendingNotifications[] {
     const nowMs = this.#init.clock.now();
     return this.#book
-      .untold(nowMs - GATHER_MS)
+      .untold(nowMs - MAIL_DIGEST_DELAY_MS)
       .map((untold) => ({ untold, failures: 0, dueMs: nowMs, ...this.#retries.get(toHex(untold.person)) }))
       .filter(({ dueMs }) => dueMs <= nowMs)
       .toSorted((a, b) => a.failures - b.failures)
-      .slice(0, LETTERS_AT_ONCE)
+      .slice(0, SEND_CONCURRENCY)
       .map(({ untold }) => untold);
   }
 
   /** @throws MailError when the mail server itself failed */
-  async #tell(untold: Untold): Promise<void> {
+  async #tell(untold: PendingNotifications): Promise<void> {
     const { person, urgent, news } = untold;
     const account = this.#accountOf(person);
     const subscriber = this.#book.find(person);
@@ -252,7 +253,7 @@ export class Mailing {
   }
 
   /** The account of somebody who belongs here; forgets the address of who does not any more. */
-  #accountOf(person: Uint8Array): Account | undefined {
+  #accountOf(person: Uint8Array): LedgerAccount | undefined {
     const { services } = this.#init;
     const account = services.account(person);
     // A node that lost its ledger knows nobody until it has it again.
@@ -264,9 +265,9 @@ export class Mailing {
   }
 
   /** @throws MailError */
-  async #send({ address, language }: Subscriber, message: Message): Promise<void> {
+  async #send({ address, language }: Subscriber, message: MailContent): Promise<void> {
     const { options, services, logger, url } = this.#init;
-    const letter = letterOf(message, language, { institution: services.status().name, url });
+    const letter = renderMail(message, language, { institution: services.status().name, url });
     try {
       await sendMail(options, { ...letter, to: address }, this.#stopping.signal);
       this.#sent += 1;

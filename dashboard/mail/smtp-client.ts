@@ -13,7 +13,7 @@ export interface MailOptions {
   readonly from: string;
 }
 
-export interface Letter {
+export interface OutgoingMail {
   readonly to: string;
   readonly subject: string;
   readonly text: string;
@@ -56,7 +56,11 @@ export class MailError extends Error {
 }
 
 /** Hands over one mail. @throws MailError */
-export async function sendMail(options: MailOptions, letter: Letter, signal: AbortSignal): Promise<void> {
+export async function sendMail(
+  options: MailOptions,
+  letter: OutgoingMail,
+  signal: AbortSignal,
+): Promise<void> {
   const { host, port, security, user, passwordFile, from } = options;
   const { to, subject, text, language } = letter;
   try {

@@ -34,7 +34,7 @@ export interface Subscriber {
 }
 
 /** What a person is to be told of. */
-export interface Untold {
+export interface PendingNotifications {
   readonly person: Uint8Array;
   readonly urgent: number;
   readonly news: number;
@@ -44,7 +44,7 @@ const bitsOf = (topics: readonly MailTopic[]): number =>
   MAIL_TOPICS.reduce((bits, topic, i) => bits | (topics.includes(topic) ? 1 << i : 0), 0);
 
 /** Who wants to be mailed, where, and of what; every change is on the disk when it returns. */
-export class MailBook {
+export class SubscriberStore {
   readonly #database: DatabaseSync;
   readonly #boxes: NodeServices['ownBoxes'];
 
@@ -137,7 +137,7 @@ export class MailBook {
   }
 
   /** Whom to tell now: of what is urgent, and of the rest who was told nothing since `sinceMs`. */
-  untold(sinceMs: number): Untold[] {
+  untold(sinceMs: number): PendingNotifications[] {
     const rows = this.#database
       .prepare('SELECT * FROM mail WHERE urgent > 0 OR (news > 0 AND told <= ?) ORDER BY urgent = 0')
       .all(sinceMs);
@@ -149,7 +149,7 @@ export class MailBook {
   }
 
   /** She was told: what came meanwhile stays. Only a mail of all that is new begins the time until the next one. */
-  told({ person, urgent, news }: Untold, nowMs: number): void {
+  told({ person, urgent, news }: PendingNotifications, nowMs: number): void {
     this.#database
       .prepare(
         `UPDATE mail SET urgent = max(0, urgent - ?), news = max(0, news - ?), told = iif(?, ?, told) WHERE person = ?`,

@@ -1,16 +1,19 @@
 import type { MailLanguage } from '#client/sdk';
-import type { Letter } from './smtp-client.ts';
+import type { OutgoingMail } from './smtp-client.ts';
 
 /** What a mail says. Whoever else reads it learns that somebody has an account at this institution, and nothing more. */
-export type Message = { kind: 'code'; code: string } | { kind: 'urgent' } | { kind: 'news'; count: number };
+export type MailContent =
+  | { kind: 'code'; code: string }
+  | { kind: 'urgent' }
+  | { kind: 'news'; count: number };
 
-interface Place {
+interface SenderInstitution {
   readonly institution: string;
   readonly url: string;
 }
 
 interface Texts {
-  readonly subject: Readonly<Record<Message['kind'], string>>;
+  readonly subject: Readonly<Record<MailContent['kind'], string>>;
   readonly code: string;
   readonly urgent: string;
   /** By the plural of the language. */
@@ -55,17 +58,27 @@ const TEXTS: Readonly<Record<MailLanguage, Texts>> = {
   },
 };
 
-export function letterOf(message: Message, language: MailLanguage, place: Place): Omit<Letter, 'to'> {
+export function renderMail(
+  message: MailContent,
+  language: MailLanguage,
+  place: SenderInstitution,
+): Omit<OutgoingMail, 'to'> {
   const texts = TEXTS[language];
   const facts: Readonly<Record<string, string | number>> = { ...place, ...message };
   const fill = (text: string): string =>
     text.replaceAll(/\{(\w+)\}/g, (_, name: string) => String(facts[name] ?? ''));
   const body =
-    message.kind === 'code' ? [texts.code] : [said(message, texts, language), texts.signIn, texts.foot];
+    message.kind === 'code'
+      ? [texts.code]
+      : [notificationText(message, texts, language), texts.signIn, texts.foot];
   return { subject: fill(texts.subject[message.kind]), text: `${body.map(fill).join('\n\n')}\n`, language };
 }
 
-function said(message: Exclude<Message, { kind: 'code' }>, texts: Texts, language: MailLanguage): string {
+function notificationText(
+  message: Exclude<MailContent, { kind: 'code' }>,
+  texts: Texts,
+  language: MailLanguage,
+): string {
   if (message.kind === 'urgent') return texts.urgent;
   return texts.news[new Intl.PluralRules(language).select(message.count)] ?? texts.news.other;
 }

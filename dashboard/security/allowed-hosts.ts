@@ -36,7 +36,7 @@ export class AllowedHosts {
 }
 
 /** Methods that may change something. */
-export function changesState(method: string): boolean {
+export function isUnsafeMethod(method: string): boolean {
   return method !== 'GET' && method !== 'HEAD';
 }
 
@@ -51,7 +51,7 @@ export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
  * Changing methods: only from a page of this very origin. Reading the API: the same, as far as the browser says.
  * A page itself may be opened from anywhere (a link, a bookmark). Programs send neither header and pass.
  */
-export function isForeign(init: {
+export function isCrossOriginRequest(init: {
   headers: IncomingHttpHeaders;
   method: string;
   isPage: boolean;
@@ -59,7 +59,7 @@ export function isForeign(init: {
 }): boolean {
   const { headers } = init;
   const site = headers['sec-fetch-site'];
-  if (changesState(init.method)) {
+  if (isUnsafeMethod(init.method)) {
     if (headers.origin !== undefined && headers.origin !== init.origin) return true;
     return site !== undefined && site !== 'same-origin';
   }

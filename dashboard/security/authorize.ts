@@ -1,21 +1,21 @@
 import { concatBytes, equalBytes, toHex } from '#crypto';
 import type { ROUTES } from '#client/sdk';
-import type { Account, Facts } from '#node/services';
+import type { LedgerAccount, ServiceErrorDetails } from '#node/services';
 
 /** Who asks: somebody without a session, or the account of a session as the ledger knows it now. */
-export type Actor = { kind: 'stranger' } | { kind: 'account'; account: Account };
+export type Requester = { kind: 'stranger' } | { kind: 'account'; account: LedgerAccount };
 
-export type Access = (typeof ROUTES)[number]['access'];
+export type ApiAccessLevel = (typeof ROUTES)[number]['access'];
 
 /** What is asked: the access that the route demands, and the transaction where one is sent. */
-export interface Action {
-  access: Access;
+export interface RequestedAction {
+  access: ApiAccessLevel;
   transaction?: { sender: Uint8Array; kind: string };
 }
 
-export type Decision =
+export type AuthorizationDecision =
   | { allowed: true; /** The rule that allowed it. */ by: string }
-  | { allowed: false; code: 'unauthorized' | 'forbidden'; facts: Facts };
+  | { allowed: false; code: 'unauthorized' | 'forbidden'; facts: ServiceErrorDetails };
 
 /** The one kind that an id sends which the ledger does not know yet. */
 export const REGISTER_KIND = 'person.register';
@@ -23,7 +23,11 @@ export const REGISTER_KIND = 'person.register';
 /** The kinds that the ledger takes from a suspended sender. */
 const OBJECTIONS: ReadonlySet<string> = new Set(['erasure.cancel', 'guardianship.end', 'recovery.veto']);
 
-const forbidden = ({ state }: Account): Decision => ({ allowed: false, code: 'forbidden', facts: { state } });
+const forbidden = ({ state }: LedgerAccount): AuthorizationDecision => ({
+  allowed: false,
+  code: 'forbidden',
+  facts: { state },
+});
 
 /**
  * The one place that decides. Nothing is allowed unless a rule says so.
@@ -32,7 +36,7 @@ const forbidden = ({ state }: Account): Decision => ({ allowed: false, code: 'fo
  * and it is the ledger that refuses them. What touches records wants an active account. A suspended account may be in
  * a thief's hands, or silenced on purpose: it can read the ledger and send objections, and nothing else.
  */
-export function authorize(actor: Actor, action: Action): Decision {
+export function authorize(actor: Requester, action: RequestedAction): AuthorizationDecision {
   switch (action.access) {
     case 'public':
       return { allowed: true, by: 'public' };
@@ -54,25 +58,28 @@ export function authorize(actor: Actor, action: Action): Decision {
 }
 
 /** States in which an account can hold a session. */
-export function mayHoldSession(account: Account): boolean {
+export function mayHoldSession(account: LedgerAccount): boolean {
   return account.state === 'active' || account.state === 'pending' || account.state === 'suspended';
 }
 
 /** What a session is bound to: it ends when the account's key changes, and when a suspension begins or ends. */
-export const bindingOf = ({ signPublicKey, state }: Account): Uint8Array =>
+export const bindingOf = ({ signPublicKey, state }: LedgerAccount): Uint8Array =>
   concatBytes(signPublicKey, Uint8Array.of(Number(state === 'suspended')));
 
-export const isHeldBy = (account: Account, binding: string): boolean =>
+export const isCurrentSessionKey = (account: LedgerAccount, binding: string): boolean =>
   mayHoldSession(account) && toHex(bindingOf(account)) === binding;
 
-function withSession(actor: Actor, decide: (account: Account) => Decision): Decision {
+function withSession(
+  actor: Requester,
+  decide: (account: LedgerAccount) => AuthorizationDecision,
+): AuthorizationDecision {
   if (actor.kind !== 'account' || !mayHoldSession(actor.account)) {
     return { allowed: false, code: 'unauthorized', facts: {} };
   }
   return decide(actor.account);
 }
 
-function mayTransact(actor: Actor, transaction: Action['transaction']): Decision {
+function mayTransact(actor: Requester, transaction: RequestedAction['transaction']): AuthorizationDecision {
   if (transaction === undefined) return { allowed: false, code: 'forbidden', facts: {} };
   if (actor.kind === 'stranger') {
     return transaction.kind === REGISTER_KIND

@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { concatBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
-import type { Clock } from '../options.ts';
+import type { DashboardClock } from '../options.ts';
 
 export const CHALLENGE_BYTES = 32;
 export const CHALLENGE_LIFETIME_MS = 60_000;
@@ -22,12 +22,12 @@ export type Redemption = 'redeemed' | 'invalid' | 'full';
  */
 export class Challenges {
   readonly #backend: Backend;
-  readonly #clock: Pick<Clock, 'now'>;
+  readonly #clock: Pick<DashboardClock, 'now'>;
   readonly #key: Uint8Array;
   readonly #spentMax: number;
   readonly #spent = new Map<string, number>();
 
-  constructor(backend: Backend, clock: Pick<Clock, 'now'>, spentMax = SPENT_CHALLENGES_MAX) {
+  constructor(backend: Backend, clock: Pick<DashboardClock, 'now'>, spentMax = SPENT_CHALLENGES_MAX) {
     this.#backend = backend;
     this.#clock = clock;
     this.#spentMax = spentMax;

@@ -88,9 +88,9 @@ const BASELINE: Readonly<Record<string, string>> = {
 };
 
 /** What kind of thing an answer is, as far as a browser treats it differently. */
-export type AnswerKind = 'page' | 'asset' | 'service-worker' | 'data';
+export type ResponseKind = 'page' | 'asset' | 'service-worker' | 'data';
 
-const POLICIES: Readonly<Record<AnswerKind, string>> = {
+const POLICIES: Readonly<Record<ResponseKind, string>> = {
   page: PAGE_POLICY,
   asset: ASSET_POLICY,
   'service-worker': SERVICE_WORKER_POLICY,
@@ -108,7 +108,7 @@ const STRICT_TRANSPORT = { 'Strict-Transport-Security': 'max-age=31536000; inclu
  * @param init.isHttps a proxy with TLS is in front, under a name of its own
  */
 export function securityHeaders(
-  kind: AnswerKind,
+  kind: ResponseKind,
   init: { isHttps: boolean },
 ): Readonly<Record<string, string>> {
   return {

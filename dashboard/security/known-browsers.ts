@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { Clock } from '../options.ts';
-import { cookieOf } from './sessions.ts';
+import type { DashboardClock } from '../options.ts';
+import { readCookie } from './sessions.ts';
 
 const COOKIE = '__Host-phr-browser';
 const LIFETIME_SECONDS = 90 * 86_400;
@@ -13,10 +13,10 @@ const VALUE = /^([0-9a-f]{32})\.(\d{1,15})\.([0-9a-f]{32})$/;
  */
 export class KnownBrowsers {
   readonly #key: Uint8Array;
-  readonly #clock: Pick<Clock, 'now'>;
+  readonly #clock: Pick<DashboardClock, 'now'>;
 
   /** @param key 32 secret bytes that survive a restart */
-  constructor(key: Uint8Array, clock: Pick<Clock, 'now'>) {
+  constructor(key: Uint8Array, clock: Pick<DashboardClock, 'now'>) {
     this.#key = key;
     this.#clock = clock;
   }
@@ -35,7 +35,7 @@ export class KnownBrowsers {
 
   /** The tag in a request's cookie, if this node issued the cookie and it has not expired. */
   tagIn(header: string | undefined, init: { isPlain: boolean }): string | undefined {
-    const [, tag, expiresAtMs, mac] = VALUE.exec(cookieOf(header, COOKIE, init) ?? '') ?? [];
+    const [, tag, expiresAtMs, mac] = VALUE.exec(readCookie(header, COOKIE, init) ?? '') ?? [];
     if (mac === undefined || Number(expiresAtMs) <= this.#clock.now()) return undefined;
     const expected = this.#mac('cookie', `${tag}.${expiresAtMs}`);
     return timingSafeEqual(Buffer.from(mac), Buffer.from(expected)) ? tag : undefined;

@@ -1,9 +1,9 @@
 import { BlockList, isIP } from 'node:net';
-import type { Clock, Rate } from '../options.ts';
-import { networksOf, RateLimiter } from './rate-limits.ts';
-import type { Admission } from './rate-limits.ts';
+import type { DashboardClock, TokenBucketRate } from '../options.ts';
+import { networkKeys, RateLimiter } from './rate-limits.ts';
+import type { RateLimitResult } from './rate-limits.ts';
 
-const hourly = (perHour: number, burst: number): Rate => ({ perSecond: perHour / 3600, burst });
+const hourly = (perHour: number, burst: number): TokenBucketRate => ({ perSecond: perHour / 3600, burst });
 
 /**
  * Passphrase checks that each group may use. Other institutions answer HARDENINGS_PER_HOUR for this node, and the four
@@ -16,7 +16,7 @@ export const PASSPHRASE_POOLS = {
   upgrades: hourly(1000, 1000),
 } as const;
 
-/** The share of one account in the pool `known`, and of one address or network (see `networksOf`) in `strangers`. */
+/** The share of one account in the pool `known`, and of one address or network (see `networkKeys`) in `strangers`. */
 export const PASSPHRASE_SHARES = {
   account: hourly(30, 20),
   address: hourly(120, 60),
@@ -31,12 +31,12 @@ type Charge = readonly [limit: keyof typeof LIMITS, key?: string];
 
 /** Divides the passphrase checks that other institutions perform for this node among those who ask for one. */
 export class PassphraseBudget {
-  readonly #clock: Pick<Clock, 'now'>;
+  readonly #clock: Pick<DashboardClock, 'now'>;
   readonly #limiters = new Map<keyof typeof LIMITS, RateLimiter>();
   readonly #trusted = new BlockList();
 
   /** @param trustedNetworks IP addresses or CIDR ranges; loopback addresses are always trusted */
-  constructor(trustedNetworks: readonly string[], clock: Pick<Clock, 'now'>) {
+  constructor(trustedNetworks: readonly string[], clock: Pick<DashboardClock, 'now'>) {
     this.#clock = clock;
     for (const network of [...LOOPBACK, ...trustedNetworks]) {
       const [address = '', bits] = network.split('/');
@@ -49,8 +49,8 @@ export class PassphraseBudget {
    * Takes one check from the first pool that the caller belongs to and that has one left.
    * @param caller.account tag of the approved account whose session or browser cookie came with the request
    */
-  take({ ip = '', account }: { ip?: string | undefined; account?: string | undefined }): Admission {
-    const { address, site, provider } = networksOf(ip);
+  take({ ip = '', account }: { ip?: string | undefined; account?: string | undefined }): RateLimitResult {
+    const { address, site, provider } = networkKeys(ip);
     const choices: Charge[][] = [];
     if (account !== undefined) choices.push([['known'], ['account', account]]);
     if (isIP(ip) !== 0 && this.#trusted.check(ip, familyOf(ip))) choices.push([['trusted']]);
@@ -64,7 +64,7 @@ export class PassphraseBudget {
   }
 
   /** A refused request is charged nowhere and creates no bucket, so a flood cannot fill the limiters' tables. */
-  #takeFirst(choices: readonly (readonly Charge[])[]): Admission {
+  #takeFirst(choices: readonly (readonly Charge[])[]): RateLimitResult {
     const waits = choices.map((charges) =>
       Math.max(...charges.map(([limit, key = limit]) => this.#limiter(limit).waitMs(key))),
     );

@@ -1,5 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net';
-import type { Clock, Rate } from '../options.ts';
+import type { DashboardClock, TokenBucketRate } from '../options.ts';
 
 export const BUCKETS_MAX = 10_000;
 const OVERFLOW_KEY = '';
@@ -9,7 +9,7 @@ interface Bucket {
   atMs: number;
 }
 
-export type Admission = { admitted: true } | { admitted: false; retryAfterMs: number };
+export type RateLimitResult = { admitted: true } | { admitted: false; retryAfterMs: number };
 
 /**
  * Token buckets by key, in a table of bounded size.
@@ -18,20 +18,20 @@ export type Admission = { admitted: true } | { admitted: false; retryAfterMs: nu
  * a flood of addresses neither fills memory nor refills anybody's bucket.
  */
 export class RateLimiter {
-  readonly #rate: Rate;
-  readonly #clock: Pick<Clock, 'now'>;
+  readonly #rate: TokenBucketRate;
+  readonly #clock: Pick<DashboardClock, 'now'>;
   readonly #bucketsMax: number;
   readonly #buckets = new Map<string, Bucket>();
   #sweptAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(rate: Rate, clock: Pick<Clock, 'now'>, bucketsMax = BUCKETS_MAX) {
+  constructor(rate: TokenBucketRate, clock: Pick<DashboardClock, 'now'>, bucketsMax = BUCKETS_MAX) {
     this.#rate = rate;
     this.#clock = clock;
     this.#bucketsMax = bucketsMax;
   }
 
   /** Takes one token of the key's bucket. */
-  take(key: string): Admission {
+  take(key: string): RateLimitResult {
     const nowMs = this.#clock.now();
     const bucket = this.#bucketOf(key, nowMs);
     this.#refill(bucket, nowMs);
@@ -110,7 +110,7 @@ export function addressKey(address: string | undefined): string {
  * The key of an address, and keys of the networks around it, since one party may own many addresses: a site is an IPv4 /24
  * or an IPv6 /48, and a provider is an IPv4 /16 or an IPv6 /32. Everything that is not an IP address shares one site.
  */
-export function networksOf(ip: string): { address: string; site: string; provider: string } {
+export function networkKeys(ip: string): { address: string; site: string; provider: string } {
   const address = addressKey(ip);
   const parts = isIPv4(address) || isIPv6(ip) ? address.split(/[.:]/) : [];
   const family = isIPv4(address) ? 'v4' : 'v6';

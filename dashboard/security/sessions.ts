@@ -1,14 +1,14 @@
 import { fromBase64Url, sha256, toBase64Url, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import { SESSION_COOKIE } from '#client/sdk';
-import type { SessionLine } from '#client/sdk';
-import type { AgentWords } from '../accounts/user-agent.ts';
-import type { Clock } from '../options.ts';
+import type { SessionInfo } from '#client/sdk';
+import type { UserAgentSummary } from '../accounts/user-agent.ts';
+import type { DashboardClock } from '../options.ts';
 import { WrappingKey } from './wrapping-key.ts';
 
 export const TOKEN_BYTES = 32;
 const ID_BYTES = 16;
-const UNKNOWN_AGENT: AgentWords = { browser: 'other', system: 'other' };
+const UNKNOWN_AGENT: UserAgentSummary = { browser: 'other', system: 'other' };
 export const SESSION_IDLE_MS = 15 * 60_000;
 export const SESSION_ABSOLUTE_MS = 12 * 3_600_000;
 const FRESH_MS = 60_000;
@@ -16,7 +16,7 @@ const FRESH_MS = 60_000;
 interface Session {
   /** Names the session to its owner; has nothing to do with the token. */
   id: string;
-  agent: AgentWords;
+  agent: UserAgentSummary;
   account: string;
   /** See `bindingOf`; in hex. */
   binding: string;
@@ -37,7 +37,7 @@ interface Session {
  */
 export class Sessions {
   readonly #backend: Backend;
-  readonly #clock: Clock;
+  readonly #clock: DashboardClock;
   readonly #perAccountMax: number;
   readonly #sessionsMax: number;
   readonly #byHash = new Map<string, Session>();
@@ -49,7 +49,7 @@ export class Sessions {
 
   constructor(
     backend: Backend,
-    clock: Clock,
+    clock: DashboardClock,
     limits: { sessionsPerAccountMax: number; sessionsMax: number },
   ) {
     this.#backend = backend;
@@ -63,7 +63,7 @@ export class Sessions {
     account: Uint8Array,
     binding: Uint8Array,
     tentative: boolean,
-    agent: AgentWords = UNKNOWN_AGENT,
+    agent: UserAgentSummary = UNKNOWN_AGENT,
     isProgram = false,
   ): { id: string; token: string; expiresAtMs: number } | undefined {
     const key = toHex(account);
@@ -123,7 +123,7 @@ export class Sessions {
   }
 
   /** The live sessions of an account (lowercase hex), the one used last first. */
-  list(account: string, currentToken: string): SessionLine[] {
+  list(account: string, currentToken: string): SessionInfo[] {
     const current = hashOf(currentToken);
     const own = [...(this.#byAccount.get(account) ?? [])].flatMap((hash) => {
       const session = this.#byHash.get(hash);
@@ -231,7 +231,7 @@ const SECURE_PREFIX = '__Host-';
  * The token of a request: `Authorization: Bearer` of a program, else the cookie of a browser.
  * @param init.isPlain whether it came over the plain HTTP of this machine
  */
-export function tokenOf(
+export function readSessionToken(
   headers: { authorization?: string | undefined; cookie?: string | undefined },
   { isPlain = false }: { isPlain?: boolean } = {},
 ):
@@ -242,12 +242,12 @@ export function tokenOf(
   | undefined {
   const bearer = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];
   if (bearer !== undefined) return { token: bearer, from: 'bearer' };
-  const token = cookieOf(headers.cookie, SESSION_COOKIE, { isPlain });
+  const token = readCookie(headers.cookie, SESSION_COOKIE, { isPlain });
   return token === undefined ? undefined : { token, from: 'cookie' };
 }
 
 /** The value of one of our cookies in a `Cookie` header. */
-export function cookieOf(
+export function readCookie(
   header: string | undefined,
   secureName: string,
   { isPlain }: { isPlain: boolean },
@@ -278,7 +278,7 @@ export function plainCookie(cookie: string): string {
  * sealed drafts, which the person keeps or removes when she signs out, and the newest height that was verified, which
  * guards the next visit against an older copy of the network.
  */
-export const LEAVING: Readonly<Record<string, string>> = {
+export const SIGN_OUT_HEADERS: Readonly<Record<string, string>> = {
   'Set-Cookie': sessionCookie(undefined),
   'Clear-Site-Data': '"cache"',
 };

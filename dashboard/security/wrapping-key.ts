@@ -1,6 +1,6 @@
 import { wipe } from '#crypto';
 import type { Backend } from '#crypto';
-import type { Clock } from '../options.ts';
+import type { DashboardClock } from '../options.ts';
 
 const KEY_BYTES = 32;
 /** A reload takes seconds. Then what the browser kept opens no more. */
@@ -13,12 +13,12 @@ export const UNWATCHED_MS = 30_000;
  */
 export class WrappingKey {
   readonly #backend: Backend;
-  readonly #clock: Clock;
+  readonly #clock: DashboardClock;
   #bytes: Uint8Array | undefined;
   #isWatched = false;
   #stopWaiting: (() => void) | undefined;
 
-  constructor(backend: Backend, clock: Clock) {
+  constructor(backend: Backend, clock: DashboardClock) {
     this.#backend = backend;
     this.#clock = clock;
   }

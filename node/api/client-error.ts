@@ -67,7 +67,7 @@ export class ClientError extends Error {
 }
 
 /** What a proof that did not verify means: a later format is no lie. An error of this class stays what it is. */
-export function proofFault(what: string, cause: unknown): ClientError {
+export function toProofError(what: string, cause: unknown): ClientError {
   if (cause instanceof ClientError) return cause;
   const facts = cause instanceof Error && 'facts' in cause ? (cause.facts as ClientFacts) : {};
   const code = facts['field'] === 'version' ? 'rules-unknown' : 'proof-invalid';

@@ -12,7 +12,7 @@ export const STATE_KEYS_MAX = 512;
 /** Changes of the validators that a client follows; each puts or takes one institution. */
 export const SET_CHANGES_MAX = 1024;
 /** As the ledger's: institutions that ever belonged. */
-const SEATS_MAX = 255;
+const INSTITUTIONS_LISTED_MAX = 255;
 export const STORE_REQUEST_BYTES_MAX = 4 * 1024 * 1024;
 export const STORE_CONTENT_TYPE = 'application/vnd.ipld.dag-cbor';
 export const JSON_BODY_BYTES_MAX = 512 * 1024;
@@ -160,8 +160,8 @@ export const provenStateSchema = object({
 /** Every institution that ever belonged, the proposals that admitted some, and the proof of `rosterKeys` of both. */
 export const institutionsSchema = object({
   ...provenStateSchema.fields,
-  institutions: list(hex32, { max: SEATS_MAX }),
-  admissions: list(hex32, { max: SEATS_MAX }),
+  institutions: list(hex32, { max: INSTITUTIONS_LISTED_MAX }),
+  admissions: list(hex32, { max: INSTITUTIONS_LISTED_MAX }),
 });
 
 export const ledgerBlockSchema = object({ block: base64Url, certificate: base64Url });
@@ -203,7 +203,7 @@ export const sessionsSchema = object({
     }),
   ),
 });
-export type SessionLine = ShapeOf<typeof sessionsSchema>['sessions'][number];
+export type SessionInfo = ShapeOf<typeof sessionsSchema>['sessions'][number];
 
 export const errorSchema = object({
   error: object({

@@ -24,11 +24,11 @@ export type ShapeResult<T> =
   | { readonly success: false; readonly fault: ShapeFault };
 
 /** Names that an object has and its shape has not: wrong in a request, news of a later release in an answer. */
-type Strangers = 'refused' | 'left-out';
-type Reader<T> = (value: unknown, path: ShapeFault['path'], strangers: Strangers) => T;
+type UnknownKeys = 'refused' | 'left-out';
+type ShapeParser<T> = (value: unknown, path: ShapeFault['path'], strangers: UnknownKeys) => T;
 
 /** Thrown inside a check alone: nobody outside sees one. */
-class Departure extends Error {
+class ValidationError extends Error {
   readonly fault: ShapeFault;
 
   constructor(path: ShapeFault['path'], problem: ShapeProblem) {
@@ -47,18 +47,18 @@ export const BASE64URL = /^[A-Za-z0-9_-]*$/;
 export class Shape<out T> {
   readonly schema: JsonSchema;
   /** Checks one value and gives what is taken over of it. */
-  readonly read: Reader<T>;
+  readonly read: ShapeParser<T>;
 
-  constructor(schema: JsonSchema, read: Reader<T>) {
+  constructor(schema: JsonSchema, read: ShapeParser<T>) {
     this.schema = schema;
     this.read = read;
   }
 
-  safeParse(value: unknown, strangers: Strangers = 'refused'): ShapeResult<T> {
+  safeParse(value: unknown, strangers: UnknownKeys = 'refused'): ShapeResult<T> {
     try {
       return { success: true, data: this.read(value, [], strangers) };
     } catch (error) {
-      if (error instanceof Departure) return { success: false, fault: error.fault };
+      if (error instanceof ValidationError) return { success: false, fault: error.fault };
       throw error;
     }
   }
@@ -74,7 +74,7 @@ export class Shape<out T> {
   }
 
   /** @throws ClientError `answer-malformed` */
-  parse(value: unknown, strangers: Strangers = 'refused'): T {
+  parse(value: unknown, strangers: UnknownKeys = 'refused'): T {
     const result = this.safeParse(value, strangers);
     if (result.success) return result.data;
     throw new ClientError('answer-malformed', { what: result.fault.path.join('.') });
@@ -121,9 +121,9 @@ function readObject(
   fields: Fields,
   value: unknown,
   path: ShapeFault['path'],
-  strangers: Strangers,
+  strangers: UnknownKeys,
 ): Record<string, unknown> {
-  if (!isRecord(value)) throw new Departure(path, 'invalid_type');
+  if (!isRecord(value)) throw new ValidationError(path, 'invalid_type');
   const read: Record<string, unknown> = {};
   for (const [name, shape] of Object.entries(fields)) {
     // Only what is the value's own: a name of every object is not a field of this one.
@@ -132,7 +132,7 @@ function readObject(
     read[name] = shape.read(field, [...path, name], strangers);
   }
   if (strangers === 'refused' && Object.keys(value).some((name) => !Object.hasOwn(fields, name)))
-    throw new Departure(path, 'unrecognized_keys');
+    throw new ValidationError(path, 'unrecognized_keys');
   return read;
 }
 
@@ -146,8 +146,8 @@ function checkBounds(
   size: number,
   path: ShapeFault['path'],
 ): void {
-  if (size < min) throw new Departure(path, 'too_small');
-  if (size > max) throw new Departure(path, 'too_big');
+  if (size < min) throw new ValidationError(path, 'too_small');
+  if (size > max) throw new ValidationError(path, 'too_big');
 }
 
 const bounded = (low: string, high: string, { min, max }: Bounds): JsonSchema => ({
@@ -171,11 +171,11 @@ export function text(
     ...(pattern && { pattern: pattern.source }),
   };
   return new Shape(schema, (value, path) => {
-    if (typeof value !== 'string') throw new Departure(path, 'invalid_type');
+    if (typeof value !== 'string') throw new ValidationError(path, 'invalid_type');
     const taken = isTrimmed ? value.trim() : value;
     checkBounds(init, taken.length, path);
     if (pattern?.test(taken) === false || isGood?.(taken) === false)
-      throw new Departure(path, 'invalid_format');
+      throw new ValidationError(path, 'invalid_format');
     return taken;
   });
 }
@@ -183,7 +183,7 @@ export function text(
 /** Bytes, in what is DAG-CBOR and not JSON. */
 export function bytes(): Shape<Uint8Array> {
   return new Shape({}, (value, path) => {
-    if (!(value instanceof Uint8Array)) throw new Departure(path, 'invalid_type');
+    if (!(value instanceof Uint8Array)) throw new ValidationError(path, 'invalid_type');
     return value;
   });
 }
@@ -192,7 +192,7 @@ export function bytes(): Shape<Uint8Array> {
 export function int(bounds: Bounds = {}): Shape<number> {
   const { min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER } = bounds;
   return new Shape({ type: 'integer', minimum: min, maximum: max }, (value, path) => {
-    if (!Number.isSafeInteger(value)) throw new Departure(path, 'invalid_type');
+    if (!Number.isSafeInteger(value)) throw new ValidationError(path, 'invalid_type');
     checkBounds({ min, max }, value as number, path);
     return value as number;
   });
@@ -200,7 +200,7 @@ export function int(bounds: Bounds = {}): Shape<number> {
 
 export function bool(): Shape<boolean> {
   return new Shape({ type: 'boolean' }, (value, path) => {
-    if (typeof value !== 'boolean') throw new Departure(path, 'invalid_type');
+    if (typeof value !== 'boolean') throw new ValidationError(path, 'invalid_type');
     return value;
   });
 }
@@ -208,7 +208,7 @@ export function bool(): Shape<boolean> {
 /** One of some texts or numbers. */
 export function choice<const V extends readonly (string | number)[]>(values: V): Shape<V[number]> {
   return new Shape({ enum: values }, (value, path) => {
-    if (!values.includes(value as V[number])) throw new Departure(path, 'invalid_value');
+    if (!values.includes(value as V[number])) throw new ValidationError(path, 'invalid_value');
     return value as V[number];
   });
 }
@@ -227,7 +227,7 @@ export function optional<T>(shape: Shape<T>): OptionalShape<T> {
 export function list<T>(item: Shape<T>, bounds: Bounds = {}): Shape<T[]> {
   const schema = { type: 'array', items: item.schema, ...bounded('minItems', 'maxItems', bounds) };
   return new Shape(schema, (value, path, strangers) => {
-    if (!Array.isArray(value)) throw new Departure(path, 'invalid_type');
+    if (!Array.isArray(value)) throw new ValidationError(path, 'invalid_type');
     checkBounds(bounds, value.length, path);
     return value.map((one: unknown, i) => item.read(one, [...path, i], strangers));
   });
@@ -242,13 +242,13 @@ export function object<F extends Fields>(fields: F): ObjectShape<F> {
 export function facts(): Shape<Record<string, string | number | boolean | null>> {
   const schema = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean', 'null'] } };
   return new Shape(schema, (value, path, strangers) => {
-    if (!isRecord(value)) throw new Departure(path, 'invalid_type');
+    if (!isRecord(value)) throw new ValidationError(path, 'invalid_type');
     const entries = Object.entries(value).flatMap(([name, fact]) => {
-      if (name === '__proto__') throw new Departure(path, 'unrecognized_keys');
+      if (name === '__proto__') throw new ValidationError(path, 'unrecognized_keys');
       const isPlain = fact === null || typeof fact === 'string' || typeof fact === 'boolean';
       if (isPlain || Number.isFinite(fact))
         return [[name, fact as string | number | boolean | null] as const];
-      if (strangers === 'refused') throw new Departure([...path, name], 'invalid_union');
+      if (strangers === 'refused') throw new ValidationError([...path, name], 'invalid_union');
       return [];
     });
     return Object.fromEntries(entries);

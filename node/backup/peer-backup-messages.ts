@@ -2,29 +2,29 @@ import { decode, encode, expectBytes, expectBytesUpTo, expectInteger, expectMap 
 import { NetworkError } from '#node/network';
 
 /** How institutions keep for each other what only one of them has. */
-export const SAFEKEEPING_PROTOCOL = '/phr/safekeeping/1.0.0';
-export const PAGES = 256;
+export const PEER_BACKUP_PROTOCOL = '/phr/safekeeping/1.0.0';
+export const PEER_BACKUP_PAGES = 256;
 /** Of a page, sealed: with a million ways into accounts a page has some 4,000 of them. */
-export const PAGE_BYTES_MAX = 7 * 1024 * 1024;
-export const SAFEKEEPING_BYTES_MAX = PAGE_BYTES_MAX + 256;
+export const PEER_BACKUP_PAGE_BYTES_MAX = 7 * 1024 * 1024;
+export const PEER_BACKUP_MESSAGE_BYTES_MAX = PEER_BACKUP_PAGE_BYTES_MAX + 256;
 const REVISION_BYTES = 8;
 
-export type SafekeepingRequest =
+export type PeerBackupRequest =
   /** Which revision of each of my pages do you have? */
   | { readonly kind: 'revisions' }
   | { readonly kind: 'give'; readonly page: number }
   | { readonly kind: 'keep'; readonly page: number; readonly revision: number; readonly box: Uint8Array };
 
-export function encodeSafekeeping(
-  value: SafekeepingRequest | { revisions: Uint8Array } | { box: Uint8Array } | Record<string, never>,
+export function encodePeerBackupMessage(
+  value: PeerBackupRequest | { revisions: Uint8Array } | { box: Uint8Array } | Record<string, never>,
 ): Uint8Array {
   return encode(value);
 }
 
 /** @throws NetworkError `malformed` */
-export function decodeSafekeeping(bytes: Uint8Array): SafekeepingRequest {
-  return shaped(() => {
-    const value = decode(bytes, SAFEKEEPING_BYTES_MAX);
+export function decodePeerBackupRequest(bytes: Uint8Array): PeerBackupRequest {
+  return decodeOrMalformed(() => {
+    const value = decode(bytes, PEER_BACKUP_MESSAGE_BYTES_MAX);
     const kind = typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
     switch (kind) {
       case 'revisions':
@@ -32,15 +32,15 @@ export function decodeSafekeeping(bytes: Uint8Array): SafekeepingRequest {
         return { kind };
       case 'give': {
         const { page } = expectMap(value, ['kind', 'page'], 'give');
-        return { kind, page: expectInteger(page, 0, PAGES - 1, 'page') };
+        return { kind, page: expectInteger(page, 0, PEER_BACKUP_PAGES - 1, 'page') };
       }
       case 'keep': {
         const { page, revision, box } = expectMap(value, ['kind', 'page', 'revision', 'box'], 'keep');
         return {
           kind,
-          page: expectInteger(page, 0, PAGES - 1, 'page'),
+          page: expectInteger(page, 0, PEER_BACKUP_PAGES - 1, 'page'),
           revision: expectInteger(revision, 1, Number.MAX_SAFE_INTEGER, 'revision'),
-          box: expectBytesUpTo(box, PAGE_BYTES_MAX, 'box'),
+          box: expectBytesUpTo(box, PEER_BACKUP_PAGE_BYTES_MAX, 'box'),
         };
       }
       default:
@@ -51,23 +51,23 @@ export function decodeSafekeeping(bytes: Uint8Array): SafekeepingRequest {
 
 /** One for each page, 0 for what is not kept. @throws NetworkError `malformed` */
 export function decodeRevisions(bytes: Uint8Array): number[] {
-  return shaped(() => {
-    const { revisions } = expectMap(decode(bytes, SAFEKEEPING_BYTES_MAX), ['revisions'], 'revisions');
-    const all = expectBytes(revisions, PAGES * REVISION_BYTES, 'revisions');
+  return decodeOrMalformed(() => {
+    const { revisions } = expectMap(decode(bytes, PEER_BACKUP_MESSAGE_BYTES_MAX), ['revisions'], 'revisions');
+    const all = expectBytes(revisions, PEER_BACKUP_PAGES * REVISION_BYTES, 'revisions');
     const view = new DataView(all.buffer, all.byteOffset);
-    return Array.from({ length: PAGES }, (_, i) => Number(view.getBigUint64(i * REVISION_BYTES)));
+    return Array.from({ length: PEER_BACKUP_PAGES }, (_, i) => Number(view.getBigUint64(i * REVISION_BYTES)));
   });
 }
 
 /** @throws NetworkError `malformed` */
-export function decodeGiven(bytes: Uint8Array): Uint8Array {
-  return shaped(() => {
-    const { box } = expectMap(decode(bytes, SAFEKEEPING_BYTES_MAX), ['box'], 'given');
-    return expectBytesUpTo(box, PAGE_BYTES_MAX, 'box');
+export function decodeBackupPage(bytes: Uint8Array): Uint8Array {
+  return decodeOrMalformed(() => {
+    const { box } = expectMap(decode(bytes, PEER_BACKUP_MESSAGE_BYTES_MAX), ['box'], 'given');
+    return expectBytesUpTo(box, PEER_BACKUP_PAGE_BYTES_MAX, 'box');
   });
 }
 
-function shaped<T>(read: () => T): T {
+function decodeOrMalformed<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

@@ -3,28 +3,28 @@ import type { Backend, NodeKeys } from '#crypto';
 import { NetworkError } from '#node/network';
 import { errorCode } from '#node/runtime';
 import type { Clock, Logger } from '#node/runtime';
-import type { Shelf } from '#node/services';
+import type { PeerBackupSource } from '#node/services';
 import type { LedgerStore } from '#storage';
-import { ownBoxes } from './self-sealed-box.ts';
-import type { OwnBoxes } from './self-sealed-box.ts';
+import { createSelfSealer } from './self-sealed-box.ts';
+import type { SelfSealer } from './self-sealed-box.ts';
 import {
-  decodeGiven,
+  decodeBackupPage,
   decodeRevisions,
-  decodeSafekeeping,
-  encodeSafekeeping,
-  PAGES,
+  decodePeerBackupRequest,
+  encodePeerBackupMessage,
+  PEER_BACKUP_PAGES,
 } from './peer-backup-messages.ts';
-import type { SafekeepingRequest } from './peer-backup-messages.ts';
+import type { PeerBackupRequest } from './peer-backup-messages.ts';
 
 /** node | page -> u64 revision | box: what this node keeps for another. */
-const ROOM = 'kept-for';
+const ROW_NAMESPACE = 'kept-for';
 const CONTEXT = utf8('safekeeping');
 const ROUND_MS = 60_000;
 /** After a change: others follow it mostly, as when a passphrase replaces another. */
 const SETTLE_MS = 1_000;
 const ASK_TIMEOUT_MS = 20_000;
 
-export interface SafekeepingInit {
+export interface PeerBackupInit {
   readonly backend: Backend;
   readonly keys: NodeKeys;
   readonly rows: Pick<LedgerStore, 'get' | 'write'>;
@@ -34,26 +34,26 @@ export interface SafekeepingInit {
   /** So many others have to be asked before a page that they do not have counts as new. */
   readonly othersNeeded: () => number;
   /** One request of the safekeeping protocol. */
-  readonly ask: (node: Uint8Array, request: SafekeepingRequest, signal: AbortSignal) => Promise<Uint8Array>;
+  readonly ask: (node: Uint8Array, request: PeerBackupRequest, signal: AbortSignal) => Promise<Uint8Array>;
   /** Refuses when so much does not fit on the disk. */
   readonly require: (bytes: number) => Promise<void>;
 }
 
 /** Has the other institutions keep what this one alone has, sealed for this node's own key, and keeps the same for them. */
-export class Safekeeping {
-  readonly #init: SafekeepingInit;
+export class PeerBackup {
+  readonly #init: PeerBackupInit;
   /** Signed by this node itself: another can give an older page, and none that it made. */
-  readonly #boxes: OwnBoxes;
+  readonly #boxes: SelfSealer;
   readonly #stopping = new AbortController();
-  #shelf: Shelf | undefined;
+  #shelf: PeerBackupSource | undefined;
   #isSettled = false;
   #hasRestored = false;
   #cancel: (() => void) | undefined;
   #round: Promise<void> = Promise.resolve();
 
-  constructor(init: SafekeepingInit) {
+  constructor(init: PeerBackupInit) {
     this.#init = init;
-    this.#boxes = ownBoxes(init);
+    this.#boxes = createSelfSealer(init);
   }
 
   /** Whether something came back that this disk had lost. */
@@ -62,7 +62,7 @@ export class Safekeeping {
   }
 
   /** Begins to look after a shelf: `changed` is to be called after each change, `end` before it is closed. */
-  keep(shelf: Shelf): { changed(): void; end(): void } {
+  keep(shelf: PeerBackupSource): { changed(): void; end(): void } {
     this.#shelf = shelf;
     this.#after(0);
     return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#shelf = undefined) };
@@ -76,24 +76,24 @@ export class Safekeeping {
 
   /** Answers a member. @throws NetworkError `malformed` */
   async answer(from: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> {
-    const request = decodeSafekeeping(bytes);
+    const request = decodePeerBackupRequest(bytes);
     const { rows } = this.#init;
     switch (request.kind) {
       case 'revisions': {
-        const kept = Array.from({ length: PAGES }, (_, page) => {
-          return rows.get(ROOM, keyOf(from, page))?.slice(0, 8) ?? uint64(0);
+        const kept = Array.from({ length: PEER_BACKUP_PAGES }, (_, page) => {
+          return rows.get(ROW_NAMESPACE, keyOf(from, page))?.slice(0, 8) ?? uint64(0);
         });
-        return encodeSafekeeping({ revisions: concatBytes(...kept) });
+        return encodePeerBackupMessage({ revisions: concatBytes(...kept) });
       }
       case 'give':
-        return encodeSafekeeping({
-          box: rows.get(ROOM, keyOf(from, request.page))?.slice(8) ?? new Uint8Array(0),
+        return encodePeerBackupMessage({
+          box: rows.get(ROW_NAMESPACE, keyOf(from, request.page))?.slice(8) ?? new Uint8Array(0),
         });
       case 'keep': {
         const { page, revision, box } = request;
         await this.#init.require(box.length);
-        rows.write([[ROOM, keyOf(from, page), concatBytes(uint64(revision), box)]]);
-        return encodeSafekeeping({});
+        rows.write([[ROW_NAMESPACE, keyOf(from, page), concatBytes(uint64(revision), box)]]);
+        return encodePeerBackupMessage({});
       }
     }
   }
@@ -128,7 +128,7 @@ export class Safekeeping {
         const own = this.#shelf?.revisionOf(page);
         if (own === undefined || this.#shelf === undefined) return false;
         if (revision > own) {
-          const box = decodeGiven(await ask(node, { kind: 'give', page }, signal));
+          const box = decodeBackupPage(await ask(node, { kind: 'give', page }, signal));
           this.#shelf?.merge(page, revision, this.#boxes.open(contextOf(page, revision), box));
           this.#hasRestored = true;
           taken += 1;

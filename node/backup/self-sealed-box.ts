@@ -2,14 +2,14 @@ import { openBox, sealBox } from '#crypto';
 import type { Backend, NodeKeys } from '#crypto';
 
 /** What a node seals so that it alone can read it again: for its disk, or for others to keep. */
-export interface OwnBoxes {
+export interface SelfSealer {
   /** @param context what the box must not be moved away from */
   seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;
   /** @throws CryptoError `open-failed`, also for a box that somebody else made */
   open(context: Uint8Array, box: Uint8Array): Uint8Array;
 }
 
-export const ownBoxes = ({ backend, keys }: { backend: Backend; keys: NodeKeys }): OwnBoxes => ({
+export const createSelfSealer = ({ backend, keys }: { backend: Backend; keys: NodeKeys }): SelfSealer => ({
   seal: (context, plaintext) =>
     sealBox(backend, {
       sender: { id: keys.id, secretKey: keys.validator.secretKey },

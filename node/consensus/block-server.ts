@@ -20,7 +20,7 @@ export interface CertifiedBlock {
  * the validators of its height committed exactly it. Undefined when anything is wrong, or when it is too far ahead
  * for its validators to be known here: blocks are taken in order. `held` for one that this node has.
  */
-export function verifyCertified(
+export function verifyCertifiedBlock(
   ports: ConsensusPorts,
   item: CertifiedBytes,
 ): CertifiedBlock | 'held' | undefined {

@@ -4,7 +4,7 @@ import type { BlockBody, CatchUp, JournalRecord, SignedVote } from '#consensus/p
 import type { HeadStatements } from './head-statements.ts';
 import type { VoteJournal } from './vote-journal.ts';
 import type { ConsensusPorts } from './ports.ts';
-import type { Seats } from './validator-index.ts';
+import type { ValidatorIndex } from './validator-index.ts';
 
 /**
  * After its start a node listens for so many ticks in which it hears a quorum before it signs: time for the others to
@@ -12,9 +12,9 @@ import type { Seats } from './validator-index.ts';
  */
 const LISTENING_TICKS = 2;
 
-export interface OwnPastInit {
+export interface DoubleSignGuardInit {
   readonly ports: ConsensusPorts;
-  readonly seats: Seats;
+  readonly seats: ValidatorIndex;
   readonly heads: HeadStatements;
   readonly catchUp: CatchUp;
   readonly votes: VoteJournal;
@@ -25,13 +25,13 @@ export interface OwnPastInit {
  * its ledger is older than its journal, or a peer shows a vote of its own that the journal does not hold, because the
  * whole data directory is an old copy, or a second process signs with the same key.
  */
-export class OwnPast {
-  readonly #init: OwnPastInit;
+export class DoubleSignGuard {
+  readonly #init: DoubleSignGuardInit;
   #silentThrough: number | 'unknown' = 0;
   #toRemember: number | undefined;
   #listened = 0;
 
-  constructor(init: OwnPastInit) {
+  constructor(init: DoubleSignGuardInit) {
     this.#init = init;
   }
 

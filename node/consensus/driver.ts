@@ -11,21 +11,21 @@ import {
 } from '#consensus/pbft';
 import type { BlockBody, Certificate, Effect, Event, Outward, Proposal, Rules } from '#consensus/pbft';
 import { fromHex, toHex } from '#crypto';
-import { breathe } from '../runtime/clock.ts';
+import { yieldToEventLoop } from '../runtime/clock.ts';
 import { HeadStatements } from './head-statements.ts';
-import { Inbox } from './inbox.ts';
-import type { Input } from './inbox.ts';
+import { DriverInbox } from './inbox.ts';
+import type { DriverInput } from './inbox.ts';
 import { VoteJournal } from './vote-journal.ts';
 import { ConsensusPeers } from './peers.ts';
-import type { ConsensusDriver, ConsensusPorts, DriverStatus, Freshness, OpenBlock } from './ports.ts';
-import { buildProposal, judgeProposal } from './proposals.ts';
-import { Seats } from './validator-index.ts';
-import { verifyCertified } from './block-server.ts';
+import type { ConsensusDriver, ConsensusPorts, DriverStatus, HeadFreshness, OpenBlock } from './ports.ts';
+import { buildProposal, validateProposal } from './proposals.ts';
+import { ValidatorIndex } from './validator-index.ts';
+import { verifyCertifiedBlock } from './block-server.ts';
 import type { CertifiedBytes } from './messages.ts';
-import { ForkWatch } from '../evidence/fork-detector.ts';
+import { ForkDetector } from '../evidence/fork-detector.ts';
 import type { Fork } from '../evidence/fork-detector.ts';
 import { errorCode } from '../runtime/logger.ts';
-import { OwnPast } from './double-sign-guard.ts';
+import { DoubleSignGuard } from './double-sign-guard.ts';
 import { VoteSigning } from './vote-signing.ts';
 
 /** T0 of the round timer, and the first pause before stored bytes are repeated. */
@@ -46,18 +46,18 @@ export function createConsensusDriver(ports: ConsensusPorts): ConsensusDriver {
 class Driver implements ConsensusDriver {
   readonly failure: Promise<unknown>;
   readonly #ports: ConsensusPorts;
-  readonly #seats: Seats;
+  readonly #seats: ValidatorIndex;
   readonly #rules: Rules;
   readonly #heads: HeadStatements;
   readonly #catchUp: CatchUp;
   readonly #votes: VoteJournal;
-  readonly #past: OwnPast;
+  readonly #past: DoubleSignGuard;
   readonly #signing: VoteSigning;
-  readonly #inbox = new Inbox();
+  readonly #inbox = new DriverInbox();
   readonly #timers = new Map<string, () => void>();
   readonly #onCommit: ((block: Block, certificate: CommitCertificate) => void)[] = [];
   readonly #onLock: ((block: Block) => void)[] = [];
-  readonly #forks: ForkWatch;
+  readonly #forks: ForkDetector;
   readonly #onEvidence: ((evidence: Uint8Array, validator: Uint8Array) => void)[] = [];
   #fail: (cause: unknown) => void = () => undefined;
   #core: PbftCore<BlockBody> | undefined;
@@ -71,15 +71,15 @@ class Driver implements ConsensusDriver {
   constructor(ports: ConsensusPorts) {
     const { roundTimeoutMs = ROUND_TIMEOUT_MS } = ports;
     this.#ports = ports;
-    this.#seats = new Seats(ports);
+    this.#seats = new ValidatorIndex(ports);
     this.#rules = qbftRules({ roundTimeoutMs, resendMs: RESEND_MS });
     this.#heads = new HeadStatements(ports, this.#seats);
-    this.#forks = new ForkWatch(ports);
+    this.#forks = new ForkDetector(ports);
     this.#catchUp = new CatchUp(this.#seats.self, this.#seats.voters());
     this.#votes = new VoteJournal(ports);
     this.#signing = new VoteSigning(ports);
     const parts = { ports, seats: this.#seats, heads: this.#heads, catchUp: this.#catchUp };
-    this.#past = new OwnPast({ ...parts, votes: this.#votes });
+    this.#past = new DoubleSignGuard({ ...parts, votes: this.#votes });
     this.failure = new Promise((resolve) => (this.#fail = resolve));
   }
 
@@ -143,7 +143,7 @@ class Driver implements ConsensusDriver {
     };
   }
 
-  freshness(): Freshness {
+  freshness(): HeadFreshness {
     return this.#heads.freshness();
   }
 
@@ -172,7 +172,7 @@ class Driver implements ConsensusDriver {
     this.#forks.onFork(listener);
   }
 
-  #push(input: Input): void {
+  #push(input: DriverInput): void {
     if (this.#state !== 'running') return;
     this.#inbox.push(input);
     if (this.#looping) return;
@@ -283,7 +283,7 @@ class Driver implements ConsensusDriver {
     const { hash, height, body } = effect.block;
     const proposer = this.#rules.proposerOf(height, effect.round, this.#seats.seatAt(height).validatorCount);
     const fresh = effect.fresh ? { proposer, roundMs: this.#rules.roundTimeoutMs(effect.round) } : undefined;
-    const verdict = await judgeProposal(this.#ports, body.block, fresh);
+    const verdict = await validateProposal(this.#ports, body.block, fresh);
     if (!verdict.ok) this.#ports.logger.warn({ height, code: verdict.code }, 'proposal-refused');
     this.#event({ kind: 'validated', height, hash, ok: verdict.ok });
   }
@@ -309,7 +309,7 @@ class Driver implements ConsensusDriver {
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     for (const listener of this.#onCommit) listener(block, commitCertificate);
     await this.#peers?.committed(proposal.height, certificate.round);
-    if (this.#inbox.isInRange) await breathe(clock);
+    if (this.#inbox.isInRange) await yieldToEventLoop(clock);
   }
 
   #event(event: Event<BlockBody>): void {
@@ -367,7 +367,7 @@ class Driver implements ConsensusDriver {
         this.#inbox.putBack({ kind: 'range', from, blocks: blocks.slice(position) });
         return;
       }
-      const certified = verifyCertified(this.#ports, item);
+      const certified = verifyCertifiedBlock(this.#ports, item);
       if (certified === 'held') continue;
       const { height, hash } = this.#ports.application.head();
       if (certified !== undefined && certified.proposal.height <= height) {

@@ -2,15 +2,15 @@ import { isWithin } from '#consensus/pbft';
 import type { ConsensusPorts } from './ports.ts';
 
 /** A wish is heard this often from one member: nobody keeps the others busy with empty blocks. */
-const WISH_INTERVAL_MS = 60_000;
-/** No node has to wait for more than this many blocks above the others' head (`OwnPast`). */
+const REQUEST_INTERVAL_MS = 60_000;
+/** No node has to wait for more than this many blocks above the others' head (`DoubleSignGuard`). */
 const AHEAD_MAX = 2;
 
 /**
  * Blocks that a member without its old votes waits for, since it votes again only above them. They are made at once and
  * not at the next heartbeats: until it votes, the network can not spare anybody else.
  */
-export class AwaitedBlocks {
+export class EmptyBlockRequests {
   readonly #ports: ConsensusPorts;
   readonly #heardAtMs = new Map<number, number>();
   #through = 0;
@@ -24,7 +24,7 @@ export class AwaitedBlocks {
     const { height: head } = application.head();
     const [heardAtMs, nowMs] = [this.#heardAtMs.get(peer), clock.now()];
     if (height <= head || height > head + AHEAD_MAX) return;
-    if (heardAtMs !== undefined && isWithin(WISH_INTERVAL_MS, heardAtMs, nowMs)) return;
+    if (heardAtMs !== undefined && isWithin(REQUEST_INTERVAL_MS, heardAtMs, nowMs)) return;
     this.#heardAtMs.set(peer, nowMs);
     this.#through = Math.max(this.#through, height);
   }

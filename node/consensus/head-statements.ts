@@ -1,8 +1,8 @@
 import { DOMAIN, encode, equalBytes, signTagged, verifyTagged } from '#crypto';
 import type { Validator } from '#consensus';
 import { isWithin } from '#consensus/pbft';
-import type { ConsensusPorts, Freshness, PeerHead } from './ports.ts';
-import type { Seats } from './validator-index.ts';
+import type { ConsensusPorts, HeadFreshness, PeerHead } from './ports.ts';
+import type { ValidatorIndex } from './validator-index.ts';
 import type { HeadStatement } from './messages.ts';
 
 /** A statement that came in longer ago than this says nothing about now. */
@@ -16,7 +16,7 @@ const HEAD_STATED_MS = 10_000;
 /** Beyond this, clocks are not just a slow link apart, and proposals are refused for their time. */
 export const CLOCK_OFFSET_MS_MAX = 2_000;
 
-interface Heard {
+interface ReceivedStatement {
   readonly height: number;
   readonly statedAtMs: number;
   readonly seenAtMs: number;
@@ -25,12 +25,12 @@ interface Heard {
 /** The newest signed head statement of each validator: how a node knows, and can show, that its view is fresh. */
 export class HeadStatements {
   readonly #ports: ConsensusPorts;
-  readonly #seats: Seats;
+  readonly #seats: ValidatorIndex;
   /** By peer number. */
-  readonly #heard = new Map<number, Heard>();
+  readonly #heard = new Map<number, ReceivedStatement>();
   #clockDiffers = false;
 
-  constructor(ports: ConsensusPorts, seats: Seats) {
+  constructor(ports: ConsensusPorts, seats: ValidatorIndex) {
     this.#ports = ports;
     this.#seats = seats;
   }
@@ -74,7 +74,7 @@ export class HeadStatements {
     return [...this.#heard.keys()].filter((peer) => this.#validator(peer) !== undefined).length;
   }
 
-  freshness(): Freshness {
+  freshness(): HeadFreshness {
     const { height } = this.#ports.application.head();
     const nowMs = this.#ports.clock.now();
     let statements = this.#validator(this.#seats.self) === undefined ? 0 : 1;
@@ -124,6 +124,6 @@ export class HeadStatements {
 }
 
 /** Not fresh either when our own clock was set back: what was heard then says nothing about now. */
-function isFresh({ seenAtMs }: Heard, nowMs: number): boolean {
+function isFresh({ seenAtMs }: ReceivedStatement, nowMs: number): boolean {
   return isWithin(HEAD_FRESH_MS, seenAtMs, nowMs);
 }

@@ -7,7 +7,7 @@ import { MESSAGE_BYTES_MAX } from '#consensus/pbft';
 export const RANGE_BYTES_MAX = 4 * 1024 * 1024;
 export const RANGE_BLOCKS_MAX = 64;
 /** Everything between validators fits: the largest message, or a full range. */
-export const WIRE_BYTES_MAX =
+export const PEER_MESSAGE_BYTES_MAX =
   RANGE_BYTES_MAX + BLOCK_BYTES_MAX + RANGE_BLOCKS_MAX * CERTIFICATE_BYTES_MAX + 4096;
 
 /** A block and its certificate, both in canonical bytes. */
@@ -26,7 +26,7 @@ export interface HeadStatement {
 }
 
 /** What validators say to each other, around and including the protocol's own messages. */
-export type WireMessage =
+export type PeerMessage =
   /** `reserve`, with a proposal: who is to be left out of the votes. Earlier releases do not read it, and leave nobody out. */
   | { readonly kind: 'vote'; readonly message: Uint8Array; readonly reserve?: readonly number[] }
   | { readonly kind: 'head'; readonly statement: HeadStatement }
@@ -40,11 +40,11 @@ export type WireMessage =
 const KINDS = ['vote', 'head', 'sync', 'range', 'need', 'body', 'await'] as const;
 
 /** Canonical bytes: [kind, fields...]. */
-export function encodeWire(message: WireMessage): Uint8Array {
+export function encodePeerMessage(message: PeerMessage): Uint8Array {
   return encode([KINDS.indexOf(message.kind), ...fieldsOf(message)]);
 }
 
-function fieldsOf(message: WireMessage): unknown[] {
+function fieldsOf(message: PeerMessage): unknown[] {
   switch (message.kind) {
     case 'vote':
       return message.reserve?.length ? [message.message, message.reserve] : [message.message];
@@ -65,9 +65,9 @@ function fieldsOf(message: WireMessage): unknown[] {
   }
 }
 
-/** Inverse of `encodeWire`; throws ConsensusError or CryptoError on anything else. */
-export function decodeWire(bytes: Uint8Array): WireMessage {
-  const fields = asArray(decode(bytes, WIRE_BYTES_MAX), 2, 5, 'wire message');
+/** Inverse of `encodePeerMessage`; throws ConsensusError or CryptoError on anything else. */
+export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
+  const fields = asArray(decode(bytes, PEER_MESSAGE_BYTES_MAX), 2, 5, 'wire message');
   const kind = KINDS[asInteger(fields[0], 0, KINDS.length - 1, 'wire kind')] ?? 'vote';
   asArray(fields, kind === 'head' ? 5 : kind === 'need' ? 3 : 2, 5, 'wire fields');
   switch (kind) {

@@ -2,16 +2,16 @@ import { CryptoError, toHex } from '#crypto';
 import { bodyMatchesHeader, ConsensusError, decodeCertificate } from '#consensus';
 import { blockHashOf, decodeMessage, decodeProposal, encodeMessage, verifyMessage } from '#consensus/pbft';
 import type { BlockBody, CatchUp, Event, Message, PbftCore, Rules, SignedVote } from '#consensus/pbft';
-import { AwaitedBlocks } from './empty-block-requests.ts';
+import { EmptyBlockRequests } from './empty-block-requests.ts';
 import type { HeadStatements } from './head-statements.ts';
 import type { ConsensusPorts } from './ports.ts';
-import { Reserve, RESERVE_BLOCK_BYTES_MAX } from './standby-validators.ts';
-import type { OwnPast } from './double-sign-guard.ts';
-import type { Seats } from './validator-index.ts';
+import { StandbyValidators, STANDBY_BLOCK_BYTES_MAX } from './standby-validators.ts';
+import type { DoubleSignGuard } from './double-sign-guard.ts';
+import type { ValidatorIndex } from './validator-index.ts';
 import { ANSWER_INTERVAL_MS, BlockServer } from './block-server.ts';
-import type { ForkWatch } from '../evidence/fork-detector.ts';
-import { decodeWire, encodeWire } from './messages.ts';
-import type { CertifiedBytes, WireMessage } from './messages.ts';
+import type { ForkDetector } from '../evidence/fork-detector.ts';
+import { decodePeerMessage, encodePeerMessage } from './messages.ts';
+import type { CertifiedBytes, PeerMessage } from './messages.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { VoteSigning } from './vote-signing.ts';
 
@@ -26,15 +26,15 @@ interface Dropped {
   readonly height: number;
 }
 
-export interface PeersInit {
+export interface ConsensusPeersInit {
   readonly ports: ConsensusPorts;
-  readonly seats: Seats;
+  readonly seats: ValidatorIndex;
   readonly rules: Rules;
   readonly core: PbftCore<BlockBody>;
   readonly heads: HeadStatements;
   readonly catchUp: CatchUp;
-  readonly forks: ForkWatch;
-  readonly past: OwnPast;
+  readonly forks: ForkDetector;
+  readonly past: DoubleSignGuard;
   readonly signing: VoteSigning;
   /** Those of the driver, which cancels them when it stops. */
   readonly timers: Map<string, () => void>;
@@ -50,10 +50,10 @@ export interface PeersInit {
 
 /** The conversation with the other nodes, by their numbers: bytes to verified events, requests to answers. */
 export class ConsensusPeers {
-  readonly #init: PeersInit;
+  readonly #init: ConsensusPeersInit;
   readonly #server: BlockServer;
-  readonly #awaited: AwaitedBlocks;
-  readonly #reserve: Reserve;
+  readonly #awaited: EmptyBlockRequests;
+  readonly #reserve: StandbyValidators;
   /** At most one of each peer. */
   readonly #early = new Map<number, { readonly height: number; readonly block: CertifiedBytes }>();
   #dropped: Dropped = { from: 0, height: 0 };
@@ -61,11 +61,11 @@ export class ConsensusPeers {
   /** Who voted for the newest block when it was decided here, and has not been heard of at the next height. */
   readonly #late = new Map<number, { readonly height: number; readonly hasWaited: boolean }>();
 
-  constructor(init: PeersInit) {
+  constructor(init: ConsensusPeersInit) {
     this.#init = init;
     this.#server = new BlockServer(init.ports);
-    this.#awaited = new AwaitedBlocks(init.ports);
-    this.#reserve = new Reserve({
+    this.#awaited = new EmptyBlockRequests(init.ports);
+    this.#reserve = new StandbyValidators({
       ...init,
       clock: init.ports.clock,
       send: (to, bytes) => this.#post(to, bytes),
@@ -86,8 +86,8 @@ export class ConsensusPeers {
     if (typeof height === 'number') this.send('all', { kind: 'await', height });
   }
 
-  send(to: number | 'all', message: WireMessage): void {
-    const bytes = encodeWire(message);
+  send(to: number | 'all', message: PeerMessage): void {
+    const bytes = encodePeerMessage(message);
     if (to === 'all') this.#init.ports.transport.broadcast(bytes);
     else this.#post(to, bytes);
   }
@@ -97,10 +97,10 @@ export class ConsensusPeers {
     const { ports, seats } = this.#init;
     const { vote } = message;
     const wire = { kind: 'vote', message: encodeMessage(message) } as const;
-    if (to !== 'all') return this.#post(seats.peerAt(vote.height, to), encodeWire(wire));
+    if (to !== 'all') return this.#post(seats.peerAt(vote.height, to), encodePeerMessage(wire));
     const reserve =
       message.kind === 'pre-prepare' ? this.#reserve.choose(vote, message.block.body.bytes.length) : [];
-    const bytes = encodeWire({ ...wire, reserve });
+    const bytes = encodePeerMessage({ ...wire, reserve });
     const left = this.#reserve.withhold(vote, bytes).map((peer) => seats.idOf(peer));
     ports.transport.broadcast(
       bytes,
@@ -144,7 +144,7 @@ export class ConsensusPeers {
   #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
     const { catchUp, core, takeRange } = this.#init;
     const [block] = blocks;
-    if (block === undefined || blocks.length > 1 || block.block.length > RESERVE_BLOCK_BYTES_MAX)
+    if (block === undefined || blocks.length > 1 || block.block.length > STANDBY_BLOCK_BYTES_MAX)
       return takeRange(from, blocks);
     const { height } = decodeCertificate(block.certificate);
     if (height <= core.status().height) return takeRange(from, blocks);
@@ -189,7 +189,7 @@ export class ConsensusPeers {
   /** What a peer sent. Anything malformed or unverifiable is dropped and counted in the log. */
   receive(from: number, bytes: Uint8Array): void {
     try {
-      this.#take(from, decodeWire(bytes));
+      this.#take(from, decodePeerMessage(bytes));
     } catch (error) {
       // only what the bytes did wrong; a journal that fails on the way must stop the node
       if (!(error instanceof ConsensusError || error instanceof CryptoError)) throw error;
@@ -197,7 +197,7 @@ export class ConsensusPeers {
     }
   }
 
-  #take(from: number, message: WireMessage): void {
+  #take(from: number, message: PeerMessage): void {
     const { heads, catchUp, forks, step } = this.#init;
     switch (message.kind) {
       case 'vote':

@@ -5,7 +5,7 @@ import type { Clock } from '../runtime/clock.ts';
 import type { Fork } from '../evidence/fork-detector.ts';
 import type { Logger } from '../runtime/logger.ts';
 
-export type Verdict = { readonly ok: true } | { readonly ok: false; readonly code: string };
+export type BlockVerdict = { readonly ok: true } | { readonly ok: false; readonly code: string };
 
 /** The ledger, as consensus needs it. All of it is about the height after `head()`. */
 export interface ConsensusApplication {
@@ -24,7 +24,7 @@ export interface ConsensusApplication {
     lastCommit: CommitCertificate | null;
   }): Block | Promise<Block>;
   /** Structure, transactions and roots, in an overlay. `certified`: a quorum has accepted it, no clock is asked. */
-  validate(block: Block, certified?: boolean): Verdict | Promise<Verdict>;
+  validate(block: Block, certified?: boolean): BlockVerdict | Promise<BlockVerdict>;
   /** Durable when it resolves: block, certificate and state in one transaction. `bytes` are the block's own. */
   commit(block: Block, certificate: CommitCertificate, bytes?: Uint8Array): Promise<void>;
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
@@ -81,7 +81,7 @@ export interface DriverStatus {
   readonly lastSeen: readonly PeerHead[];
 }
 
-export interface Freshness {
+export interface HeadFreshness {
   /** Validators heard within 5 s, this one included, that are not beyond this node's height. */
   readonly statements: number;
   /** The highest height any of them stated. */
@@ -104,7 +104,7 @@ export interface ConsensusDriver {
   /** There is something new to decide; `from` is the member that handed it over. */
   notifyWork(from?: Uint8Array): void;
   status(): DriverStatus;
-  freshness(): Freshness;
+  freshness(): HeadFreshness;
   /** Undefined when this node can not tell: it is behind, or a round has failed. */
   openBlock(): OpenBlock | undefined;
   /** This node has just voted to commit the block: the next one is about to be made. */

@@ -3,7 +3,7 @@ import { validatorsHashOf } from '#consensus';
 import type { Block } from '#consensus';
 import { proposalOf } from '#consensus/pbft';
 import type { BlockBody, Proposal } from '#consensus/pbft';
-import type { ConsensusPorts, Verdict } from './ports.ts';
+import type { ConsensusPorts, BlockVerdict } from './ports.ts';
 import { errorCode } from '../runtime/logger.ts';
 
 /** A proposer's clock may be this far ahead of ours. */
@@ -37,11 +37,11 @@ export async function buildProposal(ports: ConsensusPorts): Promise<Proposal<Blo
  * block came in. Time bounds hold for fresh blocks only: one that
  * was prepared before has been held to them by a quorum, and must stay acceptable however long its rounds take.
  */
-export async function judgeProposal(
+export async function validateProposal(
   ports: ConsensusPorts,
   block: Block,
   fresh: { readonly proposer: number; readonly roundMs: number } | undefined,
-): Promise<Verdict> {
+): Promise<BlockVerdict> {
   const { header } = block;
   const { application } = ports;
   if (!equalBytes(header.chainId, ports.chainId)) return refused('other-chain');
@@ -64,6 +64,6 @@ export async function judgeProposal(
   }
 }
 
-function refused(code: string): Verdict {
+function refused(code: string): BlockVerdict {
   return { ok: false, code };
 }

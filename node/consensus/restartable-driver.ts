@@ -8,7 +8,7 @@ type Listener<Name extends 'onLock' | 'onCommit' | 'onEvidence' | 'onFork'> = Pa
  * A driver that can rest while the ledger is changed under it. It ends, and another begins with the journal and the new head: to
  * the agreement that is a restart of the node, so it needs no rule of its own for a head that leaps.
  */
-export class RestingDriver implements ConsensusDriver {
+export class RestartableDriver implements ConsensusDriver {
   readonly failure: Promise<unknown>;
   readonly #make: () => ConsensusDriver;
   readonly #listening: ((driver: ConsensusDriver) => void)[] = [];

@@ -1,7 +1,7 @@
 import type { Backend, SignatureKeyPair } from '#crypto';
 
 /** Places for one each. The votes of a height are needed at the next, and few of them fall on the same place. */
-export const SIGNATURES_REMEMBERED = 2048;
+export const SIGNATURE_CACHE_SIZE = 2048;
 const [SIGNATURE_BYTES, MESSAGE_BYTES, KEY_BYTES] = [64, 32, 32];
 /** A byte that says whether the place is taken, then signature, message and key. */
 const [SIGNATURE_AT, MESSAGE_AT, KEY_AT, PLACE_BYTES] = [1, 65, 97, 129];
@@ -11,14 +11,14 @@ const [SIGNATURE_AT, MESSAGE_AT, KEY_AT, PLACE_BYTES] = [1, 65, 97, 129];
  * in the certificate of their block, in the next proposal and in its block. Whole signature, message and key must be the same.
  * What was refused, or has lost its place to another, is checked anew.
  */
-export function rememberingSignatures(backend: Backend, own?: SignatureKeyPair): Backend {
-  const places = new Uint8Array(SIGNATURES_REMEMBERED * PLACE_BYTES);
+export function withSignatureCache(backend: Backend, own?: SignatureKeyPair): Backend {
+  const places = new Uint8Array(SIGNATURE_CACHE_SIZE * PLACE_BYTES);
   const isAt = (at: number, bytes: Uint8Array): boolean => {
     for (let i = 0; i < bytes.length; i++) if (places[at + i] !== bytes[i]) return false;
     return true;
   };
   const remember = (signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): void => {
-    const at = placeOf(signature, message, publicKey);
+    const at = cacheSlot(signature, message, publicKey);
     if (at === undefined) return;
     places[at] = 1;
     places.set(signature, at + SIGNATURE_AT);
@@ -36,7 +36,7 @@ export function rememberingSignatures(backend: Backend, own?: SignatureKeyPair):
         return signature;
       },
       verify: (signature, message, publicKey) => {
-        const at = placeOf(signature, message, publicKey);
+        const at = cacheSlot(signature, message, publicKey);
         const isKnown =
           at !== undefined &&
           places[at] === 1 &&
@@ -53,11 +53,11 @@ export function rememberingSignatures(backend: Backend, own?: SignatureKeyPair):
 }
 
 /** A signature begins with a point that looks random. Undefined for other sizes than those of a signed hash. */
-function placeOf(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): number | undefined {
+function cacheSlot(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): number | undefined {
   const fits =
     signature.length === SIGNATURE_BYTES &&
     message.length === MESSAGE_BYTES &&
     publicKey.length === KEY_BYTES;
   const number = ((signature[1] ?? 0) << 8) | (signature[0] ?? 0);
-  return fits ? (number % SIGNATURES_REMEMBERED) * PLACE_BYTES : undefined;
+  return fits ? (number % SIGNATURE_CACHE_SIZE) * PLACE_BYTES : undefined;
 }

@@ -2,16 +2,16 @@ import { quorum } from '#consensus';
 import { isWithin } from '#consensus/pbft';
 import type { Rules, SignedVote } from '#consensus/pbft';
 import type { Clock } from '../runtime/clock.ts';
-import type { Seats } from './validator-index.ts';
+import type { ValidatorIndex } from './validator-index.ts';
 
 /** A height that takes longer is not quick: the members are far from each other, or one of them is in trouble. */
-export const RESERVE_PATIENCE_MS = 25;
+export const STANDBY_TIMEOUT_MS = 25;
 /** A larger block costs more to execute than to vote on, and all should do that at the same time. */
-export const RESERVE_BLOCK_BYTES_MAX = 2_048;
+export const STANDBY_BLOCK_BYTES_MAX = 2_048;
 
-export interface ReserveInit {
+export interface StandbyValidatorsInit {
   readonly clock: Clock;
-  readonly seats: Pick<Seats, 'self' | 'seatAt' | 'peerAt'>;
+  readonly seats: Pick<ValidatorIndex, 'self' | 'seatAt' | 'peerAt'>;
   readonly rules: Pick<Rules, 'proposerOf'>;
   /** Those of the driver, which cancels them when it stops. */
   readonly timers: Map<string, () => void>;
@@ -23,8 +23,8 @@ export interface ReserveInit {
  * proposer names them, and gives them block and certificate, which they check and execute as any other. Votes to them are
  * only delayed or lost, which any network may do, so safety hangs on nothing here.
  */
-export class Reserve {
-  readonly #init: ReserveInit;
+export class StandbyValidators {
+  readonly #init: StandbyValidatorsInit;
   /** Places in the set of that height. */
   #named = { height: 0, validators: [] as readonly number[] };
   /** The newest height that this node voted at, since when, and what it kept from whom. */
@@ -35,7 +35,7 @@ export class Reserve {
   /** Heights in a row. More of them than validators: each has proposed in time, so each is there. */
   #quick = 0;
 
-  constructor(init: ReserveInit) {
+  constructor(init: StandbyValidatorsInit) {
     this.#init = init;
   }
 
@@ -50,7 +50,7 @@ export class Reserve {
     const n = seats.seatAt(height).validatorCount;
     // A proposal that is repeated has waited long enough.
     const isFirst = round === 0 && height !== this.#height;
-    const count = isFirst && this.#quick > n && blockBytes <= RESERVE_BLOCK_BYTES_MAX ? n - quorum(n) : 0;
+    const count = isFirst && this.#quick > n && blockBytes <= STANDBY_BLOCK_BYTES_MAX ? n - quorum(n) : 0;
     const validators: number[] = [];
     for (let turn = n - 1; turn > 1 && validators.length < count; turn--) {
       const validator = rules.proposerOf(height, turn, n);
@@ -61,7 +61,7 @@ export class Reserve {
     return validators;
   }
 
-  /** What came with the verified proposal of another. A lie costs `RESERVE_PATIENCE_MS`. */
+  /** What came with the verified proposal of another. A lie costs `STANDBY_TIMEOUT_MS`. */
   follow({ height, round, validator }: SignedVote, validators: readonly number[]): void {
     const { rules, seats } = this.#init;
     if (round === 0 && validator === rules.proposerOf(height, 0, seats.seatAt(height).validatorCount))
@@ -82,7 +82,7 @@ export class Reserve {
     if (round > 0) this.#quick = 0;
     if (height !== this.#height) return [];
     timers.get('reserve')?.();
-    const isQuick = round === 0 && isWithin(RESERVE_PATIENCE_MS, this.#begunAtMs, clock.now());
+    const isQuick = round === 0 && isWithin(STANDBY_TIMEOUT_MS, this.#begunAtMs, clock.now());
     this.#quick = isQuick ? this.#quick + 1 : 0;
     const { self, validatorCount: n } = seats.seatAt(height);
     if (self !== rules.proposerOf(height, 0, n) || this.#named.height !== height) return [];
@@ -103,7 +103,7 @@ export class Reserve {
     if (this.#withheld.size === 0) return;
     timers.set(
       'reserve',
-      clock.setTimeout(() => this.#release(), RESERVE_PATIENCE_MS),
+      clock.setTimeout(() => this.#release(), STANDBY_TIMEOUT_MS),
     );
   }
 

@@ -11,7 +11,7 @@ const SETS_MAX = 16;
  * Who is who at which height. A validator's index in votes is its place in the set of that height, and changes with the
  * set; a peer's number here stays its own for as long as the node runs.
  */
-export class Seats {
+export class ValidatorIndex {
   readonly self: number;
   readonly #ports: ConsensusPorts;
   readonly #ids: Uint8Array[] = [];

@@ -9,7 +9,7 @@ export const JOURNAL_COMPACT_BYTES = 8 * 1024 * 1024;
 const OPENING_BYTES_MAX = 128;
 
 /** What a node may sign after a restart. */
-export interface Memory {
+export interface RecoveredVoteState {
   /** Votes and locks of the height after the head. */
   readonly records: readonly JournalRecord<BlockBody>[];
   /**
@@ -37,7 +37,7 @@ export class VoteJournal {
   }
 
   /** Reads everything back. Throws `journal-foreign`, or what the journal throws when it is damaged. */
-  async open(): Promise<Memory> {
+  async open(): Promise<RecoveredVoteState> {
     const { journal, application, isNewKey = false } = this.#ports;
     const { height: head } = application.head();
     const [opening, ...rest] = [...journal.replay()];

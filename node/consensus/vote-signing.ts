@@ -42,12 +42,12 @@ export class VoteSigning {
 
   #digestOf(vote: Vote): Uint8Array {
     const last = this.#last.get(vote.kind);
-    if (last !== undefined && saysTheSame(last.vote, vote)) return last.digest;
+    if (last !== undefined && isSameVote(last.vote, vote)) return last.digest;
     const digest = hash(DOMAIN.vote, signedBytesOf(this.#ports.chainId, vote));
     this.#last.set(vote.kind, { vote, digest });
     return digest;
   }
 }
 
-const saysTheSame = (a: Vote, b: Vote): boolean =>
+const isSameVote = (a: Vote, b: Vote): boolean =>
   a.height === b.height && a.round === b.round && a.hash === b.hash && a.preparedRound === b.preparedRound;

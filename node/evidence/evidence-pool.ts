@@ -3,9 +3,9 @@ import type { checkEvidence } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 
 /** Evidence against one node that waits at a time: one that equivocates without end must not fill memory or blocks. */
-export const EVIDENCE_OF_NODE_MAX = 4;
+export const EVIDENCE_PER_NODE_MAX = 4;
 
-const ROOM = 'evidence';
+const ROW_NAMESPACE = 'evidence';
 
 export type EvidenceAdmission = 'new' | 'known' | 'full' | 'invalid';
 
@@ -43,18 +43,18 @@ export class EvidencePool {
   restore(): void {
     const { rows } = this.#init;
     const gone: (readonly [key: Uint8Array, value: null])[] = [];
-    for (const [key, bytes] of rows.list(ROOM)) {
+    for (const [key, bytes] of rows.list(ROW_NAMESPACE)) {
       const item = this.#judged(bytes);
       if (typeof item === 'string' || toHex(item.key) !== toHex(key)) gone.push([key, null]);
       else this.#items.set(toHex(key), item);
     }
-    if (gone.length > 0) rows.update(ROOM, gone);
+    if (gone.length > 0) rows.update(ROW_NAMESPACE, gone);
   }
 
   admit(bytes: Uint8Array): EvidenceAdmission {
     const item = this.#judged(bytes);
     if (typeof item === 'string') return item;
-    this.#init.rows.update(ROOM, [[item.key, item.bytes]]);
+    this.#init.rows.update(ROW_NAMESPACE, [[item.key, item.bytes]]);
     this.#items.set(toHex(item.key), item);
     return 'new';
   }
@@ -70,7 +70,7 @@ export class EvidencePool {
     if (gone.length === 0) return;
     for (const { key } of gone) this.#items.delete(toHex(key));
     this.#init.rows.update(
-      ROOM,
+      ROW_NAMESPACE,
       gone.map(({ key }) => [key, null] as const),
     );
   }
@@ -83,6 +83,6 @@ export class EvidencePool {
     const key = concatBytes(accused, slot);
     if (this.#items.has(toHex(key))) return 'known';
     const ofNode = [...this.#items.values()].filter((item) => item.node === node).length;
-    return ofNode >= EVIDENCE_OF_NODE_MAX ? 'full' : { key, node, bytes };
+    return ofNode >= EVIDENCE_PER_NODE_MAX ? 'full' : { key, node, bytes };
   }
 }

@@ -11,7 +11,7 @@ import type { LedgerStore } from '#storage';
 export const EVIDENCE_TOPIC = 'phr/evidence/1';
 /** Two heads with certificates of 64 validators and what leads to them from the genesis, framed: some 50 changes of 64 members, 400 of five. */
 const MESSAGE_BYTES_MAX = 768 * 1024;
-const ROOM = 'alarms';
+const ROW_NAMESPACE = 'alarms';
 const FORK = new Uint8Array([1]);
 
 export interface EvidenceRelayInit {
@@ -39,7 +39,7 @@ export class EvidenceRelay {
 
   constructor(init: EvidenceRelayInit) {
     this.#init = init;
-    const kept = init.store.get(ROOM, FORK);
+    const kept = init.store.get(ROW_NAMESPACE, FORK);
     if (kept !== undefined) this.#fork = this.#checked(kept);
   }
 
@@ -143,7 +143,7 @@ export class EvidenceRelay {
     if (this.#fork === undefined) return false;
     const { height } = this.#fork;
     this.#init.logger.error({ height }, 'ledger-forked');
-    this.#init.store.put(ROOM, FORK, file);
+    this.#init.store.put(ROW_NAMESPACE, FORK, file);
     this.#send('fork', file);
     for (const listener of this.#onAlarm) listener();
     return true;

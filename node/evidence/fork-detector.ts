@@ -19,7 +19,7 @@ export interface Fork {
  * Notices a second certified block of a height. Certificates of q(n) mean that more than f validators signed both:
  * agreement is gone, and people have to look. Where a validator states another block than ours, it is asked for it.
  */
-export class ForkWatch {
+export class ForkDetector {
   readonly #ports: ConsensusPorts;
   readonly #askedAtMs = new Map<number, number>();
   readonly #listeners: ((fork: Fork) => void)[] = [];

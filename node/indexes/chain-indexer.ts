@@ -1,6 +1,6 @@
 import { uint64, utf8 } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
-import { beginSlice } from '../runtime/clock.ts';
+import { startTimeSlice } from '../runtime/clock.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
@@ -12,7 +12,7 @@ const RETRY_MS = 5_000;
 /** Progress over blocks that gave no rows is written this often: more are not gone through again after a crash. */
 const PROGRESS_BLOCKS = 64;
 
-export interface ChainRowsInit {
+export interface ChainIndexerInit {
   store: Pick<LedgerStore, 'blockAt' | 'get' | 'writeSoon'>;
   clock: Clock;
   logger: Logger;
@@ -25,15 +25,15 @@ export interface ChainRowsInit {
 }
 
 /** Rows of a node that are made of the committed blocks alone, in order, and made again from them when they are not there. */
-export class ChainRows {
-  readonly #init: ChainRowsInit;
+export class ChainIndexer {
+  readonly #init: ChainIndexerInit;
   #cancel: (() => void) | undefined;
   #stopped = false;
   /** Gone through since the start, and of that what the store knows. */
   #through: number | undefined;
   #written = 0;
 
-  constructor(init: ChainRowsInit) {
+  constructor(init: ChainIndexerInit) {
     this.#init = init;
   }
 
@@ -50,7 +50,7 @@ export class ChainRows {
       try {
         const before = this.through();
         // Without the next block there is nothing to do until somebody has brought it.
-        if (!this.#writeUntil(beginSlice()) && this.through() > before) this.wake();
+        if (!this.#writeUntil(startTimeSlice()) && this.through() > before) this.wake();
       } catch (error) {
         this.#init.logger.warn({ code: errorCode(error), rows: this.#init.name }, 'rows-wait');
         this.wake(RETRY_MS);

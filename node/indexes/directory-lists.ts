@@ -2,13 +2,19 @@ import { concatBytes, fromHex, toHex, uint64 } from '#crypto';
 import { hashHeader } from '#consensus';
 import { restoreState } from '#consensus/ledger';
 import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
-import { decodeEnd, encodeEnd, linesOf, NO_LINES, withLine } from '#client/sdk';
+import {
+  decodeListHead,
+  encodeListHead,
+  deriveDirectoryEntries,
+  EMPTY_LIST_HEAD,
+  advanceListHead,
+} from '#client/sdk';
 import type { LedgerStore, PrivateRow } from '#storage';
-import { ChainRows } from './chain-indexer.ts';
+import { ChainIndexer } from './chain-indexer.ts';
 import type { Clock } from '../runtime/clock.ts';
-import { LastHeights } from '../ledger/height-ring-buffer.ts';
+import { HeightRingBuffer } from '../ledger/height-ring-buffer.ts';
 import type { Logger } from '../runtime/logger.ts';
-import { blockIn } from '../ledger/block-cache.ts';
+import { decodeBlockCached } from '../ledger/block-cache.ts';
 
 const NAME = 'directory';
 /** list | position -> hash over the lines before it | line. */
@@ -44,15 +50,15 @@ export interface DirectoryListsInit {
  */
 export class DirectoryLists {
   readonly #init: DirectoryListsInit;
-  readonly #rows: ChainRows;
-  readonly #versions = new LastHeights<DirectoryVersion>(VERSIONS_MAX);
+  readonly #rows: ChainIndexer;
+  readonly #versions = new HeightRingBuffer<DirectoryVersion>(VERSIONS_MAX);
   #newest: DirectoryVersion;
   /** The block whose rows are being written, and the ends that it changed. */
-  #next: { blockHash: Uint8Array; ends: PrivateRow[] } = { blockHash: NO_LINES.digest, ends: [] };
+  #next: { blockHash: Uint8Array; ends: PrivateRow[] } = { blockHash: EMPTY_LIST_HEAD.digest, ends: [] };
 
   constructor(init: DirectoryListsInit) {
     this.#init = init;
-    this.#rows = new ChainRows({
+    this.#rows = new ChainIndexer({
       ...init,
       name: NAME,
       rowsOf: ({ block }) => this.#rowsOf(block),
@@ -60,7 +66,7 @@ export class DirectoryLists {
     });
     const height = this.#rows.through();
     const found = init.store.blockAt(height);
-    const blockHash = found ? hashHeader(blockIn(found.block).header) : NO_LINES.digest;
+    const blockHash = found ? hashHeader(decodeBlockCached(found.block).header) : EMPTY_LIST_HEAD.digest;
     this.#newest = { height, blockHash, ends: restoreState(init.store.list(ENDS)) };
   }
 
@@ -93,12 +99,12 @@ export class DirectoryLists {
       rows.push(row);
     }
     const lines = rows.map((row) => row.subarray(DIGEST_BYTES));
-    return { before: rows[0]?.subarray(0, DIGEST_BYTES) ?? NO_LINES.digest, lines };
+    return { before: rows[0]?.subarray(0, DIGEST_BYTES) ?? EMPTY_LIST_HEAD.digest, lines };
   }
 
   #rowsOf(bytes: Uint8Array): PrivateRow[] {
     const { store, decode } = this.#init;
-    const { header, transactions } = blockIn(bytes);
+    const { header, transactions } = decodeBlockCached(bytes);
     const remembered = new Map<string, Uint8Array>();
     const memory = {
       get: (key: Uint8Array) => remembered.get(toHex(key)) ?? store.get(MEMORY, key),
@@ -106,11 +112,11 @@ export class DirectoryLists {
     };
     const ends = new Map<string, PrivateRow>();
     const rows: PrivateRow[] = [];
-    for (const { list, line } of linesOf(transactions.map(decode), header, memory)) {
+    for (const { list, line } of deriveDirectoryEntries(transactions.map(decode), header, memory)) {
       const known = ends.get(toHex(list))?.[2] ?? this.#newest.ends.get(list);
-      const end = known ? decodeEnd(known) : NO_LINES;
+      const end = known ? decodeListHead(known) : EMPTY_LIST_HEAD;
       rows.push([LINES, lineKey(list, end.count), concatBytes(end.digest, line)]);
-      ends.set(toHex(list), [ENDS, list, encodeEnd(withLine(end, line))]);
+      ends.set(toHex(list), [ENDS, list, encodeListHead(advanceListHead(end, line))]);
     }
     this.#next = { blockHash: hashHeader(header), ends: [...ends.values()] };
     const memories = [...remembered].map(([key, value]): PrivateRow => [MEMORY, fromHex(key), value]);

@@ -2,14 +2,14 @@ import { concatBytes, decode, encode, uint64 } from '#crypto';
 import { encodeHeader, transactionPaths } from '#consensus';
 import { readPerson, readsOf } from '#consensus/ledger';
 import type { AnchorBody, DecodedTransaction, LedgerState } from '#consensus/ledger';
-import { committedFields, ERASURES, erasurePlace } from '#client/sdk';
-import type { LaneStretch } from '#client/sdk';
+import { committedTransactionFields, ERASURE_LANE, erasurePosition } from '#client/sdk';
+import type { LaneRange } from '#client/sdk';
 import type { LedgerStore, PrivateRow } from '#storage';
-import { TO_BE_SCRUBBED } from '../retention/block-retention.ts';
-import { ChainRows } from './chain-indexer.ts';
+import { SECURE_DELETE_PENDING } from '../retention/block-retention.ts';
+import { ChainIndexer } from './chain-indexer.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Logger } from '../runtime/logger.ts';
-import { blockIn } from '../ledger/block-cache.ts';
+import { decodeBlockCached } from '../ledger/block-cache.ts';
 
 /**
  * patient | writer | last sequence, counted down -> where the chain has the anchor, see `Place`. Erasures are there as a lane of
@@ -53,11 +53,11 @@ export interface RecordLogInit {
  */
 export class RecordLog {
   readonly #init: RecordLogInit;
-  readonly #rows: ChainRows;
+  readonly #rows: ChainIndexer;
 
   constructor(init: RecordLogInit) {
     this.#init = init;
-    this.#rows = new ChainRows({ ...init, name: LOG, rowsOf: (found) => this.#rowsOf(found) });
+    this.#rows = new ChainIndexer({ ...init, name: LOG, rowsOf: (found) => this.#rowsOf(found) });
   }
 
   stop(): void {
@@ -73,7 +73,7 @@ export class RecordLog {
    * Anchors that hold the asked stretches, each newest first, until `bytesMax` are together; at least one, if there is any.
    * Undefined while blocks of long ago are still gone through.
    */
-  read(patient: Uint8Array, stretches: readonly LaneStretch[], bytesMax: number): Uint8Array[] | undefined {
+  read(patient: Uint8Array, stretches: readonly LaneRange[], bytesMax: number): Uint8Array[] | undefined {
     // What was committed a moment ago is proven in the state already: the log may not be behind it.
     if (!this.#rows.writeOn()) return undefined;
     const found: Uint8Array[] = [];
@@ -88,7 +88,7 @@ export class RecordLog {
     return found;
   }
 
-  *#anchors(patient: Uint8Array, { writer, from, to }: LaneStretch): Generator<Uint8Array> {
+  *#anchors(patient: Uint8Array, { writer, from, to }: LaneRange): Generator<Uint8Array> {
     const lane = concatBytes(patient, writer);
     for (let last = to - 1; last >= from;) {
       const rows = this.#init.store.range(LOG, lane, ROWS_AT_ONCE, concatBytes(lane, countedDown(last)));
@@ -113,12 +113,17 @@ export class RecordLog {
     const place = { index, count, path: [...path] };
     const { certificate } = found;
     return encode(
-      committedFields({ transaction: part(transaction), header: part(header), certificate, place }),
+      committedTransactionFields({
+        transaction: part(transaction),
+        header: part(header),
+        certificate,
+        place,
+      }),
     );
   }
 
   #rowsOf({ block }: { block: Uint8Array }): PrivateRow[] {
-    const { header: head, transactions } = blockIn(block);
+    const { header: head, transactions } = decodeBlockCached(block);
     const bytes = Buffer.from(block.buffer, block.byteOffset, block.length);
     let end = 0;
     const next = (part: Uint8Array): Span => {
@@ -141,7 +146,7 @@ export class RecordLog {
       const from = transaction.kind === 'record.anchor' ? replacedFrom(transaction.body) : undefined;
       const [writer, last] =
         transaction.kind === 'record.erase'
-          ? [ERASURES, erasurePlace(head.height, index)]
+          ? [ERASURE_LANE, erasurePosition(head.height, index)]
           : [transaction.sender, transaction.body.records.at(-1)?.sequence ?? 0];
       return [
         [
@@ -164,7 +169,7 @@ export class RecordLog {
       if (rows.length === 0) break;
       store.writeSoon(rows.map(([key]) => [LOG, key, null]));
     }
-    store.writeSoon([TO_BE_SCRUBBED]);
+    store.writeSoon([SECURE_DELETE_PENDING]);
   }
 }
 

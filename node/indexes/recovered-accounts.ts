@@ -4,7 +4,7 @@ import type { Get, LedgerEvent } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 
 /** Hash of the new keys -> id of the person. */
-const ROOM = 'recovered-accounts';
+const ROW_NAMESPACE = 'recovered-accounts';
 
 /**
  * To whom a recovery or a replacement gave which keys. An id is the hash of the first keys, so the new recovery code alone does not tell it, and
@@ -25,13 +25,13 @@ export class RecoveredAccounts {
       // Her doctors are among them: whose keys are their first needs no row.
       for (const person of persons.flatMap((id) => readPerson(this.#get, id) ?? [])) {
         const keys = personIdOf(person.keys);
-        if (readPerson(this.#get, keys) === undefined) this.#rows.put(ROOM, keys, person.id);
+        if (readPerson(this.#get, keys) === undefined) this.#rows.put(ROW_NAMESPACE, keys, person.id);
       }
     }
   }
 
   /** Undefined also for a recovery in a block that this node did not execute. */
   find(keys: Uint8Array): Uint8Array | undefined {
-    return this.#rows.get(ROOM, keys);
+    return this.#rows.get(ROW_NAMESPACE, keys);
   }
 }

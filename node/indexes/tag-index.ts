@@ -8,7 +8,7 @@ import {
   readWriters,
 } from '#consensus/ledger';
 import type { LedgerState } from '#consensus/ledger';
-import { committedFrom, LOG_ANSWER_BYTES_MAX, TagTable } from '#client/sdk';
+import { parseCommittedTransaction, LOG_ANSWER_BYTES_MAX, TagTable } from '#client/sdk';
 import type { RecordLog } from './record-log.ts';
 
 /** Anchors that are taken in one go: nothing else of the node waits longer. */
@@ -125,7 +125,9 @@ const newPatient = (): Patient => ({
 
 /** Of a row that this node wrote itself, out of a committed block: the first sequence that it has. */
 function take(tags: TagTable, anchor: Uint8Array): number {
-  const { transaction } = decodeTransaction(committedFrom(decode(anchor, LOG_ANSWER_BYTES_MAX)).transaction);
+  const { transaction } = decodeTransaction(
+    parseCommittedTransaction(decode(anchor, LOG_ANSWER_BYTES_MAX)).transaction,
+  );
   if (transaction.kind !== 'record.anchor') return 0;
   const { records, replaces = [] } = transaction.body;
   for (const record of records) for (const tag of record.tags) tags.add(wordsOf(tag), 0, record.sequence);

@@ -1,7 +1,7 @@
 import { decodeBlock } from '#consensus';
 import type { Block } from '#consensus';
 import type { LedgerStore } from '#storage';
-import { LastHeights } from './height-ring-buffer.ts';
+import { HeightRingBuffer } from './height-ring-buffer.ts';
 
 /** Whoever goes through the chain is hardly ever further behind, but while a node catches up. */
 const BLOCKS_KEPT_MAX = 16;
@@ -10,16 +10,16 @@ type Stored = NonNullable<ReturnType<LedgerStore['blockAt']>>;
 
 const decoded = new WeakMap<Uint8Array, Block>();
 
-/** `decodeBlock`, at no cost for the very bytes that `NewestBlocks` gave. */
-export const blockIn = (bytes: Uint8Array): Block => decoded.get(bytes) ?? decodeBlock(bytes);
+/** `decodeBlock`, at no cost for the very bytes that `RecentBlockCache` gave. */
+export const decodeBlockCached = (bytes: Uint8Array): Block => decoded.get(bytes) ?? decodeBlock(bytes);
 
 /**
  * The last few blocks in memory: logs, lists, register and retention each go through every block right after its commit, and
  * would each read it from the disk, check its sum and decode it with all its transactions.
  */
-export class NewestBlocks {
+export class RecentBlockCache {
   readonly #store: Pick<LedgerStore, 'blockAt'>;
-  readonly #newest = new LastHeights<Stored>(BLOCKS_KEPT_MAX);
+  readonly #newest = new HeightRingBuffer<Stored>(BLOCKS_KEPT_MAX);
 
   constructor(store: Pick<LedgerStore, 'blockAt'>) {
     this.#store = store;
@@ -48,7 +48,7 @@ export type ChainReaderStore = Pick<
 >;
 
 /** The rows of a store with blocks from elsewhere. */
-export function withBlocks(store: LedgerStore, blockAt: LedgerStore['blockAt']): ChainReaderStore {
+export function withBlockSource(store: LedgerStore, blockAt: LedgerStore['blockAt']): ChainReaderStore {
   return {
     blockAt,
     get: (room, key) => store.get(room, key),

@@ -20,7 +20,7 @@ interface Place {
 }
 
 /** What is wrong with a block on the head, whatever its transactions do; undefined when nothing is. */
-export function headerFault(block: Block, place: Place): string | undefined {
+export function findHeaderError(block: Block, place: Place): string | undefined {
   const { header, transactions, evidence } = block;
   const { chainId, get, head } = place;
   if (!equalBytes(header.chainId, chainId)) return 'other-chain';
@@ -34,11 +34,11 @@ export function headerFault(block: Block, place: Place): string | undefined {
   if (!equalBytes(header.nextValidatorsHash, validatorsHashAt(get, header.height + 1)))
     return 'next-validators-hash';
   if (!equalBytes(header.evidenceHash, evidenceHashOf(evidence))) return 'evidence-hash';
-  return lastCommitFault(block, place);
+  return findLastCommitError(block, place);
 }
 
 /** The certificate of the parent that the proposer took in: it must be one, of exactly the parent. */
-function lastCommitFault(
+function findLastCommitError(
   { header, lastCommit }: Block,
   { backend, chainId, get, head }: Place,
 ): string | undefined {

@@ -3,7 +3,7 @@
  * next one, with all that was in it. Once one such table is old, everything that passes through the map outlives the young
  * collections. For the same reason, maps that are emptied with each block are made anew.
  */
-export class LastHeights<T> {
+export class HeightRingBuffer<T> {
   readonly #slots: ({ readonly height: number; readonly value: T } | undefined)[];
 
   constructor(count: number) {

@@ -20,7 +20,7 @@ import {
   checkTransaction,
   genesisState,
   headerVersionAt,
-  passReadsOn,
+  carryOverReads,
   readPerson,
   readRuleChange,
   readSchedule,
@@ -47,21 +47,21 @@ import type {
 } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 import { EvidencePool } from '../evidence/evidence-pool.ts';
-import { headerFault } from './header-validation.ts';
+import { findHeaderError } from './header-validation.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { Mempool } from '../mempool/mempool.ts';
-import { NewestBlocks } from './block-cache.ts';
-import { RulesGate } from './rules-version-gate.ts';
-import { setChanges } from './validator-set-changes.ts';
+import { RecentBlockCache } from './block-cache.ts';
+import { RulesVersionGate } from './rules-version-gate.ts';
+import { readValidatorSetChanges } from './validator-set-changes.ts';
 import { StartRefused } from '../runtime/start-refused.ts';
-import { StateKeeper } from './state-store.ts';
+import { StateStore } from './state-store.ts';
 
 /** What a block may carry of transactions, so that a proposal fits a frame with room for its justification. */
 export const PROPOSAL_BYTES_MAX = 1024 * 1024;
 /** A block's time may run this far ahead of the validator's own clock. */
 export const CLOCK_AHEAD_MS_MAX = 500;
 /** An idle network makes a block this often, so that a certified head is never old. */
-export const HEARTBEAT_MS = 60_000;
+export const IDLE_BLOCK_INTERVAL_MS = 60_000;
 /** The last so many blocks before a change of the validators are made at once. */
 export const CHANGE_NEAR_HEIGHTS = 8;
 const OVERLAYS_MAX = 16;
@@ -93,18 +93,18 @@ export interface LedgerApplicationInit {
 export class LedgerApplication {
   readonly mempool: Mempool;
   readonly evidence: EvidencePool;
-  readonly rules: RulesGate;
+  readonly rules: RulesVersionGate;
   readonly #init: LedgerApplicationInit;
   readonly #verified = new VerifiedCache();
   readonly #decoder = new TransactionDecoder();
   #overlays = new Map<string, Applied>();
-  readonly #newest: NewestBlocks;
+  readonly #newest: RecentBlockCache;
   /** Its header and last commit are good on this head: the very block is not asked again. */
   #judged: Block | undefined;
   readonly #listeners = new Set<(committed: CommittedBlock) => void>();
   readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#state)(key);
   #changes: { number: number; promised: boolean; list: readonly SetChange[] } | undefined;
-  #keeper: StateKeeper;
+  #keeper: StateStore;
   #state: LedgerState;
   #header: Header | undefined;
   #certificate: CommitCertificate | null = null;
@@ -113,12 +113,12 @@ export class LedgerApplication {
   /** Loads the newest committed state. @throws StartRefused when the store does not fit its own chain */
   constructor(init: LedgerApplicationInit) {
     this.#init = init;
-    this.#newest = new NewestBlocks(init.store);
+    this.#newest = new RecentBlockCache(init.store);
     this.#hash = init.chainId;
-    this.#keeper = new StateKeeper(init);
+    this.#keeper = new StateStore(init);
     this.#state = this.#restored();
     if (this.#header !== undefined) this.#checkRestored();
-    this.rules = new RulesGate({
+    this.rules = new RulesVersionGate({
       get: this.#get,
       height: () => this.height,
       known: init.rulesKnown ?? RULES_KNOWN,
@@ -136,7 +136,7 @@ export class LedgerApplication {
 
   /** Goes on from the block of others to which the store has leapt. @throws as the constructor */
   leapt(): void {
-    this.#keeper = new StateKeeper(this.#init);
+    this.#keeper = new StateStore(this.#init);
     this.#state = this.#restored();
     this.#checkRestored();
     this.#overlays = new Map();
@@ -192,7 +192,7 @@ export class LedgerApplication {
       this.evidence.size > 0 ||
       this.#header === undefined ||
       this.#isChangeNear() ||
-      this.#init.now() - this.#header.time >= HEARTBEAT_MS
+      this.#init.now() - this.#header.time >= IDLE_BLOCK_INTERVAL_MS
     );
   }
 
@@ -250,7 +250,7 @@ export class LedgerApplication {
     if (certified && block === this.#judged && this.#overlays.has(toHex(hash))) return { ok: true };
     if (!certified && block.header.time > this.#init.now() + CLOCK_AHEAD_MS_MAX)
       return { ok: false, code: 'time-ahead' };
-    const code = headerFault(block, { ...this.#init, get: this.#get, head: this.head() });
+    const code = findHeaderError(block, { ...this.#init, get: this.#get, head: this.head() });
     if (code !== undefined) return { ok: false, code };
     if (!certified && this.rules.isEarly(block.transactions)) return { ok: false, code: 'rules-not-ready' };
     this.#judged = block;
@@ -297,7 +297,7 @@ export class LedgerApplication {
     await this.#init.store.synced();
     this.#decoder.forget(this.#newest.keep(block, stored)?.transactions ?? []);
     const state = this.#keeper.advance(overlay.state, block.header.height, changes);
-    passReadsOn(this.#state, state, overlay.changes);
+    carryOverReads(this.#state, state, overlay.changes);
     this.#state = state;
     this.#header = block.header;
     this.#certificate = certificate;
@@ -319,7 +319,7 @@ export class LedgerApplication {
     const promised = this.height >= last.fromHeight - 1;
     // Anybody may ask, and every change is a block to read: read once for each.
     if (this.#changes?.number !== last.number || this.#changes.promised !== promised) {
-      const list = setChanges(this.#init.store, this.#get, this.height);
+      const list = readValidatorSetChanges(this.#init.store, this.#get, this.height);
       this.#changes = { number: last.number, promised, list };
     }
     return this.#changes.list;

@@ -2,7 +2,7 @@ import { quorum } from '#consensus';
 import { membersAt, readRuleChange, rulesAt } from '#consensus/ledger';
 import type { DecodedTransaction, Get, Refusal } from '#consensus/ledger';
 
-export interface RulesGateInit {
+export interface RulesVersionGateInit {
   readonly get: Get;
   /** Of the newest block. */
   height(): number;
@@ -14,11 +14,11 @@ export interface RulesGateInit {
 }
 
 /** Which rules the next block is judged by, whether this program knows them, and when newer ones may be proposed. */
-export class RulesGate {
+export class RulesVersionGate {
   readonly known: number;
-  readonly #init: RulesGateInit;
+  readonly #init: RulesVersionGateInit;
 
-  constructor(init: RulesGateInit) {
+  constructor(init: RulesVersionGateInit) {
     this.known = init.known;
     this.#init = init;
   }

@@ -49,7 +49,7 @@ interface Changes {
   height: number;
 }
 
-interface StateKeeperInit {
+interface StateStoreInit {
   readonly store: LedgerStore;
   /** Those of the store, or others that are made from its rows. */
   readonly pages?: StatePages;
@@ -62,7 +62,7 @@ interface StateKeeperInit {
  * The state at the head of the chain: in pages on the disk, and in memory what changed lately. The blocks with their changes
  * are durable before; a page that is lost or late is made from them.
  */
-export class StateKeeper {
+export class StateStore {
   readonly #rows: LedgerStore['stateRows'];
   readonly #pages: StatePages;
   readonly #limits: typeof LIMITS;
@@ -73,7 +73,7 @@ export class StateKeeper {
   /** That of the state which is being written. */
   #height = 0;
 
-  constructor({ store, pages = store.pages(), limits, logger }: StateKeeperInit) {
+  constructor({ store, pages = store.pages(), limits, logger }: StateStoreInit) {
     this.#limits = { ...LIMITS, ...limits };
     this.#logger = logger;
     this.#rows = store.stateRows;

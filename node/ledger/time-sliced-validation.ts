@@ -1,6 +1,6 @@
 import type { Block } from '#consensus';
-import type { ChangesAhead } from '../sync/state-diff-sync.ts';
-import { beginSlice } from '../runtime/clock.ts';
+import type { StateDiffSync } from '../sync/state-diff-sync.ts';
+import { startTimeSlice } from '../runtime/clock.ts';
 import type { ConsensusApplication } from '../consensus/ports.ts';
 import type { LedgerApplication } from './ledger-application.ts';
 
@@ -8,9 +8,9 @@ import type { LedgerApplication } from './ledger-application.ts';
  * The ledger as the driver sees it, which lets everything else have its turn while a certified block is judged. A block that a
  * node catches up with is one of many in a row, and each signature in it is checked now: a full one has seconds of them.
  */
-export function judgingInParts(
+export function withTimeSlicedValidation(
   application: LedgerApplication,
-  ahead?: Pick<ChangesAhead, 'foretell'>,
+  ahead?: Pick<StateDiffSync, 'foretell'>,
 ): ConsensusApplication {
   /** Judged before, or made here. */
   const known = new WeakSet<Block>();
@@ -39,11 +39,11 @@ export function judgingInParts(
 async function checkSignatures(application: LedgerApplication, { transactions }: Block): Promise<void> {
   // One alone is executed in one go anyway.
   if (transactions.length < 2) return;
-  let isOver = beginSlice();
+  let isOver = startTimeSlice();
   for (const wire of transactions) {
     application.check(application.decode(wire));
     if (!isOver()) continue;
     await new Promise((resolve) => void setImmediate(resolve));
-    isOver = beginSlice();
+    isOver = startTimeSlice();
   }
 }

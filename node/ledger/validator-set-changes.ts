@@ -7,7 +7,11 @@ import type { LedgerStore } from '#storage';
  * Every change of the validators that the head has passed or stands before: the last block of each old set, with its
  * certificate, and the new set. What is settled but not yet promised by a header is left out.
  */
-export function setChanges(store: Pick<LedgerStore, 'blockAt'>, get: Get, height: number): SetChange[] {
+export function readValidatorSetChanges(
+  store: Pick<LedgerStore, 'blockAt'>,
+  get: Get,
+  height: number,
+): SetChange[] {
   const { last } = readSchedule(get);
   const changes: SetChange[] = [];
   for (let number = 1; number <= last.number; number++) {

@@ -2,16 +2,16 @@ import { toHex } from '#crypto';
 import type { Clock } from '../runtime/clock.ts';
 
 /** The longest that a block waits. */
-export const GATHERING_MS_MAX = 40;
+export const LINGER_MS_MAX = 40;
 /** Fewer save too little to wait for. */
-export const REGULARS_MIN = 8;
+export const REPEAT_SENDERS_MIN = 8;
 /** After so many waits in a row for which most have not come, so many blocks do not wait. */
-export const WAITS_IN_VAIN_MAX = 3;
-export const BLOCKS_AT_REST = 16;
+export const WASTED_LINGERS_MAX = 3;
+export const LINGER_BACKOFF_BLOCKS = 16;
 /** Nobody waits for the last tenth. */
-const MISSING_SHARE = 0.1;
+const MISSING_FRACTION = 0.1;
 
-export interface GatheringInit {
+export interface BatchLingerInit {
   readonly clock: Clock;
   /** Whether a transaction of this sender (hex) waits here. */
   hasSender(sender: string): boolean;
@@ -23,8 +23,8 @@ export interface GatheringInit {
  * fill every second one by half: twice the votes and syncs. So a block waits a moment for the regulars of the one before,
  * those who were in one of the two before that as well. Who sends now and then keeps nobody waiting.
  */
-export class Gathering {
-  readonly #init: GatheringInit;
+export class BatchLinger {
+  readonly #init: BatchLingerInit;
   /** The senders of the last two blocks. */
   #before: readonly ReadonlySet<string>[] = [];
   #expected: readonly string[] = [];
@@ -32,7 +32,7 @@ export class Gathering {
   #resting = 0;
   #cancel: (() => void) | undefined;
 
-  constructor(init: GatheringInit) {
+  constructor(init: BatchLingerInit) {
     this.#init = init;
   }
 
@@ -44,7 +44,7 @@ export class Gathering {
   /** Whether the next block is to wait, as far as this node has seen. */
   isOn(): boolean {
     if (this.#cancel === undefined) return false;
-    let spared = this.#expected.length * MISSING_SHARE;
+    let spared = this.#expected.length * MISSING_FRACTION;
     return this.#expected.some((sender) => !this.#init.hasSender(sender) && --spared < 0);
   }
 
@@ -54,12 +54,12 @@ export class Gathering {
     this.#judgeWait(senders);
     const regulars = [...senders].filter((sender) => this.#before.some((earlier) => earlier.has(sender)));
     this.#before = [senders, ...this.#before.slice(0, 1)];
-    this.#expected = this.#resting === 0 && regulars.length >= REGULARS_MIN ? regulars : [];
+    this.#expected = this.#resting === 0 && regulars.length >= REPEAT_SENDERS_MIN ? regulars : [];
     if (this.#expected.length === 0) return;
     this.#cancel = this.#init.clock.setTimeout(() => {
       this.#cancel = undefined;
       this.#init.notifyWork();
-    }, GATHERING_MS_MAX);
+    }, LINGER_MS_MAX);
   }
 
   #judgeWait(senders: ReadonlySet<string>): void {
@@ -67,6 +67,6 @@ export class Gathering {
     if (this.#expected.length === 0) return;
     const come = this.#expected.filter((sender) => senders.has(sender)).length;
     this.#inVain = come < this.#expected.length / 2 ? this.#inVain + 1 : 0;
-    if (this.#inVain >= WAITS_IN_VAIN_MAX) this.#resting = BLOCKS_AT_REST;
+    if (this.#inVain >= WASTED_LINGERS_MAX) this.#resting = LINGER_BACKOFF_BLOCKS;
   }
 }

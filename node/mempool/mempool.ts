@@ -20,12 +20,12 @@ export interface MempoolLedger {
 }
 
 /** What became of a transaction that somebody waits for; `given-up`: the caller's signal ended the wait. */
-export type Settlement =
+export type TransactionOutcome =
   | { kind: 'committed'; height: number }
   | { kind: 'refused'; refusal: Refusal }
   | { kind: 'given-up' };
 
-export type Admission =
+export type MempoolAdmission =
   | { kind: 'new' | 'known' | 'parked'; hash: Uint8Array }
   | { kind: 'refused'; refusal: Refusal }
   | { kind: 'malformed' }
@@ -56,7 +56,7 @@ export class Mempool {
   #entries = new Map<string, Entry>();
   readonly #parked = new Map<string, DecodedTransaction>();
   #perSender = new Map<string, number>();
-  #waiting = new Map<string, Set<(settlement: Settlement) => void>>();
+  #waiting = new Map<string, Set<(settlement: TransactionOutcome) => void>>();
   #bytes = 0;
   #ready = 0;
   /** Told when a transaction submitted here is refused after all, before its sender is. */
@@ -84,7 +84,7 @@ export class Mempool {
   }
 
   /** Takes a transaction in, or says why not. `own` ones never park: their sender gets the refusal at once. */
-  admit(wire: Uint8Array, own: boolean): Admission {
+  admit(wire: Uint8Array, own: boolean): MempoolAdmission {
     let decoded: DecodedTransaction;
     try {
       decoded = this.#ledger.decode?.(wire) ?? decodeTransaction(wire);
@@ -104,17 +104,20 @@ export class Mempool {
   }
 
   /** Waits until the transaction is committed or refused for good, or the signal aborts. Never rejects. */
-  wait(hash: Uint8Array, signal: AbortSignal): Promise<Settlement> {
+  wait(hash: Uint8Array, signal: AbortSignal): Promise<TransactionOutcome> {
     return this.watch(hash, signal).settlement;
   }
 
   /** As `wait`, for who has further reasons to give up. */
-  watch(hash: Uint8Array, signal: AbortSignal): { settlement: Promise<Settlement>; giveUp: () => void } {
+  watch(
+    hash: Uint8Array,
+    signal: AbortSignal,
+  ): { settlement: Promise<TransactionOutcome>; giveUp: () => void } {
     const key = toHex(hash);
-    const { promise: settlement, resolve } = Promise.withResolvers<Settlement>();
+    const { promise: settlement, resolve } = Promise.withResolvers<TransactionOutcome>();
     const listeners = this.#waiting.get(key) ?? new Set();
     this.#waiting.set(key, listeners);
-    const settle = (outcome: Settlement): void => {
+    const settle = (outcome: TransactionOutcome): void => {
       if (!listeners.delete(settle)) return;
       if (listeners.size === 0) this.#waiting.delete(key);
       signal.removeEventListener('abort', giveUp);
@@ -181,7 +184,7 @@ export class Mempool {
       if (!isLate && !senders.has(entry.sender)) continue;
       this.#judge(key, entry);
     }
-    // Anew, see `LastHeights`.
+    // Anew, see `HeightRingBuffer`.
     this.#entries = new Map(this.#entries);
     this.#perSender = new Map(this.#perSender);
     this.#waiting = new Map(this.#waiting);
@@ -228,7 +231,7 @@ export class Mempool {
     this.#settle(key, { kind: 'refused', refusal });
   }
 
-  #park(key: string, decoded: DecodedTransaction): Admission {
+  #park(key: string, decoded: DecodedTransaction): MempoolAdmission {
     if (this.#parked.size >= MEMPOOL_PARKED_MAX) {
       const oldest = this.#parked.keys().next();
       if (!oldest.done) this.#parked.delete(oldest.value);
@@ -241,7 +244,7 @@ export class Mempool {
     key: string,
     decoded: DecodedTransaction,
     { own, ready }: { readonly own: boolean; readonly ready: boolean },
-  ): Admission {
+  ): MempoolAdmission {
     const sender = toHex(decoded.transaction.sender);
     const ofSender = this.#perSender.get(sender) ?? 0;
     if (ofSender >= MEMPOOL_SENDER_MAX) return { kind: 'full' };
@@ -298,7 +301,7 @@ export class Mempool {
     else this.#perSender.set(entry.sender, left);
   }
 
-  #settle(key: string, settlement: Settlement): void {
+  #settle(key: string, settlement: TransactionOutcome): void {
     for (const listener of this.#waiting.get(key) ?? []) listener(settlement);
   }
 }

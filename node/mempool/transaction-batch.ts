@@ -5,7 +5,7 @@ const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_TRANSACTIONS_MAX = 256;
 
 /** Transactions as nodes send them to each other, several to a message: single ones of 1 KB top out below 1,900 a second. */
-export interface Batch {
+export interface TransactionBatch {
   readonly transactions: Uint8Array[];
   /** Its sender sent it to every member itself; release 0.1.0 never says so. */
   readonly isEverywhere: boolean;
@@ -24,12 +24,12 @@ export function takeBatch(queue: Uint8Array[]): Uint8Array[] {
 }
 
 /** @param attempt makes other bytes of what is sent again, since gossip swallows identical ones */
-export function encodeBatch({ transactions, isEverywhere }: Batch, attempt = 0): Uint8Array {
+export function encodeBatch({ transactions, isEverywhere }: TransactionBatch, attempt = 0): Uint8Array {
   return encode({ attempt, everywhere: isEverywhere, transactions });
 }
 
 /** Undefined for anything else than a batch. */
-export function decodeBatch(bytes: Uint8Array): Batch | undefined {
+export function decodeBatch(bytes: Uint8Array): TransactionBatch | undefined {
   try {
     const value = decode(bytes, BATCH_BYTES_MAX + TRANSACTION_BYTES_MAX);
     if (typeof value !== 'object' || value === null || !('transactions' in value)) return undefined;

@@ -8,14 +8,14 @@ import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
  * When no block is made for one to two of these, what waits goes to everybody: the proposer may be down, or keep it out. Well
  * below the timer of a round, which runs only where something is known to wait.
  */
-export const HANDOVER_PATIENCE_MS = 200;
+export const FORWARD_TIMEOUT_MS = 200;
 /** So does what more proposers than this were given: it waits for an earlier one of its sender, or the blocks are full. */
-export const HANDOVERS_MAX = 3;
+export const FORWARD_ATTEMPTS_MAX = 3;
 
 /** While a block waits for more, its proposer is sent what has come in so long a time. */
-export const HANDOVER_AGAIN_MS = 4;
+export const FORWARD_INTERVAL_MS = 4;
 
-export interface HandoverInit {
+export interface TransactionForwarderInit {
   readonly self: Uint8Array;
   readonly mempool: Mempool;
   readonly clock: Clock;
@@ -44,8 +44,8 @@ interface Waiting {
  * Brings what is submitted here to the proposer of the next block alone, in one message unless that block waits for more. The
  * other members see a transaction first in its block, and judge it once: telling all of each costs more than agreeing on it.
  */
-export class Handover {
-  readonly #init: HandoverInit;
+export class TransactionForwarder {
+  readonly #init: TransactionForwarderInit;
   /** Submitted here, and known to no more than some proposers. */
   #own: Waiting[] = [];
   /** Hashes of what others handed to this node. */
@@ -59,7 +59,7 @@ export class Handover {
   #cancel: (() => void) | undefined;
   #cancelAgain: (() => void) | undefined;
 
-  constructor(init: HandoverInit) {
+  constructor(init: TransactionForwarderInit) {
     this.#init = init;
   }
 
@@ -94,8 +94,8 @@ export class Handover {
     this.#isMoving = true;
     this.#taken = this.#taken.filter((hash) => mempool.has(hash));
     const left = this.#own.filter(({ hash }) => mempool.has(hash));
-    this.#own = left.filter(({ times }) => times <= HANDOVERS_MAX);
-    this.#spread(left.filter(({ times }) => times > HANDOVERS_MAX));
+    this.#own = left.filter(({ times }) => times <= FORWARD_ATTEMPTS_MAX);
+    this.#spread(left.filter(({ times }) => times > FORWARD_ATTEMPTS_MAX));
     this.#send();
   }
 
@@ -138,7 +138,7 @@ export class Handover {
     this.#cancelAgain = this.#init.clock.setTimeout(() => {
       this.#cancelAgain = undefined;
       this.#send(true);
-    }, HANDOVER_AGAIN_MS);
+    }, FORWARD_INTERVAL_MS);
   }
 
   #spread(waiting: readonly Waiting[]): void {
@@ -149,7 +149,7 @@ export class Handover {
   #watch(): void {
     if (this.#cancel !== undefined || this.#own.length + this.#taken.length === 0) return;
     this.#isMoving = false;
-    this.#cancel = this.#init.clock.setTimeout(() => this.#look(), HANDOVER_PATIENCE_MS);
+    this.#cancel = this.#init.clock.setTimeout(() => this.#look(), FORWARD_TIMEOUT_MS);
   }
 
   #look(): void {

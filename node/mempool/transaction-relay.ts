@@ -1,8 +1,8 @@
 import { toHex } from '#crypto';
 import type { LedgerStore, SubmissionLog } from '#storage';
-import { Handover } from './transaction-forwarder.ts';
-import type { HandoverInit } from './transaction-forwarder.ts';
-import type { Admission } from './mempool.ts';
+import { TransactionForwarder } from './transaction-forwarder.ts';
+import type { TransactionForwarderInit } from './transaction-forwarder.ts';
+import type { MempoolAdmission } from './mempool.ts';
 import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
 
 export const TRANSACTIONS_TOPIC = 'phr/transactions/1';
@@ -10,13 +10,13 @@ export const TRANSACTIONS_TOPIC = 'phr/transactions/1';
 const REPEAT_MS = 2_000;
 
 /** After a message, what comes in is gathered this long: a lone transaction leaves at once, a busy node sends batches. */
-const GATHER_MS = 8;
+const BATCH_DELAY_MS = 8;
 /** Where earlier releases kept what waited. */
-const ROOM = 'submissions';
+const ROW_NAMESPACE = 'submissions';
 /** Several seconds of a busy network: what is missed longer than that is repeated by then. */
-const NOT_PASSED_ON_MAX = 4096;
+const UNFORWARDED_MAX = 4096;
 
-export interface TransactionRelayInit extends Omit<HandoverInit, 'spread'> {
+export interface TransactionRelayInit extends Omit<TransactionForwarderInit, 'spread'> {
   /** Own submissions lie here until their block, so that a restart does not forget them. */
   log: Omit<SubmissionLog, 'close'>;
   store: Pick<LedgerStore, 'writeSoon' | 'list'>;
@@ -26,11 +26,11 @@ export interface TransactionRelayInit extends Omit<HandoverInit, 'spread'> {
 }
 
 /**
- * Brings submissions into a block: by `Handover`, and over gossip where that is not enough. What went to every member from
+ * Brings submissions into a block: by `TransactionForwarder`, and over gossip where that is not enough. What went to every member from
  * where it was submitted is not passed on; should it get lost, it comes again, and then all pass it on.
  */
 export class TransactionRelay {
-  readonly handover: Handover;
+  readonly handover: TransactionForwarder;
   readonly #init: TransactionRelayInit;
   #queue: Uint8Array[] = [];
   #flushing = false;
@@ -47,18 +47,18 @@ export class TransactionRelay {
       this.#queue.push(...wires);
       void this.#flush();
     };
-    this.handover = new Handover({ ...init, spread });
+    this.handover = new TransactionForwarder({ ...init, spread });
     init.mempool.onOwnRefused = (wire) => init.log.withdraw(wire);
   }
 
   /** Takes up again what was submitted here before a restart, and repeats what no block has taken yet. */
   start(): void {
     const { log, mempool, store } = this.#init;
-    const rows = [...store.list(ROOM)];
+    const rows = [...store.list(ROW_NAMESPACE)];
     for (const wire of [...rows.map(([, row]) => row), ...log.takeFound()])
       if (mempool.admit(wire, true).kind === 'new') this.#queue.push(wire);
     log.replace(mempool.ownPending('all'));
-    store.writeSoon(rows.map(([hash]) => [ROOM, hash, null]));
+    store.writeSoon(rows.map(([hash]) => [ROW_NAMESPACE, hash, null]));
     if (this.#queue.length > 0) this.#init.notifyWork();
     this.#repeat();
   }
@@ -80,7 +80,7 @@ export class TransactionRelay {
   }
 
   /** Takes a transaction of one of this node's own people and spreads it. */
-  submit(wire: Uint8Array): Admission {
+  submit(wire: Uint8Array): MempoolAdmission {
     const { log, mempool } = this.#init;
     const admission = mempool.admit(wire, true);
     if (admission.kind === 'new') {
@@ -109,12 +109,12 @@ export class TransactionRelay {
   }
 
   /** Once each: what is new here, unless its sender reached all; that, when it comes again because somebody missed it. */
-  #isToPassOn(admission: Admission, isEverywhere: boolean): boolean {
+  #isToPassOn(admission: MempoolAdmission, isEverywhere: boolean): boolean {
     if (admission.kind !== 'new' && admission.kind !== 'known') return false;
     const name = toHex(admission.hash);
     if (!isEverywhere) return this.#notPassedOn.delete(name) || admission.kind === 'new';
     if (admission.kind === 'new') this.#notPassedOn.add(name);
-    if (this.#notPassedOn.size > NOT_PASSED_ON_MAX)
+    if (this.#notPassedOn.size > UNFORWARDED_MAX)
       for (const oldest of this.#notPassedOn) if (this.#notPassedOn.delete(oldest)) break;
     return false;
   }
@@ -128,7 +128,7 @@ export class TransactionRelay {
         const isEverywhere = !this.#isRepeating && this.#init.reachesAll();
         const batch = encodeBatch({ transactions: takeBatch(this.#queue), isEverywhere }, this.#attempt);
         await this.#init.publish(batch).catch(() => undefined);
-        await new Promise<void>((resolve) => this.#init.clock.setTimeout(resolve, GATHER_MS));
+        await new Promise<void>((resolve) => this.#init.clock.setTimeout(resolve, BATCH_DELAY_MS));
       }
       this.#isRepeating = false;
     } finally {

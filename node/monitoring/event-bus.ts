@@ -1,7 +1,7 @@
 import type { ServiceEvent } from '#node/services';
 
 /** Passes a node's events to those who watch; a listener that throws does not keep the others from hearing. */
-export class EventHub {
+export class NodeEventBus {
   readonly #listeners = new Set<(event: ServiceEvent) => void>();
 
   subscribe(listener: (event: ServiceEvent) => void): () => void {

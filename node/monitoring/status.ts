@@ -2,11 +2,11 @@ import { equalBytes, toBase64Url, toHex } from '#crypto';
 import { quorum } from '#consensus';
 import type { InstitutionEntry } from '#consensus/ledger';
 import type { CopyStatus, LostPart, NodeStatus } from '#client/sdk';
-import type { RulesGate } from '#node/runtime';
-import type { KnownRules } from '../network/version-exchange.ts';
+import type { RulesVersionGate } from '#node/runtime';
+import type { PeerVersion } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
 
-export interface StatusInit {
+export interface NodeStatusInit {
   name: string;
   network: string;
   devnet: boolean;
@@ -35,11 +35,11 @@ export interface StatusInit {
   /** Whether others gave the accounts back. */
   hasAccounts: boolean;
   joining?: NodeStatus['joining'];
-  rules: ReturnType<RulesGate['status']> & { heard(node: Uint8Array): KnownRules | undefined };
+  rules: ReturnType<RulesVersionGate['status']> & { heard(node: Uint8Array): PeerVersion | undefined };
 }
 
 /** The node's status as its API and dashboard give it: counts, ids and names of institutions, nothing of people. */
-export function statusOf(init: StatusInit): NodeStatus {
+export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
   const validators = init.nodes.map((node) => {
     const self = equalBytes(node.id, init.self);
     return {
@@ -92,7 +92,7 @@ export function statusOf(init: StatusInit): NodeStatus {
 }
 
 function conditionOf(
-  { consensus: { syncing, recalls }, joining }: StatusInit,
+  { consensus: { syncing, recalls }, joining }: NodeStatusInit,
   isOutdated: boolean,
   isAlone: boolean,
 ): NodeStatus['condition'] {
@@ -106,7 +106,7 @@ function conditionOf(
 }
 
 /** Whether a part that was missing at the start is whole again. */
-function isBack(part: LostPart, { consensus, copies, hasAccounts }: StatusInit): boolean {
+function isBack(part: LostPart, { consensus, copies, hasAccounts }: NodeStatusInit): boolean {
   switch (part) {
     case 'ledger':
       return !consensus.syncing;

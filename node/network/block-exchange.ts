@@ -7,14 +7,14 @@ import type { KnownMember, Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { NetworkInit, NetworkLogger, NodeId } from './network.ts';
-import type { Requests } from './request-response.ts';
+import type { RequestResponse } from './request-response.ts';
 
 export const BLOCK_PROTOCOL = '/phr/block/1.0.0';
 /** Longest CID accepted in a request, in bytes: version, codec and a SHA-256 multihash need 36. */
 const CID_BYTES_MAX = 64;
 
 export interface BlockExchangeInit {
-  readonly requests: Requests;
+  readonly requests: RequestResponse;
   readonly membership: Membership;
   readonly blockstore: DurableBlockstore;
   readonly limits: NetworkLimits;

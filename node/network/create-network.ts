@@ -1,12 +1,12 @@
 import type { PrivateKey } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { BlockExchange } from './block-exchange.ts';
-import { DIRECT_PROTOCOL, HANDOVER_PROTOCOL } from './direct-channel.ts';
-import { MemberDirect } from './direct-messaging.ts';
+import { DIRECT_PROTOCOL, FORWARD_PROTOCOL } from './direct-channel.ts';
+import { DirectMessaging } from './direct-messaging.ts';
 import { MemberGossip } from './gossip.ts';
 import { HeliaBlocks } from './helia-blocks.ts';
-import { createHost, privateKeyOf } from './libp2p-host.ts';
-import type { Host } from './libp2p-host.ts';
+import { createLibp2pHost, privateKeyFromSeed } from './libp2p-host.ts';
+import type { Libp2pHost } from './libp2p-host.ts';
 import { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import { NETWORK_LIMITS } from './network-limits.ts';
@@ -21,8 +21,8 @@ import type {
   RequestHandler,
   RequestOptions,
 } from './network.ts';
-import { PeerKeeper } from './reconnector.ts';
-import { Requests } from './request-response.ts';
+import { Reconnector } from './reconnector.ts';
+import { RequestResponse } from './request-response.ts';
 
 type PeerListener = (node: NodeId, state: 'up' | 'down') => void;
 
@@ -31,15 +31,15 @@ class MemberNetwork implements Network {
   readonly peerId: string;
   readonly blocks: NetworkBlocks;
   readonly gossip: MemberGossip;
-  readonly direct: MemberDirect;
-  readonly handover: MemberDirect;
-  readonly #host: Host;
+  readonly direct: DirectMessaging;
+  readonly handover: DirectMessaging;
+  readonly #host: Libp2pHost;
   readonly #membership: Membership;
-  readonly #requests: Requests;
+  readonly #requests: RequestResponse;
   readonly #init: NetworkInit;
   readonly #limits: NetworkLimits;
   readonly #listeners: PeerListener[] = [];
-  #keeper: PeerKeeper | undefined;
+  #keeper: Reconnector | undefined;
   #state: 'new' | 'started' | 'stopped' = 'new';
 
   constructor(init: NetworkInit, privateKey: PrivateKey) {
@@ -50,16 +50,22 @@ class MemberNetwork implements Network {
     this.#init = init;
     this.#limits = limits;
     this.#membership = membership;
-    this.#host = createHost({ ...parts, privateKey, listen: init.listen, topics: init.topics, blockstore });
-    this.#requests = new Requests(parts);
+    this.#host = createLibp2pHost({
+      ...parts,
+      privateKey,
+      listen: init.listen,
+      topics: init.topics,
+      blockstore,
+    });
+    this.#requests = new RequestResponse(parts);
     this.gossip = new MemberGossip({ ...parts, topics: init.topics });
-    this.direct = new MemberDirect(DIRECT_PROTOCOL, parts);
+    this.direct = new DirectMessaging(DIRECT_PROTOCOL, parts);
     // What is late here is of no use: it has gone by gossip meanwhile.
     const short = {
       directFrameBytesMax: limits.gossipBytesMax,
       directQueueBytesMax: 2 * limits.gossipBytesMax,
     };
-    this.handover = new MemberDirect(HANDOVER_PROTOCOL, { ...parts, limits: { ...limits, ...short } });
+    this.handover = new DirectMessaging(FORWARD_PROTOCOL, { ...parts, limits: { ...limits, ...short } });
     this.blocks = new HeliaBlocks({ host: () => this.#started(), store: blockstore, membership });
     this.#host.addBlockBroker(
       new BlockExchange({
@@ -86,7 +92,7 @@ class MemberNetwork implements Network {
     await this.handover.start(libp2p);
     this.gossip.start(libp2p.services.pubsub);
     // Dial last: a peer that connects finds every protocol answered.
-    this.#keeper = new PeerKeeper({
+    this.#keeper = new Reconnector({
       libp2p,
       membership: this.#membership,
       limits: this.#limits,
@@ -154,7 +160,7 @@ class MemberNetwork implements Network {
     for (const listener of this.#listeners) listener(node, state);
   }
 
-  #started(): Host {
+  #started(): Libp2pHost {
     if (this.#state !== 'started') throw new NetworkError('not-started');
     return this.#host;
   }
@@ -162,5 +168,5 @@ class MemberNetwork implements Network {
 
 /** A host of the private net, not yet started. @throws Error when `peerSeed` is not 32 bytes */
 export async function createNetwork(init: NetworkInit): Promise<Network> {
-  return new MemberNetwork(init, await privateKeyOf(init.peerSeed));
+  return new MemberNetwork(init, await privateKeyFromSeed(init.peerSeed));
 }

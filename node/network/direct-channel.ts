@@ -7,11 +7,11 @@ import type { DirectBacklog, NetworkLogger, ProtocolId } from './network.ts';
 
 export const DIRECT_PROTOCOL = '/phr/consensus/1.0.0';
 /** Transactions have a stream and a queue of their own: a flood of them pushes out no vote. */
-export const HANDOVER_PROTOCOL = '/phr/transactions/1.0.0';
+export const FORWARD_PROTOCOL = '/phr/transactions/1.0.0';
 const REOPEN_MS = 200;
 /** Frames are put together until they are so many, or have so many bytes. */
-const TOGETHER_FRAMES = 8;
-const TOGETHER_BYTES = 8 * 1024;
+const BATCH_FRAMES = 8;
+const BATCH_BYTES = 8 * 1024;
 const NOW = Promise.resolve();
 
 export interface DirectChannelInit {
@@ -43,7 +43,7 @@ export class DirectChannel {
 
   push(frame: Uint8Array): void {
     this.#queue.push(frame);
-    if (this.#queue.length >= TOGETHER_FRAMES || this.#queue.bytes >= TOGETHER_BYTES) return this.#flush();
+    if (this.#queue.length >= BATCH_FRAMES || this.#queue.bytes >= BATCH_BYTES) return this.#flush();
     if (this.#isDue) return;
     this.#isDue = true;
     // What is said in one go, as a proposal and its prepare, leaves as one.
@@ -100,7 +100,7 @@ export class DirectChannel {
 
   /** Sends what waits; false when the stream holds some of it back, and takes no more for now. */
   #post(frames: FrameStream): boolean {
-    while (this.#queue.length > 0) if (!frames.post(this.#queue.take(TOGETHER_BYTES))) return false;
+    while (this.#queue.length > 0) if (!frames.post(this.#queue.take(BATCH_BYTES))) return false;
     return true;
   }
 

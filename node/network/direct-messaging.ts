@@ -3,7 +3,7 @@ import { equalBytes } from '#crypto';
 import { DirectChannel } from './direct-channel.ts';
 import { FrameStream } from './frame-stream.ts';
 import type { KnownMember, Membership } from './membership.ts';
-import { nodeKey } from './membership.ts';
+import { nodeIdHex } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type {
@@ -23,7 +23,7 @@ const NO_BACKLOG: DirectBacklog = { frames: 0, bytes: 0, dropped: 0 };
  * Messages between members over long-lived streams, in the order sent, each at most once. A message may be lost with
  * its connection or dropped from a full queue; those who need it ask again.
  */
-export class MemberDirect implements NetworkDirect {
+export class DirectMessaging implements NetworkDirect {
   readonly #protocol: ProtocolId;
   readonly #membership: Membership;
   readonly #limits: NetworkLimits;
@@ -74,14 +74,14 @@ export class MemberDirect implements NetworkDirect {
 
   /** A connection came or went. */
   peerChanged(node: NodeId, state: 'up' | 'down'): void {
-    const channel = this.#channels.get(nodeKey(node));
+    const channel = this.#channels.get(nodeIdHex(node));
     if (state === 'up') return channel?.kick();
-    this.#speakers.delete(nodeKey(node));
+    this.#speakers.delete(nodeIdHex(node));
     channel?.reset();
   }
 
   reaches(node: NodeId): boolean {
-    return this.#speakers.has(nodeKey(node)) && this.#membership.ofNode(node) !== undefined;
+    return this.#speakers.has(nodeIdHex(node)) && this.#membership.ofNode(node) !== undefined;
   }
 
   /** Whether a message of this member has come since this was last asked. */
@@ -117,7 +117,7 @@ export class MemberDirect implements NetworkDirect {
   }
 
   backlog(to: NodeId): DirectBacklog {
-    return this.#channels.get(nodeKey(to))?.backlog ?? NO_BACKLOG;
+    return this.#channels.get(nodeIdHex(to))?.backlog ?? NO_BACKLOG;
   }
 
   #channel(member: KnownMember): DirectChannel {

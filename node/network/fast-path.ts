@@ -1,8 +1,8 @@
 import { Buffer } from 'node:buffer';
 import type { Socket } from 'node:net';
 import type { MessageStream } from '@libp2p/interface';
-import { readFirst, writeAtOnce } from './raw-socket.ts';
-import { whole } from './noise-cipher.ts';
+import { interceptReads, writeDirect } from './raw-socket.ts';
+import { toContiguous } from './noise-cipher.ts';
 
 /**
  * A short message goes through three streams of libp2p on each side, TCP, Noise and Yamux, and each of them queues it and tells of
@@ -72,7 +72,7 @@ const takes = (link: Link): boolean =>
 const gives = (link: Link): boolean => link.readStatus === 'readable' && link.readBufferLength === 0;
 
 /** Lets a stream write short messages to the socket itself. */
-export function sendShortWay(stream: YamuxStream, muxer: YamuxMuxer, link: NoiseLink): void {
+export function enableFastSend(stream: YamuxStream, muxer: YamuxMuxer, link: NoiseLink): void {
   const { stream: tcp, handshake } = link;
   const { socket } = tcp;
   const send = stream.send.bind(stream);
@@ -85,18 +85,18 @@ export function sendShortWay(stream: YamuxStream, muxer: YamuxMuxer, link: Noise
     plain.writeUInt32BE(0);
     plain.writeUInt32BE(stream.streamId, 4);
     plain.writeUInt32BE(length, 8);
-    plain.set(whole(data), YAMUX_HEADER_BYTES);
-    const sealed = whole(handshake.encrypt(plain));
+    plain.set(toContiguous(data), YAMUX_HEADER_BYTES);
+    const sealed = toContiguous(handshake.encrypt(plain));
     const frame = Buffer.allocUnsafe(NOISE_LENGTH_BYTES + sealed.length);
     frame.set(sealed, frame.writeUInt16BE(sealed.length));
     stream.sendWindowCapacity -= length;
-    writeAtOnce(socket, frame);
+    writeDirect(socket, frame);
     return true;
   };
 }
 
 /** As listening for `message`, but what has not had to wait comes without an event. The stream has no other reader. */
-export function onData(stream: MessageStream, take: (data: Data) => void): void {
+export function onStreamData(stream: MessageStream, take: (data: Data) => void): void {
   const link = stream as Link;
   const queue = link.onData.bind(link);
   link.onData = (data) => (data.byteLength > 0 && gives(link) ? take(data) : queue(data));
@@ -104,9 +104,9 @@ export function onData(stream: MessageStream, take: (data: Data) => void): void 
 }
 
 /** Hands the frames of Noise that come whole from the socket to the muxer. */
-export function receiveShortWay(muxer: YamuxMuxer, link: NoiseLink): void {
+export function enableFastReceive(muxer: YamuxMuxer, link: NoiseLink): void {
   const { stream: tcp, handshake, decoder } = link;
-  readFirst(tcp.socket, (bytes, length) => {
+  interceptReads(tcp.socket, (bytes, length) => {
     let at = 0;
     while (
       at < length &&
@@ -119,7 +119,7 @@ export function receiveShortWay(muxer: YamuxMuxer, link: NoiseLink): void {
       const to = from + (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0));
       if (to === from || to > length) break;
       try {
-        demultiplex(muxer, whole(handshake.decrypt(bytes.subarray(from, to))));
+        demultiplex(muxer, toContiguous(handshake.decrypt(bytes.subarray(from, to))));
       } catch (error) {
         muxer.abort(error);
         link.abort(error as Error);

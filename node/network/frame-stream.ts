@@ -1,7 +1,7 @@
 import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/interface';
 import { encodeFrames, FrameBuffer } from './frame-buffer.ts';
 import { NetworkError } from './network-error.ts';
-import { onData } from './fast-path.ts';
+import { onStreamData } from './fast-path.ts';
 
 interface Waiting {
   readonly resolve: (frame: Uint8Array | undefined) => void;
@@ -28,7 +28,7 @@ export class FrameStream {
     this.#stream = stream;
     this.#buffer = new FrameBuffer(readBytesMax);
     if (isDropped(stream)) this.#failure = new NetworkError('stream-closed');
-    onData(stream, this.#onData);
+    onStreamData(stream, this.#onData);
     stream.addEventListener('remoteCloseWrite', this.#deliver);
     stream.addEventListener('close', this.#onClose);
   }

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { DurableBlockstore } from '#storage';
-import type { Host } from './libp2p-host.ts';
+import type { Libp2pHost } from './libp2p-host.ts';
 import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkBlocks, NodeId } from './network.ts';
@@ -14,11 +14,11 @@ const FETCH_MS_MAX = 60_000;
  * its delete waits behind every get that is under way.
  */
 export class HeliaBlocks implements NetworkBlocks {
-  readonly #host: () => Host;
+  readonly #host: () => Libp2pHost;
   readonly #store: DurableBlockstore;
   readonly #membership: Membership;
 
-  constructor(init: { host: () => Host; store: DurableBlockstore; membership: Membership }) {
+  constructor(init: { host: () => Libp2pHost; store: DurableBlockstore; membership: Membership }) {
     this.#host = init.host;
     this.#store = init.store;
     this.#membership = init.membership;
@@ -67,7 +67,7 @@ export class HeliaBlocks implements NetworkBlocks {
     await this.#store.delete(cid);
   }
 
-  async #fetch(cid: CID, options: Parameters<Host['blockstore']['get']>[1]): Promise<Uint8Array> {
+  async #fetch(cid: CID, options: Parameters<Libp2pHost['blockstore']['get']>[1]): Promise<Uint8Array> {
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.#host().blockstore.get(cid, options)) chunks.push(chunk);
     return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : new Uint8Array(Buffer.concat(chunks));

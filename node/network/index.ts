@@ -2,7 +2,7 @@
 export { BLOCK_PROTOCOL } from './block-exchange.ts';
 export { createNetwork } from './create-network.ts';
 export { DIRECT_PROTOCOL } from './direct-channel.ts';
-export { peerIdOf } from './libp2p-host.ts';
+export { peerIdFromSeed } from './libp2p-host.ts';
 export { NETWORK_ERROR_CODES, NetworkError } from './network-error.ts';
 export type { NetworkErrorCode, NetworkFacts } from './network-error.ts';
 export { NETWORK_LIMITS } from './network-limits.ts';
@@ -13,7 +13,7 @@ export type {
   GossipValidator,
   GossipVerdict,
   HandleOptions,
-  Member,
+  NetworkMember,
   Network,
   NetworkBlocks,
   NetworkDirect,
@@ -25,9 +25,9 @@ export type {
   RequestHandler,
   RequestOptions,
 } from './network.ts';
-export { bodyBlocks, BODY_LINKS_MAX, namedRecord, walkRecords } from '../replication/record-dag.ts';
-export type { RecordOf, RecordDag } from '../replication/record-dag.ts';
+export { bodyBlocks, BODY_LINKS_MAX, summarizeRecordHeader, walkRecords } from '../replication/record-dag.ts';
+export type { RecordHeaderParser, RecordDag } from '../replication/record-dag.ts';
 export { RECEIPT_HEADERS_MAX, REPLICA_PROTOCOL } from '../replication/replica-messages.ts';
 export { createReplication, receiptsNeeded, replicaCount } from '../replication/replication.ts';
-export type { Receipt } from '../replication/receipt-collection.ts';
+export type { ReplicaReceipt } from '../replication/receipt-collection.ts';
 export type { Replication, ReplicationInit } from '../replication/replication.ts';

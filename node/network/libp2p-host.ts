@@ -20,19 +20,19 @@ import { memberRouting } from './member-routing.ts';
 import type { Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import { noiseCrypto } from './noise-cipher.ts';
-import { corkedLinks, seldomUpdated } from './libp2p-patches.ts';
+import { withCorkedWrites, withBatchedWindowUpdates } from './libp2p-patches.ts';
 
 const MIB = 1 << 20;
 const GOSSIP_ID_BYTES = 20;
 
-export interface HostServices extends ServiceMap {
+export interface Libp2pServices extends ServiceMap {
   readonly pubsub: GossipSub;
   readonly ping: Ping;
 }
 
-export type Host = HeliaWithLibp2p<HostServices>;
+export type Libp2pHost = HeliaWithLibp2p<Libp2pServices>;
 
-export interface HostInit {
+export interface Libp2pHostInit {
   readonly privateKey: PrivateKey;
   readonly listen: readonly string[];
   readonly topics: readonly string[];
@@ -45,15 +45,15 @@ export interface HostInit {
  * Helia over a private libp2p: TCP, Noise, Yamux, identify, ping and gossip. No discovery, DHT, relay, hole punching,
  * Bitswap or HTTP; peers and routes come from the member list alone.
  */
-export function createHost(init: HostInit): Host {
+export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
   const helia = createHeliaLight({ blockstore: init.blockstore, datastore: new MemoryDatastore() });
-  return withLibp2pLight<typeof helia, HostServices>(helia, {
+  return withLibp2pLight<typeof helia, Libp2pServices>(helia, {
     privateKey: init.privateKey,
     addresses: { listen: [...init.listen] },
     transports: [tcp({ maxConnections: init.limits.connectionsMax })],
     connectionEncrypters: [noise({ crypto: noiseCrypto })],
     streamMuxers: [
-      seldomUpdated(
+      withBatchedWindowUpdates(
         yamux({
           streamOptions: {
             maxStreamWindowSize: MIB,
@@ -63,7 +63,7 @@ export function createHost(init: HostInit): Host {
         }),
       ),
     ],
-    connectionProtector: corkedLinks,
+    connectionProtector: withCorkedWrites,
     connectionGater: memberGater(init.membership),
     // One ping missed under load would cost every connection; the peer keeper has its own, patient heartbeat.
     connectionMonitor: { enabled: false },
@@ -85,12 +85,12 @@ export function createHost(init: HostInit): Host {
 }
 
 /** The text form of the peer id that `peerSeed` (32 bytes) gives. */
-export async function peerIdOf(peerSeed: Uint8Array): Promise<string> {
-  return peerIdFromPrivateKey(await privateKeyOf(peerSeed)).toString();
+export async function peerIdFromSeed(peerSeed: Uint8Array): Promise<string> {
+  return peerIdFromPrivateKey(await privateKeyFromSeed(peerSeed)).toString();
 }
 
 /** The libp2p Ed25519 key of a 32-byte seed. */
-export async function privateKeyOf(peerSeed: Uint8Array): Promise<PrivateKey> {
+export async function privateKeyFromSeed(peerSeed: Uint8Array): Promise<PrivateKey> {
   return generateKeyPairFromSeed('Ed25519', peerSeed);
 }
 

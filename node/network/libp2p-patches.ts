@@ -1,7 +1,7 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface';
 import type { yamux } from '@libp2p/yamux';
-import { corkForThisTurn } from './raw-socket.ts';
-import { ESTABLISHED, receiveShortWay, sendShortWay } from './fast-path.ts';
+import { corkUntilNextTick } from './raw-socket.ts';
+import { ESTABLISHED, enableFastReceive, enableFastSend } from './fast-path.ts';
 import type { NoiseLink, TcpLink, YamuxMuxer, YamuxStream } from './fast-path.ts';
 
 type YamuxFactory = ReturnType<typeof yamux>;
@@ -11,7 +11,7 @@ type YamuxFactory = ReturnType<typeof yamux>;
  * frame by themselves, two system calls, two packets and two wake-ups of the peer for each. It protects nothing: this is
  * where libp2p shows the bare link.
  */
-export function corkedLinks(): ConnectionProtector {
+export function withCorkedWrites(): ConnectionProtector {
   return { protect: (link) => Promise.resolve(corked(link)) };
 }
 
@@ -19,7 +19,7 @@ function corked(link: MessageStream): MessageStream {
   const { socket } = link as TcpLink;
   const send = link.send.bind(link);
   link.send = (data) => {
-    corkForThisTurn(socket);
+    corkUntilNextTick(socket);
     return send(data);
   };
   return link;
@@ -39,7 +39,7 @@ function withoutErrors(link: MessageStream): MessageStream {
  * Yamux that tells the sender what was read when that is a quarter of the window, so that he never has to wait for it.
  * libp2p's own answers every frame with a frame.
  */
-export function seldomUpdated(make: YamuxFactory): YamuxFactory {
+export function withBatchedWindowUpdates(make: YamuxFactory): YamuxFactory {
   return () => {
     const factory = make();
     const createStreamMuxer = factory.createStreamMuxer.bind(factory);
@@ -48,18 +48,18 @@ export function seldomUpdated(make: YamuxFactory): YamuxFactory {
       const inner = muxer as unknown as YamuxMuxer;
       const newStream = inner._newStream.bind(muxer);
       inner._newStream = (...args) => {
-        const stream = seldomUpdating(newStream(...args));
-        sendShortWay(stream, inner, link as NoiseLink);
+        const stream = batchWindowUpdates(newStream(...args));
+        enableFastSend(stream, inner, link as NoiseLink);
         return stream;
       };
-      receiveShortWay(inner, link as NoiseLink);
+      enableFastReceive(inner, link as NoiseLink);
       return muxer;
     };
     return factory;
   };
 }
 
-function seldomUpdating(stream: YamuxStream): YamuxStream {
+function batchWindowUpdates(stream: YamuxStream): YamuxStream {
   const update = stream.sendWindowUpdate.bind(stream);
   stream.sendWindowUpdate = () => {
     const isWide = stream.recvWindowCapacity > 0.75 * stream.recvWindow;

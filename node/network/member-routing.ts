@@ -2,7 +2,7 @@ import { contentRoutingSymbol, NotFoundError, peerRoutingSymbol } from '@libp2p/
 import type { ContentRouting, PeerInfo, PeerRouting } from '@libp2p/interface';
 import { placement } from '#storage';
 import type { KnownMember, Membership } from './membership.ts';
-import { nodeKey } from './membership.ts';
+import { nodeIdHex } from './membership.ts';
 
 /**
  * libp2p's routing, answered from the member list: no DHT and no discovery. Without a content router Helia refuses
@@ -50,5 +50,5 @@ export function holderOrder(membership: Membership, key: Uint8Array): KnownMembe
     others.map((member) => member.node),
     others.length,
   );
-  return order.flatMap((node) => byKey.get(nodeKey(node)) ?? []);
+  return order.flatMap((node) => byKey.get(nodeIdHex(node)) ?? []);
 }

@@ -3,7 +3,7 @@ import { peerIdFromString } from '@libp2p/peer-id';
 import { multiaddr } from '@multiformats/multiaddr';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { toHex } from '#crypto';
-import type { Member, NodeId } from './network.ts';
+import type { NetworkMember, NodeId } from './network.ts';
 
 /** A member with its libp2p forms parsed. */
 export interface KnownMember {
@@ -19,16 +19,16 @@ export interface KnownMember {
  * parsed once per list; an entry that does not parse is left out, so it can neither dial nor be dialled.
  */
 export class Membership {
-  readonly #members: () => readonly Member[];
+  readonly #members: () => readonly NetworkMember[];
   readonly #self: string;
-  #source: readonly Member[] | undefined;
+  #source: readonly NetworkMember[] | undefined;
   #byPeer = new Map<string, KnownMember>();
   #byNode = new Map<string, KnownMember>();
   #others: readonly KnownMember[] = [];
 
-  constructor(members: () => readonly Member[], self: NodeId) {
+  constructor(members: () => readonly NetworkMember[], self: NodeId) {
     this.#members = members;
-    this.#self = nodeKey(self);
+    this.#self = nodeIdHex(self);
   }
 
   /** The member behind a peer id, self excluded; undefined for strangers and for those removed. */
@@ -40,7 +40,7 @@ export class Membership {
   /** The member with this node id, self excluded. */
   ofNode(node: NodeId): KnownMember | undefined {
     this.#refresh();
-    return this.#byNode.get(nodeKey(node));
+    return this.#byNode.get(nodeIdHex(node));
   }
 
   /** Every member but self. */
@@ -66,15 +66,15 @@ export class Membership {
 }
 
 /** Hex of a node id. */
-export function nodeKey(node: NodeId): string {
+export function nodeIdHex(node: NodeId): string {
   return toHex(node);
 }
 
-function parse(member: Member): KnownMember | undefined {
+function parse(member: NetworkMember): KnownMember | undefined {
   try {
     return {
       node: member.id,
-      key: nodeKey(member.id),
+      key: nodeIdHex(member.id),
       peer: peerIdFromString(member.peerId),
       addresses: member.addresses.map((address) => multiaddr(address)),
     };

@@ -6,9 +6,9 @@ import type { NetworkLimits } from './network-limits.ts';
 export type NodeId = Uint8Array;
 
 /** One institution's node: only members may dial, be dialled, gossip, ask or be asked. */
-export interface Member {
+export interface NetworkMember {
   readonly id: NodeId;
-  /** Text form of the libp2p peer id, as `peerIdOf(peerSeed)` gives it. */
+  /** Text form of the libp2p peer id, as `peerIdFromSeed(peerSeed)` gives it. */
   readonly peerId: string;
   /** Multiaddrs without the peer id, such as `/ip4/10.0.0.7/tcp/4001`. */
   readonly addresses: readonly string[];
@@ -28,7 +28,7 @@ export interface NetworkInit {
   /** Multiaddrs to listen on, such as `/ip4/127.0.0.1/tcp/0`. */
   readonly listen: readonly string[];
   /** The members of this moment, self included; read again at every decision, so a removal takes effect at once. */
-  readonly members: () => readonly Member[];
+  readonly members: () => readonly NetworkMember[];
   readonly self: NodeId;
   readonly blockstore: DurableBlockstore;
   /** The only gossip topics that this node speaks. */

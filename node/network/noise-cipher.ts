@@ -29,7 +29,7 @@ const cipher = sodium as unknown as ChaCha20Poly1305;
 const TAG_BYTES = 16;
 
 /** Bytes, or a list of them, in one piece. No view is made of what is whole already: this runs for every frame. */
-export const whole = (data: Bytes | { subarray(): Bytes }): Bytes =>
+export const toContiguous = (data: Bytes | { subarray(): Bytes }): Bytes =>
   data instanceof Uint8Array ? data : data.subarray();
 const orNull = (bytes: Bytes): Bytes | null => (bytes.length === 0 ? null : bytes);
 
@@ -37,13 +37,13 @@ const orNull = (bytes: Bytes): Bytes | null => (bytes.length === 0 ? null : byte
 export const noiseCrypto: typeof defaultCrypto = {
   ...defaultCrypto,
   chaCha20Poly1305Encrypt(plaintext, nonce, additional, key) {
-    const plain = whole(plaintext);
+    const plain = toContiguous(plaintext);
     const sealed = Buffer.allocUnsafe(plain.length + TAG_BYTES);
     cipher.crypto_aead_chacha20poly1305_ietf_encrypt(sealed, plain, orNull(additional), null, nonce, key);
     return sealed;
   },
   chaCha20Poly1305Decrypt(ciphertext, nonce, additional, key) {
-    const sealed = whole(ciphertext);
+    const sealed = toContiguous(ciphertext);
     const plain = new Uint8Array(Math.max(0, sealed.length - TAG_BYTES));
     cipher.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, sealed, orNull(additional), nonce, key);
     return plain;

@@ -13,14 +13,14 @@ type Bare = Socket &
 const uncork = (socket: Socket): void => socket.uncork();
 
 /** What is written in this turn of the event loop leaves as one. */
-export function corkForThisTurn(socket: Socket): void {
+export function corkUntilNextTick(socket: Socket): void {
   if (socket.writableCorked > 0) return;
   socket.cork();
   process.nextTick(uncork, socket);
 }
 
 /** Past the socket's own queue while that is empty, where the system has a descriptor for it: Windows has none. */
-export function writeAtOnce(socket: Socket, frame: Buffer): void {
+export function writeDirect(socket: Socket, frame: Buffer): void {
   const fd = (socket as Bare)._handle?.fd ?? -1;
   let done = 0;
   try {
@@ -29,7 +29,7 @@ export function writeAtOnce(socket: Socket, frame: Buffer): void {
     // The system has no room, or the link is broken: the socket finds the same, and deals with it.
   }
   if (done === frame.length) return;
-  corkForThisTurn(socket);
+  corkUntilNextTick(socket);
   socket.write(frame.subarray(done));
 }
 
@@ -41,7 +41,7 @@ const received = new Uint8Array(64 * 1024);
  * keeps no view of them; the rest goes to the socket's listeners. This is Node's option `onread`, which sockets of a server can not
  * be given: without it, every read allocates 64 KiB.
  */
-export function readFirst(socket: Socket, take: (bytes: Uint8Array, length: number) => number): void {
+export function interceptReads(socket: Socket, take: (bytes: Uint8Array, length: number) => number): void {
   const bare = socket as Bare;
   const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) =>
     Object.getOwnPropertySymbols(socket).find(({ description }) => description === name),

@@ -1,20 +1,20 @@
 import type { Libp2p, PeerId } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
-import type { HostServices } from './libp2p-host.ts';
+import type { Libp2pServices } from './libp2p-host.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { NetworkLogger, NodeId } from './network.ts';
 
 /** Addresses that a peer tells of itself and that are tried in one round. */
-const TOLD_ADDRESSES_MAX = 8;
+const ADVERTISED_ADDRESSES_MAX = 8;
 
 interface Backoff {
   readonly attempts: number;
   readonly notBeforeMs: number;
 }
 
-export interface PeerKeeperInit {
-  readonly libp2p: Libp2p<HostServices>;
+export interface ReconnectorInit {
+  readonly libp2p: Libp2p<Libp2pServices>;
   readonly membership: Membership;
   readonly limits: NetworkLimits;
   readonly logger: NetworkLogger;
@@ -30,8 +30,8 @@ export interface PeerKeeperInit {
  * Of two nodes that miss each other, the one with the lower peer id dials at once and the other a round later, so that
  * they do not cross.
  */
-export class PeerKeeper {
-  readonly #init: PeerKeeperInit;
+export class Reconnector {
+  readonly #init: ReconnectorInit;
   readonly #backoff = new Map<string, Backoff>();
   readonly #dialling = new Set<string>();
   readonly #stopping = new AbortController();
@@ -39,7 +39,7 @@ export class PeerKeeper {
   #timer: NodeJS.Timeout | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
-  constructor(init: PeerKeeperInit) {
+  constructor(init: ReconnectorInit) {
     this.#init = init;
   }
 
@@ -164,7 +164,7 @@ export class PeerKeeper {
       // after the addresses that its institution gave.
       if (named.length > 0 && (await this.#reach(member, named, named.length))) return;
       await libp2p.peerStore.merge(member.peer, { multiaddrs: [...member.addresses] });
-      await this.#reach(member, member.peer, TOLD_ADDRESSES_MAX);
+      await this.#reach(member, member.peer, ADVERTISED_ADDRESSES_MAX);
     } catch (error) {
       logger.debug({ peer: member.key, error: nameOf(error) }, 'dial-failed');
     } finally {

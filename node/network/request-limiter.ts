@@ -1,5 +1,5 @@
 /** Counts requests under way: a bound for all peers together, and half of it (at least one) for any single peer. */
-export class RequestSlots {
+export class RequestLimiter {
   readonly #max: number;
   readonly #maxOfPeer: number;
   readonly #ofPeer = new Map<string, number>();

@@ -12,7 +12,7 @@ import type {
   RequestHandler,
   RequestOptions,
 } from './network.ts';
-import { RequestSlots } from './request-limiter.ts';
+import { RequestLimiter } from './request-limiter.ts';
 
 /** First byte of an answer: what follows is the answer itself, or the code of an error. */
 const STATUS = { ok: 0, failed: 1, busy: 2 } as const;
@@ -23,11 +23,11 @@ interface Served {
   readonly protocol: ProtocolId;
   readonly handler: RequestHandler;
   readonly options: HandleOptions;
-  readonly slots: RequestSlots;
+  readonly slots: RequestLimiter;
 }
 
 /** Requests and answers, one stream each, with caps on size, time and number. */
-export class Requests {
+export class RequestResponse {
   readonly #membership: Membership;
   readonly #limits: NetworkLimits;
   readonly #logger: NetworkLogger;
@@ -53,7 +53,7 @@ export class Requests {
 
   handle(protocol: ProtocolId, handler: RequestHandler, options: HandleOptions): void {
     if (this.#served.has(protocol)) throw new NetworkError('protocol-taken', { facts: { protocol } });
-    const served = { protocol, handler, options, slots: new RequestSlots(options.concurrentMax) };
+    const served = { protocol, handler, options, slots: new RequestLimiter(options.concurrentMax) };
     this.#served.set(protocol, served);
     if (this.#libp2p === undefined) return;
     this.#register(this.#libp2p, served).catch((error: unknown) => {

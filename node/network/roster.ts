@@ -2,10 +2,10 @@ import { equalBytes, toHex } from '#crypto';
 import { epochAt, membersAt, readInstitution, readSchedule, readsOf } from '#consensus/ledger';
 import type { Epoch, InstitutionEntry } from '#consensus/ledger';
 import type { LedgerApplication } from '#node/runtime';
-import type { Member } from '../startup/node-context.ts';
+import type { NodeContext } from '../startup/node-context.ts';
 
 /** A node that this one may speak with. */
-export interface Peer {
+export interface RosterPeer {
   readonly id: Uint8Array;
   readonly peerId: string;
   readonly addresses: readonly string[];
@@ -15,17 +15,17 @@ export interface Peer {
  * Who belongs to the network as this node's ledger has it, at the height that it works on. Lists are the same objects
  * until a block changes them.
  */
-export class Roster {
-  readonly #member: Member;
+export class PeerRoster {
+  readonly #member: NodeContext;
   readonly #application: LedgerApplication;
   #height = -1;
   #members: readonly InstitutionEntry[] = [];
-  #peers: readonly Peer[] = [];
+  #peers: readonly RosterPeer[] = [];
   #names = '';
   /** The lists follow from these two, which are the same objects while their bytes are. */
   #epochs: { present: Epoch; last: Epoch } | undefined;
 
-  constructor(member: Member, application: LedgerApplication) {
+  constructor(member: NodeContext, application: LedgerApplication) {
     this.#member = member;
     this.#application = application;
   }
@@ -41,7 +41,7 @@ export class Roster {
    * they begin), and those of the configuration whom this ledger does not know yet: a newcomer catches up from them,
    * and what they send is checked block by block.
    */
-  peers(): readonly Peer[] {
+  peers(): readonly RosterPeer[] {
     this.#refresh();
     return this.#peers;
   }
@@ -76,9 +76,9 @@ export class Roster {
     }));
     const strangers = told.filter(({ id }) => this.institution(id) === undefined);
     const peers = new Map(
-      [...members, ...coming, ...strangers].map((peer): [string, Peer] => {
+      [...members, ...coming, ...strangers].map((peer): [string, RosterPeer] => {
         // Who has moved since the ledger took its address is found where the operator says.
-        const now = withId(told, peer.id)?.addresses ?? [];
+        const now = findById(told, peer.id)?.addresses ?? [];
         return [toHex(peer.id), { ...peer, addresses: [...new Set([...now, ...peer.addresses])] }];
       }),
     );
@@ -91,7 +91,7 @@ export class Roster {
 }
 
 /** The entry of a list with this id. */
-export function withId<T extends { readonly id: Uint8Array }>(
+export function findById<T extends { readonly id: Uint8Array }>(
   list: readonly T[],
   id: Uint8Array,
 ): T | undefined {

@@ -1,30 +1,30 @@
 import { decode, encode, toHex } from '#crypto';
 import type { Network } from '#node/network';
 import type { Clock } from '#node/runtime';
-import type { Peer } from './roster.ts';
+import type { RosterPeer } from './roster.ts';
 
-export const RULES_PROTOCOL = '/phr/rules/1.0.0';
-export const RULES_MESSAGE_BYTES_MAX = 256;
-export const RULES_CONCURRENT_MAX = 64;
+export const VERSION_EXCHANGE_PROTOCOL = '/phr/rules/1.0.0';
+export const VERSION_MESSAGE_BYTES_MAX = 256;
+export const VERSION_EXCHANGE_CONCURRENT_MAX = 64;
 /** Members are asked again this often: a newer program says so when it has started. */
-const ASK_MS = 30_000;
+const POLL_INTERVAL_MS = 30_000;
 /** While somebody has not answered yet. */
-const ASK_SOON_MS = 2_000;
+const POLL_SOON_MS = 2_000;
 const ANSWER_TIMEOUT_MS = 5_000;
 const VERSION_MAX = 65_535;
 const RELEASE = /^[0-9A-Za-z.+-]{1,64}$/;
 
 /** What a node says of its program: the newest version of the ledger's rules that it knows, and its release. */
-export interface KnownRules {
+export interface PeerVersion {
   readonly rules: number;
   readonly release: string;
 }
 
-export interface RulesTalkInit {
+export interface VersionExchangeInit {
   readonly self: Uint8Array;
-  readonly own: KnownRules;
+  readonly own: PeerVersion;
   readonly network: Pick<Network, 'connected' | 'request'>;
-  readonly peers: () => readonly Pick<Peer, 'id'>[];
+  readonly peers: () => readonly Pick<RosterPeer, 'id'>[];
   readonly clock: Clock;
 }
 
@@ -32,13 +32,13 @@ export interface RulesTalkInit {
  * Nodes tell each other which versions of the ledger's rules they know, so that people see who is not ready before they
  * decide. The first release does not speak this protocol: it counts as one that has said nothing.
  */
-export class RulesTalk {
-  readonly #init: RulesTalkInit;
-  readonly #heard = new Map<string, KnownRules>();
+export class VersionExchange {
+  readonly #init: VersionExchangeInit;
+  readonly #heard = new Map<string, PeerVersion>();
   readonly #aborter = new AbortController();
   #cancel: (() => void) | undefined;
 
-  constructor(init: RulesTalkInit) {
+  constructor(init: VersionExchangeInit) {
     this.#init = init;
     this.#heard.set(toHex(init.self), init.own);
   }
@@ -58,7 +58,7 @@ export class RulesTalk {
   }
 
   /** What a node said last since this one started; undefined for one that has said nothing. */
-  heard(node: Uint8Array): KnownRules | undefined {
+  heard(node: Uint8Array): PeerVersion | undefined {
     return this.#heard.get(toHex(node));
   }
 
@@ -68,15 +68,15 @@ export class RulesTalk {
     await Promise.all(near.map((node) => this.#ask(node)));
     if (this.#aborter.signal.aborted) return;
     const isComplete = this.#init.peers().every(({ id }) => this.#heard.has(toHex(id)));
-    this.#cancel = clock.setTimeout(() => void this.#round(), isComplete ? ASK_MS : ASK_SOON_MS);
+    this.#cancel = clock.setTimeout(() => void this.#round(), isComplete ? POLL_INTERVAL_MS : POLL_SOON_MS);
   }
 
   async #ask(node: Uint8Array): Promise<void> {
     const { signal } = this.#aborter;
-    const options = { signal, bytesMax: RULES_MESSAGE_BYTES_MAX, timeoutMs: ANSWER_TIMEOUT_MS };
+    const options = { signal, bytesMax: VERSION_MESSAGE_BYTES_MAX, timeoutMs: ANSWER_TIMEOUT_MS };
     try {
-      const said = knownRulesFrom(
-        await this.#init.network.request(node, RULES_PROTOCOL, encode([]), options),
+      const said = decodePeerVersion(
+        await this.#init.network.request(node, VERSION_EXCHANGE_PROTOCOL, encode([]), options),
       );
       if (said !== undefined) this.#heard.set(toHex(node), said);
     } catch (error) {
@@ -87,9 +87,9 @@ export class RulesTalk {
   }
 }
 
-function knownRulesFrom(bytes: Uint8Array): KnownRules | undefined {
+function decodePeerVersion(bytes: Uint8Array): PeerVersion | undefined {
   try {
-    const value = decode(bytes, RULES_MESSAGE_BYTES_MAX);
+    const value = decode(bytes, VERSION_MESSAGE_BYTES_MAX);
     const [rules, release]: unknown[] = Array.isArray(value) ? value : [];
     const isVersion = Number.isInteger(rules) && Number(rules) >= 1 && Number(rules) <= VERSION_MAX;
     if (!isVersion || typeof release !== 'string' || !RELEASE.test(release)) return undefined;

@@ -15,7 +15,7 @@ export interface HeaderSource {
 export const VERIFIED_HEADERS_MAX = 4096;
 
 /** What was verified once stays verified: header, key and record do not change under their hashes. The oldest is forgotten. */
-export class VerifiedHeaders {
+export class VerifiedHeaderCache {
   readonly #names = new Set<string>();
   readonly #max: number;
 
@@ -39,8 +39,8 @@ export class VerifiedHeaders {
  * accomplice anchors junk built on another record's capsule and has that converted (SCHEME 4).
  * @throws ProxyRefusal
  */
-export async function anchoredHeader(
-  { head, backend, chainId, fetchBlock, verified }: HeaderSource & { verified: VerifiedHeaders },
+export async function loadAnchoredHeader(
+  { head, backend, chainId, fetchBlock, verified }: HeaderSource & { verified: VerifiedHeaderCache },
   recordId: Uint8Array,
   patient: Uint8Array,
   signal: AbortSignal,

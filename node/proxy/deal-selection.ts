@@ -6,7 +6,7 @@ import type { Resharing } from '#consensus/ledger';
  * other members left out, in the ledger's order. So members agree where one dealer gave something false to some of
  * them, and a member that objects to everybody changes nothing for the others. Undefined while there are too few.
  */
-export function choiceOf(
+export function selectDeals(
   resharing: Resharing,
   init: { readonly self: Uint8Array; readonly threshold: number; readonly good: ReadonlySet<string> },
 ): Uint8Array[] | undefined {

@@ -3,16 +3,17 @@ import type { NodeKeys, ReleaseCapsule } from '#crypto';
 import { readEmergency, readRecoverySharing } from '#consensus/ledger';
 import { encodeReleaseAnswer } from '#client/sdk';
 import type { ReleaseItem, ReleaseRequest } from '#client/sdk';
-import { anchoredHeader } from './anchored-header.ts';
-import type { HeaderSource, VerifiedHeaders } from './anchored-header.ts';
-import { untilFresh } from './ledger-freshness.ts';
-import type { View } from './ledger-freshness.ts';
+import { loadAnchoredHeader } from './anchored-header.ts';
+import type { HeaderSource, VerifiedHeaderCache } from './anchored-header.ts';
+import { waitForFreshView } from './ledger-freshness.ts';
+import type { CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
-import { emergencyGround, recoveryGround } from './release-authorization.ts';
-import type { Ground } from './release-authorization.ts';
-import { ShareCabinet } from './share-store.ts';
+import { authorizeEmergencyRelease, authorizeRecoveryRelease } from './release-authorization.ts';
+import type { ReleaseAuthorization } from './release-authorization.ts';
+import { ShareStore } from './share-store.ts';
 
-export type ReleasesInit = View & HeaderSource & { keys: NodeKeys; verified: VerifiedHeaders };
+export type DepositReleaserInit = CommittedView &
+  HeaderSource & { keys: NodeKeys; verified: VerifiedHeaderCache };
 
 /**
  * Gives out what this node has of a deposit (SCHEME 7), to nobody but whom the ledger names and only while the newest
@@ -20,19 +21,19 @@ export type ReleasesInit = View & HeaderSource & { keys: NodeKeys; verified: Ver
  * asked for, sealed to the requester. Whoever carries the answer, the asking node included, has a box that only she
  * opens.
  */
-export class Releases {
-  readonly #init: ReleasesInit;
-  readonly #cabinet: ShareCabinet;
+export class DepositReleaser {
+  readonly #init: DepositReleaserInit;
+  readonly #cabinet: ShareStore;
 
-  constructor(init: ReleasesInit) {
+  constructor(init: DepositReleaserInit) {
     this.#init = init;
-    this.#cabinet = new ShareCabinet({ ...init, state: () => init.head().state });
+    this.#cabinet = new ShareStore({ ...init, state: () => init.head().state });
   }
 
   /** @throws ProxyRefusal */
   async answer(request: ReleaseRequest, signal: AbortSignal): Promise<Uint8Array> {
     const { backend, chainId, keys } = this.#init;
-    await untilFresh(this.#init, signal);
+    await waitForFreshView(this.#init, signal);
     const before = this.#ground(request);
     const part = await this.#cabinet.partOf(before.sharing, signal);
     const sealed = await this.#init.fetchBlock(before.sharing.sealed, signal);
@@ -42,7 +43,7 @@ export class Releases {
       capsules.push(await this.#capsule(item, before.patient, signal));
     }
     // The chain went on while blocks were fetched: an end or an opt-out committed meanwhile counts.
-    await untilFresh(this.#init, signal);
+    await waitForFreshView(this.#init, signal);
     const { requester, accessId, height, sharing } = this.#ground(request);
     if (toHex(sharing.id) !== toHex(before.sharing.id)) throw new ProxyRefusal('sharing-off');
     // Shared again meanwhile: this node's share is another one now, and is given when it is asked again.
@@ -91,12 +92,14 @@ export class Releases {
       : { grant: emergency.sharing, patient: emergency.patient, delegate: emergency.doctor };
   }
 
-  #ground({ ground, id }: ReleaseRequest): Ground {
+  #ground({ ground, id }: ReleaseRequest): ReleaseAuthorization {
     const { head, fresh } = this.#init;
     if (!fresh()) throw new ProxyRefusal('stale-view');
     const { state, timeMs, height } = head();
     const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
-    return ground === 'recovery' ? recoveryGround(get, id) : emergencyGround(get, id, { timeMs, height });
+    return ground === 'recovery'
+      ? authorizeRecoveryRelease(get, id)
+      : authorizeEmergencyRelease(get, id, { timeMs, height });
   }
 
   async #capsule(
@@ -104,7 +107,7 @@ export class Releases {
     patient: Uint8Array,
     signal: AbortSignal,
   ): Promise<ReleaseCapsule> {
-    const header = await anchoredHeader(this.#init, record, patient, signal);
+    const header = await loadAnchoredHeader(this.#init, record, patient, signal);
     const found = header.slots[slot];
     if (found === undefined) throw new ProxyRefusal('slot-unknown');
     return { E: found.E, recordId: record, slot };

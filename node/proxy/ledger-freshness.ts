@@ -6,7 +6,7 @@ const FRESH_WAIT_MS = 3_000;
 const FRESH_POLL_MS = 25;
 
 /** The newest committed state as this node has it, and whether others confirm that it is the newest. */
-export interface View {
+export interface CommittedView {
   /** `timeMs` and `hash` are those of the newest certified block. */
   head(): { state: LedgerState; height: number; timeMs: number; hash: Uint8Array };
   /** True while a quorum of signed head statements of the last seconds confirms this node's view. */
@@ -20,7 +20,10 @@ export interface View {
  * While a block is under way some validators are one height ahead: that passes, or this node is behind.
  * @throws ProxyRefusal `ledger-forked`, `stale-view`
  */
-export async function untilFresh({ fresh, isForked, clock }: View, signal: AbortSignal): Promise<void> {
+export async function waitForFreshView(
+  { fresh, isForked, clock }: CommittedView,
+  signal: AbortSignal,
+): Promise<void> {
   if (isForked?.() === true) throw new ProxyRefusal('ledger-forked');
   const deadline = clock.now() + FRESH_WAIT_MS;
   while (!fresh()) {

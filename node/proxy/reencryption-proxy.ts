@@ -9,31 +9,31 @@ import {
   RELEASE_REQUEST_BYTES_MAX,
 } from '#client/sdk';
 import type { ProxyAnswerItem, ReleaseRequest } from '#client/sdk';
-import { anchoredHeader, VerifiedHeaders } from './anchored-header.ts';
+import { loadAnchoredHeader, VerifiedHeaderCache } from './anchored-header.ts';
 import type { HeaderSource } from './anchored-header.ts';
-import { untilFresh } from './ledger-freshness.ts';
-import type { View } from './ledger-freshness.ts';
+import { waitForFreshView } from './ledger-freshness.ts';
+import type { CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { RefusalLog } from './refusal-log.ts';
 import type { RecordedRefusal, RefusalStore } from './refusal-log.ts';
-import { Releases } from './deposit-release.ts';
-import { ShareCabinet } from './share-store.ts';
+import { DepositReleaser } from './deposit-release.ts';
+import { ShareStore } from './share-store.ts';
 
 export const PROXY_PROTOCOL = '/phr/proxy/1.0.0';
 export const PROXY_REQUEST_BYTES_MAX = RELEASE_REQUEST_BYTES_MAX;
 export const PROXY_RESPONSE_BYTES_MAX = 64 * 1024;
 export const PROXY_CONCURRENT_MAX = 32;
 
-export interface ProxyInit extends View, HeaderSource {
+export interface ReencryptionProxyInit extends CommittedView, HeaderSource {
   keys: NodeKeys;
-  head: View['head'];
+  head: CommittedView['head'];
   /** A committed access request is good for this many blocks (SCHEME 5): one that was banked soon is not. */
   accessWindowHeights: number;
   /** Where refusals outlast a restart; without it they are kept in memory. */
   refusalStore?: RefusalStore;
 }
 
-type Asked =
+type ProxyRequest =
   | { readonly kind: 'access'; readonly id: Uint8Array }
   | { readonly kind: 'release'; readonly id: Uint8Array; readonly request: ReleaseRequest };
 
@@ -42,16 +42,16 @@ type Asked =
  * node's newest certified block. No audit entry, no key (SCHEME 5). It sees points and pseudonyms, no condition, no
  * keyword, no plaintext.
  */
-export class Proxy {
-  readonly #init: ProxyInit & { verified: VerifiedHeaders };
-  readonly #cabinet: ShareCabinet;
-  readonly #releases: Releases;
+export class ReencryptionProxy {
+  readonly #init: ReencryptionProxyInit & { verified: VerifiedHeaderCache };
+  readonly #cabinet: ShareStore;
+  readonly #releases: DepositReleaser;
   readonly #refusals: RefusalLog;
 
-  constructor(init: ProxyInit) {
-    this.#init = { ...init, verified: new VerifiedHeaders() };
-    this.#cabinet = new ShareCabinet({ ...init, state: () => init.head().state });
-    this.#releases = new Releases(this.#init);
+  constructor(init: ReencryptionProxyInit) {
+    this.#init = { ...init, verified: new VerifiedHeaderCache() };
+    this.#cabinet = new ShareStore({ ...init, state: () => init.head().state });
+    this.#releases = new DepositReleaser(this.#init);
     const { clock, refusalStore: store } = init;
     const setTimeout = (fn: () => void, ms: number): (() => void) => clock.setTimeout(fn, ms);
     this.#refusals = new RefusalLog(store === undefined ? {} : { store, setTimeout });
@@ -69,9 +69,9 @@ export class Proxy {
 
   /** Answers a request from a member: canonical `{ answer }` signed by this node, or `{ refused: code }`. */
   async answer(request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    let asked: Asked | undefined;
+    let asked: ProxyRequest | undefined;
     try {
-      asked = askedIn(request);
+      asked = decodeProxyRequest(request);
       const answer =
         asked.kind === 'access'
           ? await this.#answer(asked.id, signal)
@@ -89,7 +89,7 @@ export class Proxy {
     return this.#refusals.readBy(reader);
   }
 
-  #record(asked: Asked, { code }: ProxyRefusal): void {
+  #record(asked: ProxyRequest, { code }: ProxyRefusal): void {
     const about =
       asked.kind === 'access' ? this.#concerned(asked.id) : this.#releases.concerned(asked.request);
     this.#refusals.record({ access: asked.id, code, about }, this.#init.clock.now());
@@ -120,7 +120,7 @@ export class Proxy {
   }
 
   async #answer(accessId: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    await untilFresh(this.#init, signal);
+    await waitForFreshView(this.#init, signal);
     const { access, grant } = this.#authorize(accessId);
     const { shares } = await this.#cabinet.partOf(grant, signal);
     const items: ProxyAnswerItem[] = [];
@@ -129,7 +129,7 @@ export class Proxy {
       items.push(await this.#convert(access, grant, shares, item, signal));
     }
     // The chain went on while blocks were fetched: a revocation committed meanwhile counts.
-    await untilFresh(this.#init, signal);
+    await waitForFreshView(this.#init, signal);
     this.#authorize(accessId);
     const { backend, keys } = this.#init;
     const payload = {
@@ -176,7 +176,7 @@ export class Proxy {
     const wanted = access.items[item];
     const share = wanted === undefined ? undefined : shares[wanted.rekey];
     if (wanted === undefined || share === undefined) throw new ProxyRefusal('rekey-unknown');
-    const header = await anchoredHeader(this.#init, wanted.record, grant.patient, signal);
+    const header = await loadAnchoredHeader(this.#init, wanted.record, grant.patient, signal);
     const slot = header.slots[wanted.slot];
     if (slot === undefined) throw new ProxyRefusal('slot-unknown');
     const conversion = convert(backend, {
@@ -210,7 +210,7 @@ export function decodeProxyReply(reply: Uint8Array): { answer: Uint8Array } | { 
 }
 
 /** A request for conversions names an access and nothing else; every other one is for a release. */
-function askedIn(request: Uint8Array): Asked {
+function decodeProxyRequest(request: Uint8Array): ProxyRequest {
   try {
     const value = decode(request, PROXY_REQUEST_BYTES_MAX);
     if (typeof value === 'object' && value !== null && 'access' in value) {

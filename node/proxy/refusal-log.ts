@@ -38,7 +38,7 @@ export const REFUSALS_UNKNOWN_MAX = 256;
 /** Refusals of so long are written together: who is refused can not make the disk wait for each. */
 export const REFUSALS_WRITE_MS = 1_000;
 
-const ROOM = 'refusals';
+const ROW_NAMESPACE = 'refusals';
 const ENTRY_BYTES_MAX = 512;
 
 /** Where refusals outlast the process: rows of the node's own database. */
@@ -63,7 +63,7 @@ export class RefusalLog {
   constructor(init: { store?: RefusalStore; setTimeout?: (fn: () => void, ms: number) => () => void } = {}) {
     this.#store = init.store;
     this.#setTimeout = init.setTimeout ?? (() => () => undefined);
-    const kept = [...(init.store?.list(ROOM) ?? [])].flatMap(([, value]) => entryFrom(value) ?? []);
+    const kept = [...(init.store?.list(ROW_NAMESPACE) ?? [])].flatMap(([, value]) => entryFrom(value) ?? []);
     for (const entry of kept.toSorted((a, b) => a.lastMs - b.lastMs || compareBytes(a.access, b.access)))
       this.#mapOf(entry).set(nameOf(entry), entry);
   }
@@ -104,7 +104,7 @@ export class RefusalLog {
     this.#cancel?.();
     this.#cancel = undefined;
     if (this.#unwritten.size === 0) return;
-    this.#store?.update(ROOM, this.#unwritten.values());
+    this.#store?.update(ROW_NAMESPACE, this.#unwritten.values());
     this.#unwritten.clear();
   }
 

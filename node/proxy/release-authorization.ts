@@ -14,7 +14,7 @@ import { ProxyRefusal } from './proxy-refusal.ts';
 type Get = (key: Uint8Array) => Uint8Array | undefined;
 
 /** Why a part may be given out, to whom, and to what the release is bound. */
-export interface Ground {
+export interface ReleaseAuthorization {
   readonly patient: Uint8Array;
   readonly sharing: EmergencySharing;
   readonly requester: { readonly id: Uint8Array; readonly seal: Uint8Array };
@@ -31,9 +31,9 @@ interface Now {
 }
 
 /** The emergency as the ledger has it now, at the time of the newest certified block. @throws ProxyRefusal */
-export function emergencyGround(get: Get, id: Uint8Array, now: Now): Ground {
+export function authorizeEmergencyRelease(get: Get, id: Uint8Array, now: Now): ReleaseAuthorization {
   const emergency = readReleasable(get, id, now);
-  if (emergency === undefined) throw new ProxyRefusal(reasonAgainst(get, id, now));
+  if (emergency === undefined) throw new ProxyRefusal(refusalReason(get, id, now));
   const sharing = readSharing(get, emergency.patient);
   const doctor = readPerson(get, emergency.doctor);
   const { countersignedHeight: height } = emergency;
@@ -49,7 +49,7 @@ export function emergencyGround(get: Get, id: Uint8Array, now: Now): Ground {
 }
 
 /** A recovery that nobody stopped: its deposit goes to the keys that it gave. @throws ProxyRefusal */
-export function recoveryGround(get: Get, id: Uint8Array): Ground {
+export function authorizeRecoveryRelease(get: Get, id: Uint8Array): ReleaseAuthorization {
   const found = readRecoverable(get, id);
   if (found === undefined) throw new ProxyRefusal('not-recoverable');
   const { person, recovery, sharing } = found;
@@ -63,7 +63,7 @@ export function recoveryGround(get: Get, id: Uint8Array): Ground {
 }
 
 /** In words what `readReleasable` says with a no; should it know another reason than these, it is over as well. */
-function reasonAgainst(get: Get, id: Uint8Array, { timeMs, height }: Now): ProxyRefusal['code'] {
+function refusalReason(get: Get, id: Uint8Array, { timeMs, height }: Now): ProxyRefusal['code'] {
   const emergency = readEmergency(get, id);
   if (emergency === undefined) return 'emergency-unknown';
   const phase = emergencyPhase(emergency, timeMs);

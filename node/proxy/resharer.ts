@@ -25,11 +25,11 @@ import {
 } from '#consensus/ledger';
 import type { Bodies, Epoch, Genesis, Held, LedgerState, Resharing, Transaction } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
-import { choiceOf } from './deal-selection.ts';
-import { ShareCabinet } from './share-store.ts';
+import { selectDeals } from './deal-selection.ts';
+import { ShareStore } from './share-store.ts';
 
 /** Grants and deposits worked on at a time: a block holds few deals, so that none takes long to check. */
-export const RESHARE_AT_ONCE = 8;
+export const RESHARE_CONCURRENCY = 8;
 /** Those looked at in one go, so that a long list does not hold up everything else. */
 const SCAN_MAX = 256;
 const LOOK_MAX = 64;
@@ -39,9 +39,9 @@ const LATER_MS = 60_000;
 const ROUND_TIMEOUT_MS = 20_000;
 const EXPIRY_HEIGHTS = 1_000;
 /** What has not moved so long after a change of members, in block time, keeps nobody in the network: its issuer gave false shares. */
-export const RESHARE_PATIENCE_MS = 7 * 24 * 3_600_000;
+export const RESHARE_TIMEOUT_MS = 7 * 24 * 3_600_000;
 /** What a long re-sharing remembers of boxes that it has tried. */
-const JUDGED_MAX = 4_096;
+const VERIFIED_DEALS_MAX = 4_096;
 
 type Kind = 'reshare.deal' | 'reshare.confirm' | 'reshare.finish';
 type Body = { [K in Kind]: { kind: K; body: Bodies[K] } }[Kind];
@@ -72,7 +72,7 @@ export interface ResharerInit {
  */
 export class Resharer {
   readonly #init: ResharerInit;
-  readonly #cabinet: ShareCabinet;
+  readonly #cabinet: ShareStore;
   readonly #aborter = new AbortController();
   /** Grants and deposits whose holders are to change, by hex id. */
   readonly #due = new Map<string, Uint8Array>();
@@ -87,7 +87,7 @@ export class Resharer {
 
   constructor(init: ResharerInit) {
     this.#init = init;
-    this.#cabinet = new ShareCabinet({ ...init, state: () => init.head().state });
+    this.#cabinet = new ShareStore({ ...init, state: () => init.head().state });
   }
 
   start(): void {
@@ -131,7 +131,7 @@ export class Resharer {
   #isMoving({ fromHeight, members }: Epoch): boolean {
     if (!this.#isScanned()) return true;
     const { head, timeAt } = this.#init;
-    if (head().timeMs > timeAt(fromHeight) + RESHARE_PATIENCE_MS) return false;
+    if (head().timeMs > timeAt(fromHeight) + RESHARE_TIMEOUT_MS) return false;
     return [...this.#due.values()].some((id) => {
       const held = readHeld(this.#get, id);
       return held !== undefined && holdersAmong(held, members) >= held.threshold;
@@ -194,7 +194,7 @@ export class Resharer {
     const bodies: Body[] = [];
     const boxes: Box[] = [];
     for (const [name, id] of [...this.#due].slice(0, LOOK_MAX)) {
-      if (bodies.length >= RESHARE_AT_ONCE) break;
+      if (bodies.length >= RESHARE_CONCURRENCY) break;
       const held = readHeld((key) => state.get(key), id);
       if (held === undefined || !isReshareDue(this.#get, held, epoch, timeMs)) {
         this.#done(name, id);
@@ -288,7 +288,7 @@ export class Resharer {
     if (known === undefined || known.deals.length < held.threshold) return undefined;
     const good = new Set<string>();
     for (const id of known.deals) if (await this.#isGood(held, id, signal)) good.add(toHex(id));
-    const deals = choiceOf(known, { self: keys.id, threshold: held.threshold, good });
+    const deals = selectDeals(known, { self: keys.id, threshold: held.threshold, good });
     if (deals === undefined) return undefined;
     const said = known.confirmations.find(({ node }) => equalBytes(node, keys.id))?.deals;
     const isSaid = said !== undefined && said.map(toHex).join() === deals.map(toHex).join();
@@ -330,7 +330,7 @@ export class Resharer {
       isGood = false;
       this.#init.logger.info({ dealer: toHex(dealer.id), owner: toHex(held.id) }, 'reshare-box-false');
     }
-    if (this.#judged.size < JUDGED_MAX) this.#judged.set(name, isGood);
+    if (this.#judged.size < VERIFIED_DEALS_MAX) this.#judged.set(name, isGood);
     return isGood;
   }
 }

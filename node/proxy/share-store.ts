@@ -7,7 +7,7 @@ import { ProxyRefusal } from './proxy-refusal.ts';
 /** Grants and deposits whose opened shares stay in memory; the boxes themselves lie sealed in the block store. */
 const OPEN_MAX = 1024;
 
-export interface ShareCabinetInit {
+export interface ShareStoreInit {
   backend: Backend;
   keys: NodeKeys;
   state(): LedgerState;
@@ -19,11 +19,11 @@ export interface ShareCabinetInit {
  * the issuer sealed to this node; opening verifies every share against the Feldman commitments on the ledger (SCHEME 5,
  * 7). After a re-sharing there is one box of each dealer in its place (SCHEME 7).
  */
-export class ShareCabinet {
-  readonly #init: ShareCabinetInit;
+export class ShareStore {
+  readonly #init: ShareStoreInit;
   readonly #open = new Map<string, { readonly since: number; readonly part: HeldPart }>();
 
-  constructor(init: ShareCabinetInit) {
+  constructor(init: ShareStoreInit) {
     this.#init = init;
   }
 

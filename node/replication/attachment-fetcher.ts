@@ -5,7 +5,7 @@ import type { Clock } from '../runtime/clock.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
 
-const ROOM = 'wanted-attachments';
+const ROW_NAMESPACE = 'wanted-attachments';
 const NONE = new Uint8Array(0);
 const RETRY_MS = 2_000;
 const RETRY_MS_MAX = 60_000;
@@ -13,10 +13,10 @@ const FETCH_TIMEOUT_MS = 10_000;
 /** Rounds work on at most this many, so that a long absence does not become a flood. */
 const ROUND_MAX = 64;
 /** An answer from far away takes its time: others are asked for meanwhile. */
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 const COUNTED_MAX = 1_000;
 
-export interface AttachmentKeeperInit {
+export interface AttachmentFetcherInit {
   store: LedgerStore;
   clock: Clock;
   logger: Logger;
@@ -31,8 +31,8 @@ export interface AttachmentKeeperInit {
  * Brings every sealed block that a committed transaction links onto this node, and does not forget one: what is
  * wanted is a durable row until the block is here, so a node that was away catches up on them as well.
  */
-export class AttachmentKeeper {
-  readonly #init: AttachmentKeeperInit;
+export class AttachmentFetcher {
+  readonly #init: AttachmentFetcherInit;
   readonly #aborter = new AbortController();
   #round: Promise<void> = Promise.resolve();
   #cancel: (() => void) | undefined;
@@ -40,7 +40,7 @@ export class AttachmentKeeper {
   /** Where the next round begins: what nobody has must not hold up the rest. */
   #from: Uint8Array = NONE;
 
-  constructor(init: AttachmentKeeperInit) {
+  constructor(init: AttachmentFetcherInit) {
     this.#init = init;
   }
 
@@ -57,14 +57,14 @@ export class AttachmentKeeper {
   /** Called with the attachments of a committed block, before it counts as gone through; again after a crash. */
   want(cids: readonly CID[]): void {
     if (cids.length === 0) return;
-    this.#init.store.writeSoon(cids.map((cid) => [ROOM, utf8(cid.toString()), NONE]));
+    this.#init.store.writeSoon(cids.map((cid) => [ROW_NAMESPACE, utf8(cid.toString()), NONE]));
     this.#delayMs = RETRY_MS;
     this.#schedule(0);
   }
 
   /** How many blocks are still to come; from `COUNTED_MAX` on it counts no further. */
   missing(): number {
-    return this.#init.store.range(ROOM, NONE, COUNTED_MAX).length;
+    return this.#init.store.range(ROW_NAMESPACE, NONE, COUNTED_MAX).length;
   }
 
   #schedule(delayMs: number): void {
@@ -77,7 +77,7 @@ export class AttachmentKeeper {
 
   async #work(): Promise<void> {
     const { store } = this.#init;
-    const wanted = store.range(ROOM, NONE, ROUND_MAX, this.#from).map(([key]) => key);
+    const wanted = store.range(ROW_NAMESPACE, NONE, ROUND_MAX, this.#from).map(([key]) => key);
     const isEnd = wanted.length < ROUND_MAX;
     const isWhole = isEnd && this.#from === NONE;
     this.#from = isEnd ? NONE : concatBytes(wanted.at(-1) ?? NONE, Uint8Array.of(0));
@@ -86,10 +86,10 @@ export class AttachmentKeeper {
     const worker = async (): Promise<void> => {
       for (const key of open) if (await this.#bring(key)) brought.push(key);
     };
-    await Promise.all(Array.from({ length: AT_ONCE }, worker));
+    await Promise.all(Array.from({ length: CONCURRENCY }, worker));
     if (this.#aborter.signal.aborted) return;
     // Lost with a power cut, the row is looked at again and the block found here.
-    if (brought.length > 0) store.writeSoon(brought.map((key) => [ROOM, key, null]));
+    if (brought.length > 0) store.writeSoon(brought.map((key) => [ROW_NAMESPACE, key, null]));
     if (isWhole && wanted.length === 0) return;
     const isStuck = brought.length === 0 && isEnd;
     if (isStuck) this.#delayMs = Math.min(this.#delayMs * 2, RETRY_MS_MAX);

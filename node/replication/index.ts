@@ -1,19 +1,19 @@
 /** #node/copies: that every record keeps its number of copies, whatever happens to disks and institutions. */
 export {
-  COPIES_ANSWER_BYTES_MAX,
-  COPIES_PROTOCOL,
-  COPIES_REQUEST_BYTES_MAX,
-  encodeCopies,
+  REPAIR_RESPONSE_BYTES_MAX,
+  REPAIR_PROTOCOL,
+  REPAIR_REQUEST_BYTES_MAX,
+  encodeRepairMessage,
 } from './repair-messages.ts';
-export { CopyKeeper, HOLDER_AWAY_MS } from './replica-repair.ts';
-export type { CopyKeeperInit } from './replica-repair.ts';
-export { COPY_BYTES_A_SECOND } from './repair-jobs.ts';
-export { ownBoxes } from '../backup/self-sealed-box.ts';
-export { RecordRegister } from './record-numbering.ts';
-export { Scrub, SCRUB_BYTES_A_SECOND } from './scrub.ts';
-export { Safekeeping } from '../backup/peer-backup.ts';
+export { ReplicaRepair, HOLDER_TIMEOUT_MS } from './replica-repair.ts';
+export type { ReplicaRepairInit } from './replica-repair.ts';
+export { REPAIR_BYTES_PER_SECOND } from './repair-jobs.ts';
+export { createSelfSealer } from '../backup/self-sealed-box.ts';
+export { RecordNumbering } from './record-numbering.ts';
+export { Scrub, SCRUB_BYTES_PER_SECOND } from './scrub.ts';
+export { PeerBackup } from '../backup/peer-backup.ts';
 export {
-  encodeSafekeeping,
-  SAFEKEEPING_BYTES_MAX,
-  SAFEKEEPING_PROTOCOL,
+  encodePeerBackupMessage,
+  PEER_BACKUP_MESSAGE_BYTES_MAX,
+  PEER_BACKUP_PROTOCOL,
 } from '../backup/peer-backup-messages.ts';

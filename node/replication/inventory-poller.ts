@@ -2,10 +2,10 @@ import { toHex, uint32 } from '#crypto';
 import type { CID } from '#crypto';
 import { NetworkError } from '#node/network';
 import type { LedgerStore } from '#storage';
-import { decodeSection, decodeSummary } from './repair-messages.ts';
-import type { CopiesRequest } from './repair-messages.ts';
-import { MemberCopies } from './peer-inventory.ts';
-import type { KeptRecord } from './record-numbering.ts';
+import { decodeInventorySection, decodeInventorySummary } from './repair-messages.ts';
+import type { RepairRequest } from './repair-messages.ts';
+import { PeerInventory } from './peer-inventory.ts';
+import type { RetainedRecord } from './record-numbering.ts';
 
 /** node -> u32 seconds for which this node, while it ran, has missed its word. */
 const MISSED = 'copies-missed';
@@ -15,19 +15,19 @@ const MISSED_STEP_MS = 60_000;
 const HEADERS_AT_ONCE = 2048;
 const ASKED_ANEW_MS = 10 * 60_000;
 
-export interface MemberWatchInit {
+export interface InventoryPollerInit {
   readonly rows: Pick<LedgerStore, 'get' | 'writeSoon'>;
   readonly now: () => number;
   readonly members: () => readonly Uint8Array[];
-  readonly record: (number: number) => KeptRecord | undefined;
+  readonly record: (number: number) => RetainedRecord | undefined;
   /** One request of the copies protocol. */
-  readonly ask: (node: Uint8Array, request: CopiesRequest, signal: AbortSignal) => Promise<Uint8Array>;
+  readonly ask: (node: Uint8Array, request: RepairRequest, signal: AbortSignal) => Promise<Uint8Array>;
   /** Which of these blocks a member lacks, by the protocol of earlier releases. */
   readonly lacking: (node: Uint8Array, cids: readonly CID[], signal: AbortSignal) => Promise<readonly CID[]>;
 }
 
 interface Watched {
-  readonly copies: MemberCopies;
+  readonly copies: PeerInventory;
   /** Seconds on the disk. */
   missedSeconds: number;
   /** When a member of an earlier release was begun to be asked; undefined for one that speaks for itself. */
@@ -35,32 +35,32 @@ interface Watched {
 }
 
 /** Keeps up with what the other members say that they hold, and for how long one has not said it. */
-export class MemberWatch {
-  readonly #init: MemberWatchInit;
+export class InventoryPoller {
+  readonly #init: InventoryPollerInit;
   readonly #watched = new Map<string, Watched>();
 
-  constructor(init: MemberWatchInit) {
+  constructor(init: InventoryPollerInit) {
     this.#init = init;
   }
 
   /** Every member but this one, as it is known now. */
-  all(): MemberCopies[] {
+  all(): PeerInventory[] {
     return this.#init.members().map((id) => this.#of(id).copies);
   }
 
   /** Whether a member can be asked for proofs: earlier releases can not. */
-  speaks({ id }: MemberCopies): boolean {
+  speaks({ id }: PeerInventory): boolean {
     return this.#of(id).askedFromMs === undefined;
   }
 
   /** @param expected how many records a member that is up to date has looked at */
-  async follow(member: MemberCopies, expected: number, signal: AbortSignal): Promise<void> {
+  async follow(member: PeerInventory, expected: number, signal: AbortSignal): Promise<void> {
     const watched = this.#of(member.id);
     try {
-      const summary = decodeSummary(await this.#init.ask(member.id, { kind: 'summary' }, signal));
+      const summary = decodeInventorySummary(await this.#init.ask(member.id, { kind: 'summary' }, signal));
       for (const section of member.changed(summary)) {
         const answer = await this.#init.ask(member.id, { kind: 'section', section }, signal);
-        member.takeSection(section, decodeSection(answer));
+        member.takeSection(section, decodeInventorySection(answer));
       }
       member.take(summary, expected, this.#init.now());
       watched.askedFromMs = undefined;
@@ -88,7 +88,7 @@ export class MemberWatch {
     if (known !== undefined) return known;
     const row = this.#init.rows.get(MISSED, id);
     const missedSeconds = row === undefined ? 0 : new DataView(row.buffer, row.byteOffset).getUint32(0);
-    const copies = new MemberCopies(id, this.#init.now() - missedSeconds * 1000);
+    const copies = new PeerInventory(id, this.#init.now() - missedSeconds * 1000);
     const watched = { copies, missedSeconds, askedFromMs: undefined };
     this.#watched.set(toHex(id), watched);
     return watched;

@@ -2,8 +2,8 @@ import { randomInt } from 'node:crypto';
 import { concatBytes, equalBytes, uint32, utf8 } from '#crypto';
 import type { CID } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
-import type { RecordRegister } from './record-numbering.ts';
-import { RecordSet, sectionsOf } from './record-bitmap.ts';
+import type { RecordNumbering } from './record-numbering.ts';
+import { RecordBitmap, sectionCount } from './record-bitmap.ts';
 
 /** section -> bits of `held`, then of `gone`, as they were written down last. */
 const SEEN = 'copies-seen';
@@ -16,9 +16,9 @@ const NOTED = utf8('noted');
 const SAMPLES = 256;
 const NONE = new Uint8Array(0);
 
-export interface OwnCopiesInit {
+export interface LocalInventoryInit {
   readonly rows: Pick<LedgerStore, 'get' | 'write'>;
-  readonly register: Pick<RecordRegister, 'count' | 'advance' | 'record' | 'numberOf'>;
+  readonly register: Pick<RecordNumbering, 'count' | 'advance' | 'record' | 'numberOf'>;
   readonly has: (cid: CID) => Promise<boolean>;
   /** Every block of a record, header first; undefined when header or list of its body is not here, or damaged. */
   readonly blocksOf: (header: CID) => Promise<readonly CID[] | undefined>;
@@ -29,11 +29,11 @@ export interface OwnCopiesInit {
  * down what it knows. After a crash, or when the disk has lost some, it looks again, and says meanwhile what it knew: else the
  * others would give it up and copy all that it has.
  */
-export class OwnCopies {
-  readonly held = new RecordSet();
+export class LocalInventory {
+  readonly held = new RecordBitmap();
   /** Erased, or of patients who left: nobody is to hold them. */
-  readonly gone = new RecordSet();
-  readonly #init: OwnCopiesInit;
+  readonly gone = new RecordBitmap();
+  readonly #init: LocalInventoryInit;
   #through = 0;
   #gone = 0;
   /** Records that are to be looked at once more. */
@@ -41,7 +41,7 @@ export class OwnCopies {
   /** Hashes of the sections as the rows have them. */
   #written: Uint8Array[] = [];
 
-  constructor(init: OwnCopiesInit) {
+  constructor(init: LocalInventoryInit) {
     this.#init = init;
   }
 
@@ -57,7 +57,7 @@ export class OwnCopies {
 
   /** Writes down what has changed, for the next start. */
   keep(isStopping: boolean): void {
-    const hashes = Array.from({ length: sectionsOf(this.#through) }, (_, i) => this.#hashOf(i));
+    const hashes = Array.from({ length: sectionCount(this.#through) }, (_, i) => this.#hashOf(i));
     const sections = hashes.flatMap((hash, i): PrivateRow[] => {
       if (equalBytes(hash, this.#written[i] ?? NONE)) return [];
       return [[SEEN, uint32(i), concatBytes(this.held.section(i), this.gone.section(i))]];
@@ -83,7 +83,7 @@ export class OwnCopies {
     if (stopped !== undefined) rows.write([[STOPPED, KEY, null]]);
     const view = new DataView(counts.buffer, counts.byteOffset);
     const through = view.getUint32(0);
-    const sections = Array.from({ length: sectionsOf(through) }, (_, i) => rows.get(SEEN, uint32(i)));
+    const sections = Array.from({ length: sectionCount(through) }, (_, i) => rows.get(SEEN, uint32(i)));
     if (through > register.count || sections.includes(undefined)) return;
     for (const [i, bits = NONE] of sections.entries()) {
       this.held.replace(i, bits.subarray(0, bits.length / 2));

@@ -1,6 +1,6 @@
-import { before, RecordSet, SECTION_RECORDS } from './record-bitmap.ts';
-import { MARK_BYTES } from './repair-messages.ts';
-import type { CopiesSummary } from './repair-messages.ts';
+import { maskBefore, RecordBitmap, SECTION_RECORDS } from './record-bitmap.ts';
+import { SECTION_DIGEST_BYTES } from './repair-messages.ts';
+import type { InventorySummary } from './repair-messages.ts';
 
 /** Proofs that are remembered, and how many of them may fail before nothing of a member counts. */
 const PROOFS_KEPT = 16;
@@ -8,16 +8,16 @@ const FAILED_MAX = 4;
 const REFUTED_MAX = 10_000;
 
 /** What one other member holds, as it says, and how far its word is good. */
-export class MemberCopies {
+export class PeerInventory {
   readonly id: Uint8Array;
-  readonly #held = new RecordSet();
+  readonly #held = new RecordBitmap();
   #through = 0;
   #marks: Uint8Array = new Uint8Array(0);
   #proofs: boolean[] = [];
   #isDoubted = false;
   /** Records that it says to hold and could not prove. */
   readonly #refuted = new Set<number>();
-  readonly #refutedBits = new RecordSet();
+  readonly #refutedBits = new RecordBitmap();
   /** When it last said all that it holds; before that, when this node began to listen. */
   #confirmedAtMs: number;
   /** Full, or not willing for another reason: not asked to take copies before this time. */
@@ -42,15 +42,15 @@ export class MemberCopies {
   }
 
   /** Sections that differ from what is known here. */
-  changed({ marks, through }: CopiesSummary): number[] {
+  changed({ marks, through }: InventorySummary): number[] {
     return Array.from({ length: Math.ceil(through / SECTION_RECORDS) }, (_, i) => i).filter((i) => {
-      const [from, to] = [i * MARK_BYTES, (i + 1) * MARK_BYTES];
+      const [from, to] = [i * SECTION_DIGEST_BYTES, (i + 1) * SECTION_DIGEST_BYTES];
       return Buffer.compare(marks.subarray(from, to), this.#marks.subarray(from, to)) !== 0;
     });
   }
 
   /** `expected`: how many records a member that is up to date has looked at. */
-  take({ marks, through }: CopiesSummary, expected: number, nowMs: number): void {
+  take({ marks, through }: InventorySummary, expected: number, nowMs: number): void {
     this.#marks = marks;
     this.#through = through;
     this.#told(expected, nowMs);
@@ -116,7 +116,7 @@ export class MemberCopies {
   /** As `holds`, of the word of records that begins at `from`. */
   holding(from: number): number {
     if (this.#isDoubted) return 0;
-    return this.#held.word(from) & before(this.#through, from) & ~this.#refutedBits.word(from);
+    return this.#held.word(from) & maskBefore(this.#through, from) & ~this.#refutedBits.word(from);
   }
 
   /**
@@ -125,6 +125,6 @@ export class MemberCopies {
    */
   counted(from: number, nowMs: number, awayMs: number): number {
     const isGood = nowMs - this.#confirmedAtMs < awayMs && !this.#isDoubted;
-    return isGood ? this.holding(from) | ~before(this.#through, from) : 0;
+    return isGood ? this.holding(from) | ~maskBefore(this.#through, from) : 0;
   }
 }

@@ -2,7 +2,7 @@ import { abortCause } from '../network/frame-stream.ts';
 import { NetworkError } from '../network/network-error.ts';
 import type { NetworkLogger, NodeId } from '../network/network.ts';
 
-export interface Receipt {
+export interface ReplicaReceipt {
   readonly node: NodeId;
   /** 64 bytes, of the node's validator key over the stored hash. */
   readonly signature: Uint8Array;
@@ -11,7 +11,7 @@ export interface Receipt {
 /** Default of `stragglerMs`. */
 export const STRAGGLER_MS = 2_000;
 
-export interface GatheringInit {
+export interface ReceiptCollectionInit {
   /** Best first. */
   readonly candidates: readonly NodeId[];
   /** Holders worked with at a time, and receipts after which no more are waited for. */
@@ -19,7 +19,7 @@ export interface GatheringInit {
   /** Receipts without which the gathering fails. */
   readonly needed: number;
   /** Gets one verified receipt; rejects when the node cannot give it. */
-  readonly ask: (node: NodeId) => Promise<Receipt>;
+  readonly ask: (node: NodeId) => Promise<ReplicaReceipt>;
   /** How long stragglers are waited for once `needed` have signed. */
   readonly stragglerMs: number;
   readonly signal: AbortSignal;
@@ -30,12 +30,12 @@ export interface GatheringInit {
  * Works with `wanted` candidates at a time; one that fails is replaced by the next.
  * @throws NetworkError `not-enough-holders` when the candidates run out below `needed` | `aborted` | `timeout`
  */
-export async function gatherReceipts(init: GatheringInit): Promise<Receipt[]> {
+export async function collectReplicaReceipts(init: ReceiptCollectionInit): Promise<ReplicaReceipt[]> {
   const { needed, signal, wanted } = init;
   if (signal.aborted) throw abortCause(signal);
-  const receipts: Receipt[] = [];
+  const receipts: ReplicaReceipt[] = [];
   const waiting = [...init.candidates];
-  const { promise, resolve, reject } = Promise.withResolvers<Receipt[]>();
+  const { promise, resolve, reject } = Promise.withResolvers<ReplicaReceipt[]>();
   let busy = 0;
   let straggling: NodeJS.Timeout | undefined;
   const finish = (): void => resolve(receipts.slice(0, wanted));

@@ -8,19 +8,19 @@ export const WORD_RECORDS = 32;
 const EMPTY = new Uint8Array(SECTION_BYTES);
 
 /** A set of records by their numbers, one bit each: a million are 125 KB. */
-export class RecordSet {
+export class RecordBitmap {
   readonly #sections: Uint8Array[] = [];
   /** Of sections that have not changed since. */
   readonly #hashes = new Map<number, Uint8Array>();
 
   has(number: number): boolean {
-    const byte = this.#sections[sectionOf(number)]?.[(number % SECTION_RECORDS) >>> 3] ?? 0;
+    const byte = this.#sections[sectionIndex(number)]?.[(number % SECTION_RECORDS) >>> 3] ?? 0;
     return (byte & (1 << (number & 7))) !== 0;
   }
 
   /** The word of records that begins at `from`, a multiple of its length. */
   word(from: number): number {
-    const bits = this.#sections[sectionOf(from)];
+    const bits = this.#sections[sectionIndex(from)];
     if (bits === undefined) return 0;
     const at = (from & (SECTION_RECORDS - 1)) >>> 3;
     return (
@@ -29,7 +29,7 @@ export class RecordSet {
   }
 
   set(number: number, isIn: boolean): void {
-    const bits = this.#writable(sectionOf(number));
+    const bits = this.#writable(sectionIndex(number));
     const at = (number % SECTION_RECORDS) >>> 3;
     const mask = 1 << (number & 7);
     const byte = bits[at] ?? 0;
@@ -67,16 +67,16 @@ export class RecordSet {
 }
 
 /** Of the word that begins at `from`, the records before `end`. */
-export function before(end: number, from: number): number {
+export function maskBefore(end: number, from: number): number {
   if (end - from >= WORD_RECORDS) return -1;
   return end <= from ? 0 : ~(-1 << (end - from));
 }
 
-export function sectionOf(number: number): number {
+export function sectionIndex(number: number): number {
   return Math.floor(number / SECTION_RECORDS);
 }
 
 /** Sections that `count` records take. */
-export function sectionsOf(count: number): number {
+export function sectionCount(count: number): number {
   return Math.ceil(count / SECTION_RECORDS);
 }

@@ -7,7 +7,7 @@ import { NetworkError } from '../network/network-error.ts';
 export const BODY_LINKS_MAX = 2048;
 
 /** What a record header block says of itself. */
-export interface NamedRecord {
+export interface RecordHeaderSummary {
   readonly recordId: Uint8Array;
   readonly links: readonly CID[];
 }
@@ -16,10 +16,10 @@ export interface NamedRecord {
  * Record id and body links of a record header block that belongs to `patient`. Throws when the bytes are no header or
  * name somebody else, which counts as a missing record: nobody may collect receipts for another person's.
  */
-export type RecordOf = (header: Uint8Array, patient: Uint8Array) => NamedRecord;
+export type RecordHeaderParser = (header: Uint8Array, patient: Uint8Array) => RecordHeaderSummary;
 
-/** `RecordOf` for the record headers of SCHEME 4. The signature is the ledger's and the reader's to check. */
-export const namedRecord: RecordOf = (header, patient) => {
+/** `RecordHeaderParser` for the record headers of SCHEME 4. The signature is the ledger's and the reader's to check. */
+export const summarizeRecordHeader: RecordHeaderParser = (header, patient) => {
   const { patient: named, recordId, bodyCid } = decodeRecordHeader(header);
   if (!equalBytes(named, patient)) throw new NetworkError('refused');
   return { recordId, links: [bodyCid] };
@@ -44,7 +44,7 @@ export interface RecordDag {
 export async function walkRecords(
   headers: readonly CID[],
   patient: Uint8Array,
-  recordOf: RecordOf,
+  recordOf: RecordHeaderParser,
   read: (cid: CID) => Promise<Uint8Array | undefined>,
 ): Promise<RecordDag> {
   const present = new Map<string, CID>();
@@ -59,12 +59,12 @@ export async function walkRecords(
   for (const header of headers) {
     const headerBytes = await visit(header);
     if (headerBytes === undefined) continue;
-    const { recordId, links } = shaped(() => recordOf(headerBytes, patient));
+    const { recordId, links } = decodeOrMalformed(() => recordOf(headerBytes, patient));
     records.push({ recordId, header });
     for (const root of links) {
       const rootBytes = await visit(root);
       if (rootBytes === undefined || isLink(root, 'raw')) continue;
-      for (const leaf of shaped(() => bodyLinks(rootBytes))) await visit(leaf);
+      for (const leaf of decodeOrMalformed(() => bodyLinks(rootBytes))) await visit(leaf);
     }
   }
   return { present, missing, records };
@@ -98,7 +98,7 @@ function bodyLinks(root: Uint8Array): CID[] {
   );
 }
 
-function shaped<T>(look: () => T): T {
+function decodeOrMalformed<T>(look: () => T): T {
   try {
     return look();
   } catch (error) {

@@ -2,7 +2,7 @@ import { concatBytes, equalBytes, uint32, utf8 } from '#crypto';
 import { anchoredIn, readPerson, readRecord, readsOf } from '#consensus/ledger';
 import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
 import type { CID } from '#crypto';
-import { beginSlice, blockIn } from '#node/runtime';
+import { startTimeSlice, decodeBlockCached } from '#node/runtime';
 import type { LedgerStore, PrivateRow } from '#storage';
 
 /** number -> record id. */
@@ -13,7 +13,7 @@ const PROVISIONAL = 'record-numbers-provisional';
 const PROGRESS = 'record-numbers-through';
 const CHAIN = utf8('chain');
 
-export interface RecordRegisterInit {
+export interface RecordNumberingInit {
   readonly store: Pick<LedgerStore, 'blockAt' | 'get' | 'writeSoon'>;
   readonly height: () => number;
   readonly state: () => LedgerState;
@@ -23,7 +23,7 @@ export interface RecordRegisterInit {
 }
 
 /** A record that is to be kept. */
-export interface KeptRecord {
+export interface RetainedRecord {
   readonly patient: Uint8Array;
   readonly header: CID;
 }
@@ -32,12 +32,12 @@ export interface KeptRecord {
  * Numbers the records in the order of the chain, which is the same at every node: so nodes can tell each other what
  * they hold by one bit a record.
  */
-export class RecordRegister {
-  readonly #init: RecordRegisterInit;
+export class RecordNumbering {
+  readonly #init: RecordNumberingInit;
   #through: number;
   #count: number;
 
-  constructor(init: RecordRegisterInit) {
+  constructor(init: RecordNumberingInit) {
     this.#init = init;
     const row = init.store.get(PROGRESS, CHAIN);
     const view = row && new DataView(row.buffer, row.byteOffset);
@@ -76,7 +76,7 @@ export class RecordRegister {
 
   /** Goes on for a moment, and says nothing of a fault: the next `advance` meets it again. */
   follow(): void {
-    const isOver = beginSlice();
+    const isOver = startTimeSlice();
     try {
       while (this.advance(1) && !isOver());
     } catch {
@@ -85,7 +85,7 @@ export class RecordRegister {
   }
 
   /** The record with this number, or undefined when it was erased or its patient has left. */
-  record(number: number): KeptRecord | undefined {
+  record(number: number): RetainedRecord | undefined {
     const { store, state, isErased } = this.#init;
     const id = store.get(NUMBERED, uint32(number));
     const record = id && readRecord(this.#get, id);
@@ -136,7 +136,7 @@ export class RecordRegister {
   }
 
   #anchoredIn(block: Uint8Array): { id: Uint8Array; isProvisional: boolean }[] {
-    return blockIn(block).transactions.flatMap((wire) => {
+    return decodeBlockCached(block).transactions.flatMap((wire) => {
       const { transaction } = this.#init.decode(wire);
       if (transaction.kind !== 'record.anchor') return [];
       const isProvisional = transaction.body.provisional === true;

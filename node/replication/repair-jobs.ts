@@ -2,19 +2,19 @@ import { toHex } from '#crypto';
 import type { CID } from '#crypto';
 import type { Clock } from '#node/runtime';
 import { placement } from '#storage';
-import type { ShortRecord } from './replica-census.ts';
-import type { MemberCopies } from './peer-inventory.ts';
-import type { KeptRecord } from './record-numbering.ts';
+import type { UnderReplicatedRecord } from './replica-census.ts';
+import type { PeerInventory } from './peer-inventory.ts';
+import type { RetainedRecord } from './record-numbering.ts';
 
 /** What one node sends to make copies, in bytes a second. */
-export const COPY_BYTES_A_SECOND = 8 * 1024 * 1024;
+export const REPAIR_BYTES_PER_SECOND = 8 * 1024 * 1024;
 /** What goes to a holder at a time: the headers of one receipt, and so much of bodies that it is read back in time. */
 const HEADERS_MAX = 64;
 const BYTES_MAX = 16 * 1024 * 1024;
 
 /** Records of one patient that one member is to take. */
-export interface CopyJob {
-  readonly to: MemberCopies;
+export interface RepairJob {
+  readonly to: PeerInventory;
   readonly patient: Uint8Array;
   readonly records: { readonly number: number; readonly header: CID }[];
   bytes: number;
@@ -25,14 +25,14 @@ export interface CopyJob {
  * @param candidates members in reach that are willing
  * @param bytesOf length of a record's body; undefined when its header is not here
  */
-export async function copyJobs(
-  work: readonly ShortRecord[],
-  candidates: readonly MemberCopies[],
-  record: (number: number) => KeptRecord | undefined,
+export async function planRepairJobs(
+  work: readonly UnderReplicatedRecord[],
+  candidates: readonly PeerInventory[],
+  record: (number: number) => RetainedRecord | undefined,
   bytesOf: (header: CID) => Promise<number | undefined>,
-): Promise<CopyJob[]> {
-  const jobs: CopyJob[] = [];
-  const open = new Map<string, CopyJob>();
+): Promise<RepairJob[]> {
+  const jobs: RepairJob[] = [];
+  const open = new Map<string, RepairJob>();
   for (const { number, lacks } of work) {
     const kept = record(number);
     const bytes = kept && (await bytesOf(kept.header));
@@ -57,7 +57,7 @@ export async function copyJobs(
 }
 
 /** How much was sent, and how long to wait so that it is not too fast. */
-export class Budget {
+export class BandwidthLimiter {
   readonly #clock: Clock;
   readonly #fromMs: number;
   spent = 0;
@@ -69,6 +69,6 @@ export class Budget {
 
   spend(bytes: number): number {
     this.spent += bytes;
-    return Math.max(0, (this.spent * 1000) / COPY_BYTES_A_SECOND - (this.#clock.now() - this.#fromMs));
+    return Math.max(0, (this.spent * 1000) / REPAIR_BYTES_PER_SECOND - (this.#clock.now() - this.#fromMs));
   }
 }

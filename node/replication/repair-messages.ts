@@ -4,15 +4,15 @@ import { NetworkError } from '#node/network';
 import { SECTION_RECORDS } from './record-bitmap.ts';
 
 /** What nodes ask each other about the records that they hold. */
-export const COPIES_PROTOCOL = '/phr/copies/1.0.0';
-export const COPIES_REQUEST_BYTES_MAX = 256;
+export const REPAIR_PROTOCOL = '/phr/copies/1.0.0';
+export const REPAIR_REQUEST_BYTES_MAX = 256;
 export const SECTIONS_MAX = 4096;
 const RECORDS_MAX = SECTIONS_MAX * SECTION_RECORDS;
 /** Bytes of the mark by which a section is known to be as it was. */
-export const MARK_BYTES = 8;
-export const COPIES_ANSWER_BYTES_MAX = SECTIONS_MAX * MARK_BYTES + 256;
+export const SECTION_DIGEST_BYTES = 8;
+export const REPAIR_RESPONSE_BYTES_MAX = SECTIONS_MAX * SECTION_DIGEST_BYTES + 256;
 
-export type CopiesRequest =
+export type RepairRequest =
   /** How far did you look, and what are your sections like? */
   | { readonly kind: 'summary' }
   | { readonly kind: 'section'; readonly section: number }
@@ -20,26 +20,26 @@ export type CopiesRequest =
   | { readonly kind: 'prove'; readonly record: number; readonly cid: CID; readonly nonce: Uint8Array };
 
 /** `through`: records looked at, from 0 on; `marks`: one for each section. */
-export interface CopiesSummary {
+export interface InventorySummary {
   readonly through: number;
   readonly marks: Uint8Array;
 }
 
-export function encodeCopies(
-  value: CopiesRequest | CopiesSummary | { bits: Uint8Array } | Proof,
+export function encodeRepairMessage(
+  value: RepairRequest | InventorySummary | { bits: Uint8Array } | PossessionProof,
 ): Uint8Array {
   return encode(value);
 }
 
 /** Empty when the block is not there. */
-export interface Proof {
+export interface PossessionProof {
   readonly proof: Uint8Array;
 }
 
 /** @throws NetworkError `malformed` */
-export function decodeCopiesRequest(bytes: Uint8Array): CopiesRequest {
-  return shaped(() => {
-    const value = decode(bytes, COPIES_REQUEST_BYTES_MAX);
+export function decodeRepairRequest(bytes: Uint8Array): RepairRequest {
+  return decodeOrMalformed(() => {
+    const value = decode(bytes, REPAIR_REQUEST_BYTES_MAX);
     const kind = typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
     switch (kind) {
       case 'summary':
@@ -65,36 +65,36 @@ export function decodeCopiesRequest(bytes: Uint8Array): CopiesRequest {
 }
 
 /** @throws NetworkError `malformed` */
-export function decodeSummary(bytes: Uint8Array): CopiesSummary {
-  return shaped(() => {
+export function decodeInventorySummary(bytes: Uint8Array): InventorySummary {
+  return decodeOrMalformed(() => {
     const { through, marks } = expectMap(
-      decode(bytes, COPIES_ANSWER_BYTES_MAX),
+      decode(bytes, REPAIR_RESPONSE_BYTES_MAX),
       ['through', 'marks'],
       'summary',
     );
     const records = expectInteger(through, 0, RECORDS_MAX, 'through');
     const sections = Math.ceil(records / SECTION_RECORDS);
-    return { through: records, marks: expectBytes(marks, sections * MARK_BYTES, 'marks') };
+    return { through: records, marks: expectBytes(marks, sections * SECTION_DIGEST_BYTES, 'marks') };
   });
 }
 
 /** @throws NetworkError `malformed` */
-export function decodeSection(bytes: Uint8Array): Uint8Array {
-  return shaped(() => {
-    const { bits } = expectMap(decode(bytes, COPIES_ANSWER_BYTES_MAX), ['bits'], 'section');
+export function decodeInventorySection(bytes: Uint8Array): Uint8Array {
+  return decodeOrMalformed(() => {
+    const { bits } = expectMap(decode(bytes, REPAIR_RESPONSE_BYTES_MAX), ['bits'], 'section');
     return expectBytes(bits, SECTION_RECORDS / 8, 'bits');
   });
 }
 
 /** @throws NetworkError `malformed` */
-export function decodeProof(bytes: Uint8Array): Uint8Array {
-  return shaped(() => {
-    const { proof } = expectMap(decode(bytes, COPIES_ANSWER_BYTES_MAX), ['proof'], 'proof');
+export function decodePossessionProof(bytes: Uint8Array): Uint8Array {
+  return decodeOrMalformed(() => {
+    const { proof } = expectMap(decode(bytes, REPAIR_RESPONSE_BYTES_MAX), ['proof'], 'proof');
     return expectBytesUpTo(proof, 32, 'proof');
   });
 }
 
-function shaped<T>(read: () => T): T {
+function decodeOrMalformed<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

@@ -1,7 +1,7 @@
 import { compareBytes } from '#crypto';
-import type { MemberCopies } from './peer-inventory.ts';
-import type { OwnCopies } from './local-inventory.ts';
-import { before, WORD_RECORDS } from './record-bitmap.ts';
+import type { PeerInventory } from './peer-inventory.ts';
+import type { LocalInventory } from './local-inventory.ts';
+import { maskBefore, WORD_RECORDS } from './record-bitmap.ts';
 
 /** Records whose copies one node makes before all are counted again. */
 const WORK_MAX = 1024;
@@ -11,7 +11,7 @@ const RUN = 64;
 const TURN_MS = 60_000;
 
 /** How the records are held, in numbers of records. */
-export interface CopyCount {
+export interface ReplicaCounts {
   /** With fewer copies than there are to be. */
   readonly short: number;
   /** Of these: held by no institution in reach, while some are away. */
@@ -21,36 +21,36 @@ export interface CopyCount {
 }
 
 /** A record to be copied by this node, and how many copies it lacks. */
-export interface ShortRecord {
+export interface UnderReplicatedRecord {
   readonly number: number;
   readonly lacks: number;
 }
 
-export interface CensusInit {
+export interface ReplicaCensusInit {
   readonly self: Uint8Array;
-  readonly own: Pick<OwnCopies, 'held' | 'gone'>;
-  readonly others: readonly MemberCopies[];
-  readonly isInReach: (member: MemberCopies) => boolean;
+  readonly own: Pick<LocalInventory, 'held' | 'gone'>;
+  readonly others: readonly PeerInventory[];
+  readonly isInReach: (member: PeerInventory) => boolean;
   readonly copies: number;
   readonly awayMs: number;
   readonly nowMs: number;
 }
 
 /** Counts copies, section after section, and finds what this node has to copy. */
-export class Census {
-  readonly work: ShortRecord[] = [];
-  readonly #init: CensusInit;
-  readonly #near: readonly MemberCopies[];
+export class ReplicaCensus {
+  readonly work: UnderReplicatedRecord[] = [];
+  readonly #init: ReplicaCensusInit;
+  readonly #near: readonly PeerInventory[];
   #short = 0;
   #away = 0;
   #lost = 0;
 
-  constructor(init: CensusInit) {
+  constructor(init: ReplicaCensusInit) {
     this.#init = init;
     this.#near = init.others.filter(init.isInReach);
   }
 
-  get result(): CopyCount {
+  get result(): ReplicaCounts {
     return { short: this.#short, away: this.#away, lost: this.#lost };
   }
 
@@ -64,7 +64,7 @@ export class Census {
       moreThan[0] = held;
       for (let i = 1; i < copies; i += 1) moreThan[i] = 0;
       for (const member of others) add(moreThan, member.counted(from, nowMs, awayMs));
-      const short = before(to, from) & ~own.gone.word(from) & ~(moreThan[copies - 1] ?? 0);
+      const short = maskBefore(to, from) & ~own.gone.word(from) & ~(moreThan[copies - 1] ?? 0);
       if (short === 0) continue;
       this.#short += countOf(short);
       this.#find(from, short & ~held);
@@ -88,7 +88,7 @@ export class Census {
     let [unheld, asked] = [lacking, this.#near.length === others.length ? -1 : 0];
     for (const member of this.#near) {
       unheld &= ~member.holding(from);
-      asked &= before(member.through, from);
+      asked &= maskBefore(member.through, from);
     }
     this.#lost += countOf(unheld & asked);
     this.#away += countOf(unheld & ~asked);

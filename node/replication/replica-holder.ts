@@ -4,9 +4,9 @@ import type { CID } from '#crypto';
 import type { DurableBlockstore } from '#storage';
 import { NetworkError } from '../network/network-error.ts';
 import { walkRecords } from './record-dag.ts';
-import type { RecordDag, RecordOf } from './record-dag.ts';
-import { decodeReplicaRequest, encodeReplicaAnswer, REPLICA_LINKS_MAX } from './replica-messages.ts';
-import type { ReplicaAnswer } from './replica-messages.ts';
+import type { RecordDag, RecordHeaderParser } from './record-dag.ts';
+import { decodeReplicaRequest, encodeReplicaResponse, REPLICA_LINKS_MAX } from './replica-messages.ts';
+import type { ReplicaResponse } from './replica-messages.ts';
 
 /** Blocks that are looked at before others have their turn: the system has most in memory, so nothing else waits between two. */
 const BLOCKS_AT_ONCE = 16;
@@ -14,7 +14,7 @@ const BLOCKS_AT_ONCE = 16;
 export interface ReplicaHolderInit {
   readonly chainId: Uint8Array;
   readonly blockstore: DurableBlockstore;
-  readonly recordOf: RecordOf;
+  readonly recordOf: RecordHeaderParser;
   /** 32 bytes that name chain, patient and the records with their headers; what a receipt is signed over. */
   readonly storedHashOf: (
     chainId: Uint8Array,
@@ -24,11 +24,11 @@ export interface ReplicaHolderInit {
   /** Signs a stored hash with this node's validator key, 64 bytes. */
   readonly signReceipt: (storedHash: Uint8Array) => Uint8Array;
   /** Default: nothing is refused, and nothing is ever deleted behind the back of a receipt. */
-  readonly custody?: Custody;
+  readonly custody?: PendingBlockPolicy;
 }
 
 /** What becomes of blocks that no committed transaction names yet. */
-export interface Custody {
+export interface PendingBlockPolicy {
   /** Called before another member's blocks are stored. @throws whatever refuses them */
   take(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>;
   /** Called with every block of the records before a receipt is signed; durable on return. */
@@ -53,17 +53,17 @@ export class ReplicaHolder {
     const request = decodeReplicaRequest(bytes);
     switch (request.kind) {
       case 'have':
-        return encodeReplicaAnswer({ kind: 'missing', cids: await this.#lacking(request.cids) });
+        return encodeReplicaResponse({ kind: 'missing', cids: await this.#lacking(request.cids) });
       case 'store':
         await this.#init.custody?.take(request.blocks);
         // The store hashes every block against its CID and returns after the disk has it.
         await Promise.all(
           request.blocks.map(({ cid, bytes: block }) => this.#init.blockstore.put(cid, block)),
         );
-        return encodeReplicaAnswer({ kind: 'missing', cids: [] });
+        return encodeReplicaResponse({ kind: 'missing', cids: [] });
       case 'receipt':
         if (!equalBytes(request.chainId, this.#init.chainId)) throw new NetworkError('refused');
-        return encodeReplicaAnswer(await this.receipt(request.patient, request.headers));
+        return encodeReplicaResponse(await this.receipt(request.patient, request.headers));
     }
   }
 
@@ -71,13 +71,13 @@ export class ReplicaHolder {
    * A receipt for the records, or the blocks that are missing or damaged here.
    * @throws NetworkError `malformed` when a block is no record header of `patient` or no body root
    */
-  async receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaAnswer> {
+  async receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
     const { custody } = this.#init;
-    const look = (): Promise<ReplicaAnswer> => this.#receipt(patient, headers);
+    const look = (): Promise<ReplicaResponse> => this.#receipt(patient, headers);
     return await (custody === undefined ? look() : custody.undisturbed(look));
   }
 
-  async #receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaAnswer> {
+  async #receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
     const { chainId, custody, recordOf, signReceipt, storedHashOf } = this.#init;
     const { missing, present, records } = await walkRecords(headers, patient, recordOf, async (cid) =>
       this.#readWhole(cid),

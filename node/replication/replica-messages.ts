@@ -5,14 +5,15 @@ import { NetworkError } from '../network/network-error.ts';
 
 export const REPLICA_PROTOCOL = '/phr/replica/1.0.0';
 /** Block bytes in one `store` request; a larger batch goes in several. */
-export const STORE_BYTES_MAX = 6 << 20;
-export const STORE_BLOCKS_MAX = 256;
+export const REPLICA_STORE_BYTES_MAX = 6 << 20;
+export const REPLICA_STORE_BLOCKS_MAX = 256;
 export const REPLICA_LINKS_MAX = 16_384;
 /** Header CIDs in one receipt: the records of one anchor transaction. */
 export const RECEIPT_HEADERS_MAX = 64;
 /** Longest request: a full `store`, each block with its CID and framing. */
-export const REPLICA_REQUEST_BYTES_MAX = STORE_BYTES_MAX + BLOCK_BYTES_MAX + STORE_BLOCKS_MAX * 64;
-export const REPLICA_ANSWER_BYTES_MAX = REPLICA_LINKS_MAX * 48;
+export const REPLICA_REQUEST_BYTES_MAX =
+  REPLICA_STORE_BYTES_MAX + BLOCK_BYTES_MAX + REPLICA_STORE_BLOCKS_MAX * 64;
+export const REPLICA_RESPONSE_BYTES_MAX = REPLICA_LINKS_MAX * 48;
 
 export interface ReplicaBlock {
   readonly cid: CID;
@@ -30,7 +31,7 @@ export type ReplicaRequest =
     };
 
 /** To `have` and `receipt`: what the holder lacks, else (to `receipt`) its signature. */
-export type ReplicaAnswer =
+export type ReplicaResponse =
   | { readonly kind: 'missing'; readonly cids: readonly CID[] }
   | { readonly kind: 'receipt'; readonly signature: Uint8Array };
 
@@ -40,7 +41,7 @@ export function encodeReplicaRequest(request: ReplicaRequest): Uint8Array {
 
 /** @throws NetworkError `malformed` */
 export function decodeReplicaRequest(bytes: Uint8Array): ReplicaRequest {
-  return shaped(() => {
+  return decodeOrMalformed(() => {
     const value = decode(bytes, REPLICA_REQUEST_BYTES_MAX);
     switch (kindOf(value)) {
       case 'have': {
@@ -49,7 +50,10 @@ export function decodeReplicaRequest(bytes: Uint8Array): ReplicaRequest {
       }
       case 'store': {
         const { blocks } = expectMap(value, ['kind', 'blocks'], 'store');
-        return { kind: 'store', blocks: expectList(blocks, 0, STORE_BLOCKS_MAX, 'blocks').map(block) };
+        return {
+          kind: 'store',
+          blocks: expectList(blocks, 0, REPLICA_STORE_BLOCKS_MAX, 'blocks').map(block),
+        };
       }
       case 'receipt': {
         const { chainId, patient, headers } = expectMap(
@@ -70,14 +74,14 @@ export function decodeReplicaRequest(bytes: Uint8Array): ReplicaRequest {
   });
 }
 
-export function encodeReplicaAnswer(answer: ReplicaAnswer): Uint8Array {
+export function encodeReplicaResponse(answer: ReplicaResponse): Uint8Array {
   return encode(answer);
 }
 
 /** @throws NetworkError `malformed` */
-export function decodeReplicaAnswer(bytes: Uint8Array): ReplicaAnswer {
-  return shaped(() => {
-    const value = decode(bytes, REPLICA_ANSWER_BYTES_MAX);
+export function decodeReplicaResponse(bytes: Uint8Array): ReplicaResponse {
+  return decodeOrMalformed(() => {
+    const value = decode(bytes, REPLICA_RESPONSE_BYTES_MAX);
     if (kindOf(value) === 'missing') {
       const { cids } = expectMap(value, ['kind', 'cids'], 'missing');
       return { kind: 'missing', cids: links(cids, REPLICA_LINKS_MAX) };
@@ -101,7 +105,7 @@ function links(value: unknown, countMax: number): CID[] {
   return expectList(value, 0, countMax, 'links').map((link) => expectLink(link, 'link'));
 }
 
-function shaped<T>(read: () => T): T {
+function decodeOrMalformed<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

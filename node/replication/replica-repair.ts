@@ -3,46 +3,51 @@ import { DOMAIN, equalBytes, hash, toHex } from '#crypto';
 import type { CID } from '#crypto';
 import type { CopyStatus } from '#client/sdk';
 import { NetworkError, replicaCount } from '#node/network';
-import { beginSlice, errorCode, inSlices } from '#node/runtime';
+import { startTimeSlice, errorCode, createTimeSlicer } from '#node/runtime';
 import type { Clock, Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
-import { Census } from './replica-census.ts';
-import { decodeCopiesRequest, decodeProof, encodeCopies, MARK_BYTES } from './repair-messages.ts';
-import { Budget, copyJobs } from './repair-jobs.ts';
-import type { CopyJob } from './repair-jobs.ts';
-import type { MemberCopies } from './peer-inventory.ts';
-import { MemberWatch } from './inventory-poller.ts';
-import type { MemberWatchInit } from './inventory-poller.ts';
-import { OwnCopies } from './local-inventory.ts';
-import type { RecordRegister } from './record-numbering.ts';
-import { SECTION_RECORDS, sectionsOf } from './record-bitmap.ts';
+import { ReplicaCensus } from './replica-census.ts';
+import {
+  decodeRepairRequest,
+  decodePossessionProof,
+  encodeRepairMessage,
+  SECTION_DIGEST_BYTES,
+} from './repair-messages.ts';
+import { BandwidthLimiter, planRepairJobs } from './repair-jobs.ts';
+import type { RepairJob } from './repair-jobs.ts';
+import type { PeerInventory } from './peer-inventory.ts';
+import { InventoryPoller } from './inventory-poller.ts';
+import type { InventoryPollerInit } from './inventory-poller.ts';
+import { LocalInventory } from './local-inventory.ts';
+import type { RecordNumbering } from './record-numbering.ts';
+import { SECTION_RECORDS, sectionCount } from './record-bitmap.ts';
 
 /** A member that has not said for so long what it holds is replaced as a holder. */
-export const HOLDER_AWAY_MS = 10 * 60_000;
+export const HOLDER_TIMEOUT_MS = 10 * 60_000;
 const ROUND_MS = 10_000;
 /** Younger records count as held: their last copies are on the way, and the others have not told of them yet. */
 const YOUNG_MS = 15_000;
 /** After a block: copies that were under way when it was made arrive meanwhile. */
 const SETTLE_MS = 2_000;
 /** The more records, the longer until they are counted again: so that takes a fortieth of the time at most. */
-const RECORDS_A_MS = 10_000;
+const RECORDS_PER_MS = 10_000;
 /** How old what is known of the disk may be after a crash. */
 const KEPT_MS = 10 * 60_000;
 const ASK_TIMEOUT_MS = 20_000;
-const JOBS_AT_ONCE = 4;
-const UNWILLING_MS = 30_000;
+const JOB_CONCURRENCY = 4;
+const REFUSAL_BACKOFF_MS = 30_000;
 const FULL_MS = 10 * 60_000;
 /** Draws for a record that both hold. */
 const DRAWS_MAX = 64;
 /** The pace of repair is that of the last counts. */
 const PACE_COUNTS = 12;
 
-export interface CopyKeeperInit extends Omit<MemberWatchInit, 'now' | 'record' | 'members'> {
+export interface ReplicaRepairInit extends Omit<InventoryPollerInit, 'now' | 'record' | 'members'> {
   readonly self: Uint8Array;
   /** All institutions that decide now, this one among them. */
   readonly members: () => readonly Uint8Array[];
   readonly connected: () => readonly Uint8Array[];
-  readonly register: Pick<RecordRegister, 'count' | 'advance' | 'follow' | 'record' | 'numberOf'>;
+  readonly register: Pick<RecordNumbering, 'count' | 'advance' | 'follow' | 'record' | 'numberOf'>;
   readonly rows: Pick<LedgerStore, 'get' | 'write' | 'writeSoon'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -66,10 +71,10 @@ export interface CopyKeeperInit extends Omit<MemberWatchInit, 'now' | 'record' |
  * which too few copies are left brings it to the next member, and asks the others now and then to prove what they say.
  * What the others hold is not remembered, only for how long one was missed: after a restart they are asked again.
  */
-export class CopyKeeper {
-  readonly #init: CopyKeeperInit;
-  readonly #own: OwnCopies;
-  readonly #watch: MemberWatch;
+export class ReplicaRepair {
+  readonly #init: ReplicaRepairInit;
+  readonly #own: LocalInventory;
+  readonly #watch: InventoryPoller;
   readonly #stopping = new AbortController();
   #round: Promise<void> = Promise.resolve();
   #cancel: (() => void) | undefined;
@@ -80,12 +85,12 @@ export class CopyKeeper {
   readonly #looks: { readonly atMs: number; readonly through: number }[] = [];
   #counts: { readonly atMs: number; readonly left: number }[] = [];
 
-  constructor(init: CopyKeeperInit) {
+  constructor(init: ReplicaRepairInit) {
     this.#init = init;
     const { register, clock, self } = init;
     this.#keptAtMs = clock.now();
-    this.#own = new OwnCopies(init);
-    this.#watch = new MemberWatch({
+    this.#own = new LocalInventory(init);
+    this.#watch = new InventoryPoller({
       ...init,
       now: () => clock.now(),
       record: (number) => register.record(number),
@@ -113,7 +118,7 @@ export class CopyKeeper {
   /** Numbers the records of new blocks while these are in memory, and looks for them a little later. */
   committed(): void {
     if (!this.#stopping.signal.aborted) this.#init.register.follow();
-    this.wake(Math.max(SETTLE_MS, this.#own.through / RECORDS_A_MS));
+    this.wake(Math.max(SETTLE_MS, this.#own.through / RECORDS_PER_MS));
   }
 
   /** Something was committed, or somebody came or went. */
@@ -163,17 +168,17 @@ export class CopyKeeper {
 
   /** Answers a member. @throws NetworkError `malformed` */
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
-    const request = decodeCopiesRequest(bytes);
+    const request = decodeRepairRequest(bytes);
     switch (request.kind) {
       case 'summary': {
         const { through, held } = this.#own;
-        const marks = new Uint8Array(sectionsOf(through) * MARK_BYTES);
-        for (let i = 0; i < sectionsOf(through); i += 1)
-          marks.set(held.hashOf(i).subarray(0, MARK_BYTES), i * MARK_BYTES);
-        return encodeCopies({ through, marks });
+        const marks = new Uint8Array(sectionCount(through) * SECTION_DIGEST_BYTES);
+        for (let i = 0; i < sectionCount(through); i += 1)
+          marks.set(held.hashOf(i).subarray(0, SECTION_DIGEST_BYTES), i * SECTION_DIGEST_BYTES);
+        return encodeRepairMessage({ through, marks });
       }
       case 'section':
-        return encodeCopies({ bits: this.#own.held.section(request.section) });
+        return encodeRepairMessage({ bits: this.#own.held.section(request.section) });
       case 'prove': {
         const isKept = this.#init.register.record(request.record) !== undefined;
         const block = isKept ? await this.#init.read(request.cid) : undefined;
@@ -184,7 +189,7 @@ export class CopyKeeper {
           this.wake(0);
         }
         const { self } = this.#init;
-        return encodeCopies({
+        return encodeRepairMessage({
           proof: block === undefined ? new Uint8Array(0) : proofOf(request.nonce, self, block),
         });
       }
@@ -224,7 +229,7 @@ export class CopyKeeper {
     const { register, clock } = this.#init;
     const untilMs = clock.now() + ROUND_MS;
     for (;;) {
-      const isOver = beginSlice();
+      const isOver = startTimeSlice();
       let isMore = register.advance(1);
       while (isMore && !isOver()) isMore = register.advance(1);
       const isLeft = await this.#own.examine(isOver);
@@ -235,12 +240,12 @@ export class CopyKeeper {
   }
 
   /** Other members in reach. */
-  #near(): MemberCopies[] {
+  #near(): PeerInventory[] {
     const connected = new Set(this.#init.connected().map(toHex));
     return this.#watch.all().filter(({ id }) => connected.has(toHex(id)));
   }
 
-  async #follow(member: MemberCopies, expected: number): Promise<void> {
+  async #follow(member: PeerInventory, expected: number): Promise<void> {
     try {
       await this.#watch.follow(member, expected, this.#patience());
     } catch (error) {
@@ -248,21 +253,21 @@ export class CopyKeeper {
     }
   }
 
-  async #count(): Promise<Census['work']> {
+  async #count(): Promise<ReplicaCensus['work']> {
     const { self, members, clock } = this.#init;
     const near = new Set(this.#near());
-    const census = new Census({
+    const census = new ReplicaCensus({
       self,
       own: this.#own,
       others: this.#watch.all(),
       isInReach: (member) => near.has(member),
       copies: replicaCount(members().length),
-      awayMs: HOLDER_AWAY_MS,
+      awayMs: HOLDER_TIMEOUT_MS,
       nowMs: clock.now(),
     });
     const { living } = this.#own;
     const through = this.#settled();
-    const step = inSlices(clock);
+    const step = createTimeSlicer(clock);
     for (let from = 0; from < through; from += SECTION_RECORDS) {
       census.count(from, Math.min(through, from + SECTION_RECORDS));
       await step();
@@ -285,12 +290,12 @@ export class CopyKeeper {
   }
 
   /** Gives whether copies were made. */
-  async #copy(work: Census['work']): Promise<boolean> {
+  async #copy(work: ReplicaCensus['work']): Promise<boolean> {
     const { register, bodyBytesOf, clock, logger } = this.#init;
     if (work.length === 0) return false;
     const willing = this.#near().filter((one) => !one.isDoubted && one.unwillingUntilMs <= clock.now());
-    const jobs = await copyJobs(work, willing, (number) => register.record(number), bodyBytesOf);
-    const budget = new Budget(this.#init.clock);
+    const jobs = await planRepairJobs(work, willing, (number) => register.record(number), bodyBytesOf);
+    const budget = new BandwidthLimiter(this.#init.clock);
     let records = 0;
     const open = jobs.values();
     const worker = async (): Promise<void> => {
@@ -303,12 +308,12 @@ export class CopyKeeper {
         await this.#pause(budget.spend(sent));
       }
     };
-    await Promise.all(Array.from({ length: JOBS_AT_ONCE }, worker));
+    await Promise.all(Array.from({ length: JOB_CONCURRENCY }, worker));
     if (records > 0) logger.info({ records, bytes: budget.spent }, 'copies-made');
     return records > 0;
   }
 
-  async #bring({ to, patient, records }: CopyJob): Promise<number | undefined> {
+  async #bring({ to, patient, records }: RepairJob): Promise<number | undefined> {
     const { copy, clock, logger } = this.#init;
     const headers = records.map(({ header }) => header);
     try {
@@ -321,13 +326,13 @@ export class CopyKeeper {
       logger.warn({ peer: toHex(to.id), code }, 'copy-waits');
       // A block that this node lacks after all is no fault of the other's.
       if (code === 'block-unavailable') for (const { number } of records) await this.#own.look(number);
-      else to.unwillingUntilMs = clock.now() + (code === 'disk-full' ? FULL_MS : UNWILLING_MS);
+      else to.unwillingUntilMs = clock.now() + (code === 'disk-full' ? FULL_MS : REFUSAL_BACKOFF_MS);
       return undefined;
     }
   }
 
   /** Asks a member to prove one block that it says to hold: over a nonce, so that it has to have the bytes now. */
-  async #challenge(member: MemberCopies): Promise<void> {
+  async #challenge(member: PeerInventory): Promise<void> {
     const { register, blocksOf, read, ask, logger } = this.#init;
     if (!this.#watch.speaks(member)) return;
     const number = this.#draw(member);
@@ -339,7 +344,7 @@ export class CopyKeeper {
     const nonce = new Uint8Array(randomBytes(32));
     try {
       const answer = await ask(member.id, { kind: 'prove', record: number, cid, nonce }, this.#patience());
-      const isGood = equalBytes(decodeProof(answer), proofOf(nonce, member.id, block));
+      const isGood = equalBytes(decodePossessionProof(answer), proofOf(nonce, member.id, block));
       // Erased while it was asked for: nobody has to have it.
       if (!isGood && register.record(number) === undefined) return;
       member.proved(number, isGood);
@@ -350,7 +355,7 @@ export class CopyKeeper {
   }
 
   /** A record that this node holds and the member says to hold. */
-  #draw(member: MemberCopies): number | undefined {
+  #draw(member: PeerInventory): number | undefined {
     const { refuted } = member;
     if (refuted !== undefined && randomInt(2) === 0) return refuted;
     const count = Math.min(this.#own.through, member.through);

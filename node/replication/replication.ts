@@ -8,19 +8,19 @@ import type { RecordDag } from './record-dag.ts';
 import { ReplicaHolder } from './replica-holder.ts';
 import type { ReplicaHolderInit } from './replica-holder.ts';
 import {
-  decodeReplicaAnswer,
+  decodeReplicaResponse,
   encodeReplicaRequest,
   RECEIPT_HEADERS_MAX,
-  REPLICA_ANSWER_BYTES_MAX,
+  REPLICA_RESPONSE_BYTES_MAX,
   REPLICA_LINKS_MAX,
   REPLICA_PROTOCOL,
   REPLICA_REQUEST_BYTES_MAX,
-  STORE_BLOCKS_MAX,
-  STORE_BYTES_MAX,
+  REPLICA_STORE_BLOCKS_MAX,
+  REPLICA_STORE_BYTES_MAX,
 } from './replica-messages.ts';
-import type { ReplicaAnswer, ReplicaBlock, ReplicaRequest } from './replica-messages.ts';
-import { gatherReceipts, STRAGGLER_MS } from './receipt-collection.ts';
-import type { Receipt } from './receipt-collection.ts';
+import type { ReplicaResponse, ReplicaBlock, ReplicaRequest } from './replica-messages.ts';
+import { collectReplicaReceipts, STRAGGLER_MS } from './receipt-collection.ts';
+import type { ReplicaReceipt } from './receipt-collection.ts';
 
 /** Copies of a record in a net of `nodes` members: three, or f+1 where that is more, but never more than there are. */
 export function replicaCount(nodes: number): number {
@@ -65,7 +65,7 @@ export interface Replication {
   collectReceipts(
     args: { patient: Uint8Array; headers: readonly CID[] },
     options: { signal: AbortSignal },
-  ): Promise<Receipt[]>;
+  ): Promise<ReplicaReceipt[]>;
   /**
    * Brings small sealed blocks that a transaction links to every member in reach, before the transaction goes out:
    * what the ledger names must not hang on one disk.
@@ -98,7 +98,7 @@ class RecordReplication implements Replication {
     this.#holder = new ReplicaHolder(init);
     init.network.handle(REPLICA_PROTOCOL, async (_from, bytes) => this.#holder.answer(bytes), {
       requestBytesMax: REPLICA_REQUEST_BYTES_MAX,
-      responseBytesMax: REPLICA_ANSWER_BYTES_MAX,
+      responseBytesMax: REPLICA_RESPONSE_BYTES_MAX,
       concurrentMax: CONCURRENT_MAX,
       timeoutMs: HOLDER_REQUEST_MS_MAX,
     });
@@ -107,13 +107,13 @@ class RecordReplication implements Replication {
   async collectReceipts(
     args: { patient: Uint8Array; headers: readonly CID[] },
     options: { signal: AbortSignal },
-  ): Promise<Receipt[]> {
+  ): Promise<ReplicaReceipt[]> {
     const { headers, patient } = args;
     if (headers.length === 0 || headers.length > RECEIPT_HEADERS_MAX) throw new NetworkError('malformed');
     const nodes = this.#init.nodes();
     const { cids, records } = await this.#gatherBlocks(patient, headers, options.signal);
     const storedHash = this.#init.storedHashOf(this.#init.chainId, patient, records);
-    return gatherReceipts({
+    return collectReplicaReceipts({
       candidates: this.#candidates(storedHash, nodes),
       wanted: replicaCount(nodes.length),
       needed: receiptsNeeded(nodes.length),
@@ -205,12 +205,12 @@ class RecordReplication implements Replication {
     node: NodeId,
     job: { patient: Uint8Array; headers: readonly CID[]; cids: readonly CID[]; storedHash: Uint8Array },
     signal: AbortSignal,
-  ): Promise<{ receipt: Receipt; sent: number }> {
+  ): Promise<{ receipt: ReplicaReceipt; sent: number }> {
     const { chainId, self, verifyReceipt } = this.#init;
     const { headers, patient } = job;
     let sent = 0;
     const isSelf = keyOf(node) === keyOf(self);
-    let answer: ReplicaAnswer = isSelf
+    let answer: ReplicaResponse = isSelf
       ? await this.#holder.receipt(patient, headers)
       : await this.#ask(node, { kind: 'have', cids: job.cids }, signal);
     for (let round = 0; !isSelf && answer.kind === 'missing' && round < STORE_ROUNDS_MAX; round += 1) {
@@ -239,7 +239,10 @@ class RecordReplication implements Replication {
     for (const cid of lacking) {
       if (!ours.has(cid.toString())) throw new NetworkError('receipt-refused');
       const block = { cid, bytes: await this.#init.network.blocks.get(cid, { signal }) };
-      if (batch.length === STORE_BLOCKS_MAX || bytes + block.bytes.byteLength > STORE_BYTES_MAX) {
+      if (
+        batch.length === REPLICA_STORE_BLOCKS_MAX ||
+        bytes + block.bytes.byteLength > REPLICA_STORE_BYTES_MAX
+      ) {
         await this.#ask(node, { kind: 'store', blocks: batch }, signal);
         batch = [];
         bytes = 0;
@@ -252,13 +255,13 @@ class RecordReplication implements Replication {
     return sent;
   }
 
-  async #ask(node: NodeId, request: ReplicaRequest, signal: AbortSignal): Promise<ReplicaAnswer> {
+  async #ask(node: NodeId, request: ReplicaRequest, signal: AbortSignal): Promise<ReplicaResponse> {
     const answer = await this.#init.network.request(node, REPLICA_PROTOCOL, encodeReplicaRequest(request), {
-      bytesMax: REPLICA_ANSWER_BYTES_MAX,
+      bytesMax: REPLICA_RESPONSE_BYTES_MAX,
       timeoutMs: HOLDER_REQUEST_MS_MAX,
       signal,
     });
-    return decodeReplicaAnswer(answer);
+    return decodeReplicaResponse(answer);
   }
 }
 

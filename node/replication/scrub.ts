@@ -5,7 +5,7 @@ import type { Clock, Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
 
 /** What is read at most, in bytes a second, so that people do not feel it. */
-export const SCRUB_BYTES_A_SECOND = 2 * 1024 * 1024;
+export const SCRUB_BYTES_PER_SECOND = 2 * 1024 * 1024;
 /** A small block costs the disk as much as one of this size. */
 const BLOCK_COST_BYTES = 64 * 1024;
 const STEP_BLOCKS = 16;
@@ -17,7 +17,7 @@ const RETRY_MS = 60_000;
 /** The position is written down no more often: a disk at rest should not be written to. */
 const NOTED_MS = 60_000;
 
-const ROOM = 'scrub';
+const ROW_NAMESPACE = 'scrub';
 const POSITION = utf8('position');
 const NONE = new Uint8Array(0);
 const PART = { attachments: 0, records: 1 } as const;
@@ -29,11 +29,11 @@ export interface ScrubInit {
   readonly has: (cid: CID) => Promise<boolean>;
   /** A block of this disk, hashed; undefined when it is not here, or damaged and so set aside. */
   readonly read: (cid: CID) => Promise<Uint8Array | undefined>;
-  /** See `BlockLinks.attachments`. */
+  /** See `BlockReferences.attachments`. */
   readonly attachments: (from: Uint8Array, rows: number) => { cids: CID[]; next: Uint8Array | undefined };
   /** Has attachments fetched from others. */
   readonly want: (cids: readonly CID[]) => void;
-  /** See `CopyKeeper.reread`. */
+  /** See `ReplicaRepair.reread`. */
   readonly reread: (number: number) => Promise<number | undefined>;
 }
 
@@ -53,7 +53,7 @@ export class Scrub {
 
   constructor(init: ScrubInit) {
     this.#init = init;
-    this.#position = init.rows.get(ROOM, POSITION) ?? NONE;
+    this.#position = init.rows.get(ROW_NAMESPACE, POSITION) ?? NONE;
   }
 
   start(): void {
@@ -94,10 +94,10 @@ export class Scrub {
     const isEnd = position.length === 0;
     this.#position = position;
     if (isEnd || clock.now() - this.#notedAtMs >= NOTED_MS) {
-      rows.writeSoon([[ROOM, POSITION, position]]);
+      rows.writeSoon([[ROW_NAMESPACE, POSITION, position]]);
       this.#notedAtMs = clock.now();
     }
-    this.#after(isEnd ? REST_MS : (cost * 1000) / SCRUB_BYTES_A_SECOND, () => this.#read());
+    this.#after(isEnd ? REST_MS : (cost * 1000) / SCRUB_BYTES_PER_SECOND, () => this.#read());
   }
 
   async #readAttachments(from: Uint8Array): Promise<{ cost: number; position: Uint8Array }> {

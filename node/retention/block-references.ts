@@ -21,13 +21,13 @@ const OWNERS_MAX = 1024;
  * it. Bodies and attachments are named by their owners alone: they stay while another owner names them, so that nobody
  * takes away what is not his by naming it first and erasing it then.
  */
-export const CLAIM = { header: 1, body: 2, attachment: 3 } as const;
-export type Claim = (typeof CLAIM)[keyof typeof CLAIM];
+export const REFERENCE_KIND = { header: 1, body: 2, attachment: 3 } as const;
+export type ReferenceKind = (typeof REFERENCE_KIND)[keyof typeof REFERENCE_KIND];
 
 const digestOf = (cid: CID): Uint8Array => cid.multihash.digest;
 
 /** Which blocks are kept for what, durably: the rows behind every deletion. */
-export class BlockLinks {
+export class BlockReferences {
   readonly #store: LedgerStore;
 
   constructor(store: LedgerStore) {
@@ -47,11 +47,12 @@ export class BlockLinks {
    * Rows by which `owner` of `person` keeps the blocks. Who links as an attachment what is somebody else's already gains
    * no say over it. A body that went with another record comes back for a record that lives.
    */
-  link(owner: Uint8Array, person: Uint8Array, cids: readonly CID[], claim: Claim): PrivateRow[] {
+  link(owner: Uint8Array, person: Uint8Array, cids: readonly CID[], claim: ReferenceKind): PrivateRow[] {
     const rows = cids.flatMap((cid): PrivateRow[] => {
       const digest = digestOf(cid);
-      if (claim === CLAIM.attachment && this.#isOfAnother(digest, person)) return [];
-      const comesBack = claim === CLAIM.body && this.#store.get(ERASED, digest)?.[0] === CLAIM.body;
+      if (claim === REFERENCE_KIND.attachment && this.#isOfAnother(digest, person)) return [];
+      const comesBack =
+        claim === REFERENCE_KIND.body && this.#store.get(ERASED, digest)?.[0] === REFERENCE_KIND.body;
       return [
         [OF_OWNER, concatBytes(owner, digest), cid.bytes],
         [OF_BLOCK, concatBytes(digest, owner), concatBytes(Uint8Array.of(claim), person)],
@@ -73,7 +74,7 @@ export class BlockLinks {
   attachments(from: Uint8Array, rows: number): { cids: CID[]; next: Uint8Array | undefined } {
     const found = this.#store.range(OF_BLOCK, NONE, rows, from);
     const cids = found.flatMap(([key, value]) => {
-      if (value[0] !== CLAIM.attachment) return [];
+      if (value[0] !== REFERENCE_KIND.attachment) return [];
       const [digest, owner] = [key.subarray(0, ID_BYTES), key.subarray(ID_BYTES)];
       const link = this.#store.get(OF_OWNER, concatBytes(owner, digest));
       return link === undefined || this.isErased(digest) ? [] : [CID.decode(link)];
@@ -104,8 +105,9 @@ export class BlockLinks {
   goingWith(owner: Uint8Array): { cid: CID; claim: number }[] {
     return this.#store.range(OF_OWNER, owner, LINKS_MAX).flatMap(([, bytes]) => {
       const cid = CID.decode(bytes);
-      const claim = this.#store.get(OF_BLOCK, concatBytes(digestOf(cid), owner))?.[0] ?? CLAIM.body;
-      const isKept = claim !== CLAIM.header && this.#store.range(OF_BLOCK, digestOf(cid), 2).length > 1;
+      const claim = this.#store.get(OF_BLOCK, concatBytes(digestOf(cid), owner))?.[0] ?? REFERENCE_KIND.body;
+      const isKept =
+        claim !== REFERENCE_KIND.header && this.#store.range(OF_BLOCK, digestOf(cid), 2).length > 1;
       return isKept ? [] : [{ cid, claim }];
     });
   }

@@ -2,16 +2,16 @@ import { CID, concatBytes, toHex, uint64, utf8 } from '#crypto';
 import { readPerson, readsOf } from '#consensus/ledger';
 import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
 import type { PrivateRow } from '#storage';
-import { CLAIM } from './block-references.ts';
-import type { BlockLinks } from './block-references.ts';
-import { beginSlice, breathe, inSlices } from '../runtime/clock.ts';
+import { REFERENCE_KIND } from './block-references.ts';
+import type { BlockReferences } from './block-references.ts';
+import { startTimeSlice, yieldToEventLoop, createTimeSlicer } from '../runtime/clock.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
-import { blockIn } from '../ledger/block-cache.ts';
+import { decodeBlockCached } from '../ledger/block-cache.ts';
 import type { ChainReaderStore } from '../ledger/block-cache.ts';
-import { dealsOf, retentionsOf } from './retention-rules.ts';
-import type { Retention } from './retention-rules.ts';
+import { listResharingDeals, retentionEffects } from './retention-rules.ts';
+import type { RetentionEffect } from './retention-rules.ts';
 
 /** The height up to which the chain was gone through. */
 const PROGRESS = 'retention-progress';
@@ -42,11 +42,11 @@ const PROGRESS_BLOCKS = 64;
 const ROWS_AT_ONCE = 500;
 
 /** Written by whoever deletes rows that must not stay on the disk: with the next block, or at the next start, they go. */
-export const TO_BE_SCRUBBED: PrivateRow = [UNSCRUBBED, HEIGHT, NONE];
+export const SECURE_DELETE_PENDING: PrivateRow = [UNSCRUBBED, HEIGHT, NONE];
 
 export interface BlockRetentionInit {
   store: ChainReaderStore;
-  links: BlockLinks;
+  links: BlockReferences;
   clock: Clock;
   logger: Logger;
   state(): LedgerState;
@@ -129,7 +129,8 @@ export class BlockRetention {
     const { height, logger, clock } = this.#init;
     try {
       this.#recall();
-      while (!this.#stopped && this.#through() < height() && (await this.#walk())) await breathe(clock);
+      while (!this.#stopped && this.#through() < height() && (await this.#walk()))
+        await yieldToEventLoop(clock);
       await this.#leave();
     } catch (error) {
       // Between an anchor and its header, it may be.
@@ -162,7 +163,7 @@ export class BlockRetention {
    */
   async #walk(): Promise<boolean> {
     const { store, height } = this.#init;
-    const isOver = beginSlice();
+    const isOver = startTimeSlice();
     const anchored: Uint8Array[] = [];
     const before = this.#through();
     for (let at = before + 1; at <= height(); at += 1) {
@@ -183,9 +184,9 @@ export class BlockRetention {
     const wanted: CID[] = [];
     let rows: PrivateRow[] = [];
     let hasRows = false;
-    for (const wire of blockIn(block).transactions) {
+    for (const wire of decodeBlockCached(block).transactions) {
       const { transaction, hash } = this.#init.decode(wire);
-      for (const one of retentionsOf(transaction, hash, state())) {
+      for (const one of retentionEffects(transaction, hash, state())) {
         const looksBack = one.kind === 'newest' || one.kind === 'release';
         if (looksBack && rows.length > 0) {
           this.#write(rows);
@@ -214,14 +215,17 @@ export class BlockRetention {
     linked(links.linkedIn(rows));
   }
 
-  #rowsOf(one: Retention): PrivateRow[] {
+  #rowsOf(one: RetentionEffect): PrivateRow[] {
     const { links } = this.#init;
     switch (one.kind) {
       case 'keep':
-        return [...links.link(one.owner, one.person, one.cids, CLAIM.attachment), ...this.#ofTheGone(one)];
+        return [
+          ...links.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment),
+          ...this.#ofTheGone(one),
+        ];
       case 'record': {
         const row = concatBytes(one.person, one.header.bytes);
-        const header = links.link(one.owner, one.person, [one.header], CLAIM.header);
+        const header = links.link(one.owner, one.person, [one.header], REFERENCE_KIND.header);
         return [...header, [UNREAD, one.owner, row], ...this.#ofTheGone(one)];
       }
       case 'newest': {
@@ -249,7 +253,7 @@ export class BlockRetention {
 
   /** A deposit goes with whatever its holders have dealt since. */
   #replaced(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
-    const owners = [owner, ...dealsOf(owner, this.#init.state())];
+    const owners = [owner, ...listResharingDeals(owner, this.#init.state())];
     return owners.flatMap((one) => this.#leaving(one, person));
   }
 
@@ -318,13 +322,13 @@ export class BlockRetention {
       ...this.#init.links.release(owner, person),
       [UNREAD, owner, null],
       [LEAVING, owner, null],
-      TO_BE_SCRUBBED,
+      SECURE_DELETE_PENDING,
     ]);
     logger.info({ blocks: going.length }, 'blocks-erased');
   }
 
   async #readAll(owners: readonly Uint8Array[]): Promise<void> {
-    const step = inSlices(this.#init.clock);
+    const step = createTimeSlicer(this.#init.clock);
     try {
       for (let i = 0; i < owners.length; i += READ_AT_ONCE) {
         await step();
@@ -347,7 +351,7 @@ export class BlockRetention {
     const body = await bodyOf(CID.decode(row.slice(ID_BYTES)));
     // Asked again: while the header was read, the record may have left with everything.
     if (body === undefined || store.get(UNREAD, owner) === undefined) return [];
-    const claimed = links.link(owner, person, body, CLAIM.body);
+    const claimed = links.link(owner, person, body, REFERENCE_KIND.body);
     // A record that is leaving takes what it names along and brings nothing back.
     const isLeaving = store.get(LEAVING, owner) !== undefined;
     const rows = isLeaving ? claimed.filter(([, , value]) => value !== null) : claimed;

@@ -1,7 +1,7 @@
 import { concatBytes, equalBytes, linkOfDigest, toHex, uint32, uint64 } from '#crypto';
 import type { CID } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
-import type { BlockLinks } from './block-references.ts';
+import type { BlockReferences } from './block-references.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
@@ -18,13 +18,13 @@ const NOBODY = new Uint8Array(ID_BYTES);
 const SWEEP_MS = 10 * 60_000;
 
 /** Bytes that one person may have at a node without a committed record that names them. */
-export const UNFINISHED_BYTES_MAX = 512 * 1024 * 1024;
+export const PENDING_UPLOAD_BYTES_MAX = 512 * 1024 * 1024;
 /** How long blocks of an upload that was never finished are kept. */
-export const UNFINISHED_KEPT_MS = 24 * 3_600_000;
+export const PENDING_UPLOAD_TTL_MS = 24 * 3_600_000;
 
-export interface UnfinishedBlocksInit {
+export interface PendingUploadsInit {
   store: LedgerStore;
-  links: BlockLinks;
+  links: BlockReferences;
   clock: Clock;
   logger: Logger;
   /** True when this node has gone through everything that a quorum has committed: only then is anything deleted. */
@@ -46,8 +46,8 @@ interface Row {
  * and what was never finished goes after a day. What a committed transaction names is never touched, nor what this node
  * has signed a receipt for: that may be committed at any time.
  */
-export class UnfinishedBlocks {
-  readonly #init: UnfinishedBlocksInit;
+export class PendingUploads {
+  readonly #init: PendingUploadsInit;
   readonly #bytesMax: number;
   readonly #keptMs: number;
   /** By person, hex. */
@@ -61,10 +61,10 @@ export class UnfinishedBlocks {
   #cancel: (() => void) | undefined;
   #stopped = false;
 
-  constructor(init: UnfinishedBlocksInit) {
+  constructor(init: PendingUploadsInit) {
     this.#init = init;
-    this.#bytesMax = init.bytesMax ?? UNFINISHED_BYTES_MAX;
-    this.#keptMs = init.keptMs ?? UNFINISHED_KEPT_MS;
+    this.#bytesMax = init.bytesMax ?? PENDING_UPLOAD_BYTES_MAX;
+    this.#keptMs = init.keptMs ?? PENDING_UPLOAD_TTL_MS;
     for (const row of this.#rows()) this.#count(row.person, row.bytes);
   }
 

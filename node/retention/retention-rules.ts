@@ -16,7 +16,7 @@ import {
 import type { Held, LedgerState, Transaction } from '#consensus/ledger';
 
 /** What a committed transaction does to the blocks that nodes keep. Ids are 32 bytes. */
-export type Retention =
+export type RetentionEffect =
   /** `owner` keeps these blocks, on behalf of `person`. */
   | { readonly kind: 'keep'; readonly owner: Uint8Array; readonly person: Uint8Array; readonly cids: CID[] }
   /** A record's header is kept; its body is what the header says, once it is here. */
@@ -34,13 +34,17 @@ export type Retention =
   | { readonly kind: 'forget'; readonly person: Uint8Array };
 
 /** The effects of one transaction; `hash` is its id. `state` is that of its block or any later one. */
-export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: LedgerState): Retention[] {
+export function retentionEffects(
+  transaction: Transaction,
+  hash: Uint8Array,
+  state: LedgerState,
+): RetentionEffect[] {
   const { sender } = transaction;
   switch (transaction.kind) {
     case 'record.anchor': {
       const { patient, replaces = [] } = transaction.body;
       return [
-        ...anchoredIn(transaction).map(({ recordId, header }): Retention => ({
+        ...anchoredIn(transaction).map(({ recordId, header }): RetentionEffect => ({
           kind: 'record',
           owner: recordId,
           person: patient,
@@ -49,7 +53,7 @@ export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: 
         // What somebody had amended is in the state still, and kept.
         ...replaces
           .filter(({ record }) => readRecord((key) => state.get(key), record) === undefined)
-          .map(({ record }): Retention => ({ kind: 'release', owner: record, person: patient })),
+          .map(({ record }): RetentionEffect => ({ kind: 'release', owner: record, person: patient })),
       ];
     }
     case 'record.erase': {
@@ -105,11 +109,11 @@ export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: 
 }
 
 /** Releases the shares of a grant, of its extensions, and of their re-sharings. */
-function revocationOf(grantId: Uint8Array, state: LedgerState): Retention[] {
+function revocationOf(grantId: Uint8Array, state: LedgerState): RetentionEffect[] {
   const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
   const grant = readGrant(get, grantId);
   if (grant === undefined) return [];
-  const owners = readGrantIds(get, grantId).flatMap((id) => [id, ...dealsOf(id, state)]);
+  const owners = readGrantIds(get, grantId).flatMap((id) => [id, ...listResharingDeals(id, state)]);
   return owners.map((owner) => ({ kind: 'release', owner, person: grant.patient }));
 }
 
@@ -117,7 +121,7 @@ function newestOf(
   kind: 'emergency.share' | 'recovery.share',
   person: Uint8Array,
   owners: { readonly boxes: Uint8Array | null; readonly sealed: Uint8Array | null },
-): Retention[] {
+): RetentionEffect[] {
   return [
     { kind: 'newest', slot: kind, person, owner: owners.boxes },
     { kind: 'newest', slot: `${kind}/sealed`, person, owner: owners.sealed },
@@ -125,10 +129,10 @@ function newestOf(
 }
 
 /** What the present holders do not need any more: the shares before theirs, and deals that were not used. */
-function obsoleteOf(held: Held, state: LedgerState): Retention[] {
+function obsoleteOf(held: Held, state: LedgerState): RetentionEffect[] {
   const { id, patient: person } = held;
   if (held.dealers.length === 0) return [];
-  const old = dealsOf(id, state).filter((deal) => isObsolete(held, deal, state));
+  const old = listResharingDeals(id, state).filter((deal) => isObsolete(held, deal, state));
   return [id, ...old].map((owner) => ({ kind: 'release', owner, person }));
 }
 
@@ -144,7 +148,7 @@ function isObsolete(held: Held, deal: Uint8Array, state: LedgerState): boolean {
 }
 
 /** Every deal that was ever made for a grant or deposit, by the hashes of their transactions. */
-export function dealsOf(owner: Uint8Array, state: LedgerState): Uint8Array[] {
+export function listResharingDeals(owner: Uint8Array, state: LedgerState): Uint8Array[] {
   const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
   return Array.from({ length: readCount(get, 'deals-of', owner) }, (_, i) =>
     readItem(get, 'deals-of', owner, i),

@@ -19,7 +19,7 @@ export const systemClock: Clock = {
  * Lets everything else have its turn between the steps of a long work: of a chain that is caught up with the next block is
  * here already, and without this no request would be answered before the last.
  */
-export function breathe(clock: Clock): Promise<void> {
+export function yieldToEventLoop(clock: Clock): Promise<void> {
   return new Promise((resolve) => void clock.setTimeout(resolve, 0));
 }
 
@@ -27,17 +27,17 @@ export function breathe(clock: Clock): Promise<void> {
 const SLICE_MS = 10;
 
 /** Says when a slice that begins now is over. */
-export function beginSlice(): () => boolean {
+export function startTimeSlice(): () => boolean {
   const endMs = performance.now() + SLICE_MS;
   return () => performance.now() > endMs;
 }
 
 /** For a long row of short steps: waits after the steps that fill a slice, so that everything else has its turn. */
-export function inSlices(clock: Clock): () => Promise<void> {
-  let isOver = beginSlice();
+export function createTimeSlicer(clock: Clock): () => Promise<void> {
+  let isOver = startTimeSlice();
   return async () => {
     if (!isOver()) return;
-    await breathe(clock);
-    isOver = beginSlice();
+    await yieldToEventLoop(clock);
+    isOver = startTimeSlice();
   };
 }

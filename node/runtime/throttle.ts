@@ -2,7 +2,7 @@
  * Calls `run` at once, then not before `pauseMs` have passed, and once more for all that was asked meanwhile. Asked with
  * `isDue`, it does not wait, and the pause begins anew.
  */
-export function withPause(
+export function throttle(
   clock: { setTimeout(run: () => void, ms: number): () => void },
   pauseMs: number,
   run: () => void,

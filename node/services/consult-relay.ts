@@ -2,36 +2,36 @@ import { CryptoError, decode, encode, equalBytes, expectBytes, expectMap, toHex 
 import { readGrant, readPerson } from '#consensus/ledger';
 import type { Get, Grant, LedgerEvent, Person } from '#consensus/ledger';
 import { ADVICE_BOX_BYTES_MAX } from '#client/sdk';
-import type { AdviceThread } from '#client/sdk';
-import { AdviceShelf } from './consult-store.ts';
-import type { AdviceRows, KeptNote } from './consult-store.ts';
+import type { ConsultThread } from '#client/sdk';
+import { ConsultStore } from './consult-store.ts';
+import type { ConsultRows, StoredConsultNote } from './consult-store.ts';
 import type { HardeningInit } from './passphrase-hardening.ts';
-import { HourlyLimit } from './hourly-rate-limit.ts';
+import { HourlyRateLimit } from './hourly-rate-limit.ts';
 import { ServiceError } from './service-types.ts';
 
-export const ADVICE_PROTOCOL = '/phr/advice/1.0.0';
-export const ADVICE_LIMITS = {
+export const CONSULT_PROTOCOL = '/phr/advice/1.0.0';
+export const CONSULT_LIMITS = {
   requestBytesMax: ADVICE_BOX_BYTES_MAX + 256,
   responseBytesMax: 64,
   concurrentMax: 8,
 } as const;
 /** Of one writer, at each node: more than anybody types. */
-export const ADVICE_NOTES_PER_HOUR = 120;
+export const CONSULT_NOTES_PER_HOUR = 120;
 const TIMEOUT_MS = 10_000;
 const SWEEP_MS = 3_600_000;
 const REFUSALS = ['forbidden', 'quota-reached', 'rate-limited'] as const;
 
-export interface AdvicePostInit extends Pick<HardeningInit, 'nodeId' | 'request'> {
+export interface ConsultRelayInit extends Pick<HardeningInit, 'nodeId' | 'request'> {
   readonly clock: { now(): number };
   /** The newest state. */
   readonly get: Get;
-  readonly rows: AdviceRows;
+  readonly rows: ConsultRows;
   /** Once for each note that has come for somebody here. */
   readonly onArrival: (reader: Uint8Array) => void;
 }
 
 /** A note on its way to the other of the two. */
-export interface PostedNote {
+export interface RelayedNote {
   readonly writer: Uint8Array;
   readonly grant: Uint8Array;
   readonly note: Uint8Array;
@@ -42,23 +42,23 @@ export interface PostedNote {
  * Carries sealed notes between the issuer of a grant and the doctor who was given it, from the home of one to the home of the
  * other. The ledger has no kind for them, and any that it has would stand in the patient's list as something else.
  */
-export class AdvicePost {
-  readonly #init: AdvicePostInit;
-  readonly #shelf: AdviceShelf;
-  readonly #hours: HourlyLimit;
+export class ConsultRelay {
+  readonly #init: ConsultRelayInit;
+  readonly #shelf: ConsultStore;
+  readonly #hours: HourlyRateLimit;
   #sweptAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(init: AdvicePostInit) {
+  constructor(init: ConsultRelayInit) {
     this.#init = init;
-    this.#shelf = new AdviceShelf(init.rows);
-    this.#hours = new HourlyLimit(ADVICE_NOTES_PER_HOUR, init.clock);
+    this.#shelf = new ConsultStore(init.rows);
+    this.#hours = new HourlyRateLimit(CONSULT_NOTES_PER_HOUR, init.clock);
   }
 
-  threads(reader: Uint8Array): AdviceThread[] {
+  threads(reader: Uint8Array): ConsultThread[] {
     return this.#shelf.threads(reader);
   }
 
-  read(reader: Uint8Array, grant: Uint8Array): KeptNote[] {
+  read(reader: Uint8Array, grant: Uint8Array): StoredConsultNote[] {
     return this.#shelf.read(reader, grant);
   }
 
@@ -67,7 +67,7 @@ export class AdvicePost {
    * @throws ServiceError `forbidden`, `quota-reached`, `rate-limited`; `unavailable` when the other's home did not take it
    */
   async send(
-    { copy, ...posted }: PostedNote & { readonly copy: Uint8Array },
+    { copy, ...posted }: RelayedNote & { readonly copy: Uint8Array },
     { signal }: { signal: AbortSignal },
   ): Promise<void> {
     const { nodeId, clock } = this.#init;
@@ -84,7 +84,7 @@ export class AdvicePost {
   /** Answers a member: canonical `{ refused }`, which is null when the note is on this disk. */
   answer(from: Uint8Array, request: Uint8Array): Uint8Array {
     try {
-      const posted = postedOf(request);
+      const posted = decodeRelayedNote(request);
       this.#take(posted, this.#admit(posted, from));
       return encode({ refused: null });
     } catch (error) {
@@ -102,7 +102,7 @@ export class AdvicePost {
     this.#shelf.sweep(this.#init.get, nowMs);
   }
 
-  #take({ note, box }: PostedNote, { grant, reader }: Parties): void {
+  #take({ note, box }: RelayedNote, { grant, reader }: Parties): void {
     const { nodeId, clock } = this.#init;
     if (!equalBytes(reader.home, nodeId)) throw new ServiceError('forbidden', { what: 'advice' });
     const kept = { note, isOwn: false, box };
@@ -110,7 +110,7 @@ export class AdvicePost {
     if (this.#shelf.keep(reader.id, grant, kept, clock.now())) this.#init.onArrival(reader.id);
   }
 
-  #requireRoom(reader: Uint8Array, grant: Grant, note: KeptNote): void {
+  #requireRoom(reader: Uint8Array, grant: Grant, note: StoredConsultNote): void {
     if (!this.#shelf.hasRoom(reader, grant.id, note))
       throw new ServiceError('quota-reached', { what: 'advice' });
   }
@@ -119,7 +119,7 @@ export class AdvicePost {
    * Only while the grant runs, so that who takes it back hears no more; and not with researchers, who are not to reach the
    * people behind their data. `from` speaks for its own people alone.
    */
-  #admit({ writer, grant: id }: PostedNote, from: Uint8Array): Parties {
+  #admit({ writer, grant: id }: RelayedNote, from: Uint8Array): Parties {
     const { get, clock } = this.#init;
     const grant = readGrant(get, id);
     const people = grant === undefined ? [] : [grant.issuer, grant.delegate, grant.patient];
@@ -136,11 +136,11 @@ export class AdvicePost {
     return { grant, reader };
   }
 
-  async #carry(posted: PostedNote, home: Uint8Array, signal: AbortSignal): Promise<void> {
-    const options = { signal, bytesMax: ADVICE_LIMITS.responseBytesMax, timeoutMs: TIMEOUT_MS };
+  async #carry(posted: RelayedNote, home: Uint8Array, signal: AbortSignal): Promise<void> {
+    const options = { signal, bytesMax: CONSULT_LIMITS.responseBytesMax, timeoutMs: TIMEOUT_MS };
     let refused: unknown;
     try {
-      const reply = await this.#init.request(home, ADVICE_PROTOCOL, encode({ ...posted }), options);
+      const reply = await this.#init.request(home, CONSULT_PROTOCOL, encode({ ...posted }), options);
       ({ refused } = expectMap(decode(reply, options.bytesMax), ['refused'], 'advice'));
     } catch (cause) {
       throw new ServiceError('unavailable', { what: 'advice' }, { cause });
@@ -155,9 +155,9 @@ interface Parties {
   readonly reader: Person;
 }
 
-function postedOf(request: Uint8Array): PostedNote {
+function decodeRelayedNote(request: Uint8Array): RelayedNote {
   const fields = ['writer', 'grant', 'note', 'box'] as const;
-  const map = expectMap(decode(request, ADVICE_LIMITS.requestBytesMax), fields, 'advice');
+  const map = expectMap(decode(request, CONSULT_LIMITS.requestBytesMax), fields, 'advice');
   if (!(map.box instanceof Uint8Array) || map.box.length > ADVICE_BOX_BYTES_MAX)
     throw new ServiceError('malformed');
   return {

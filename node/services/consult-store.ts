@@ -2,7 +2,7 @@ import { concatBytes, decode, encode, equalBytes } from '#crypto';
 import { readPerson } from '#consensus/ledger';
 import type { Get, Grant } from '#consensus/ledger';
 import { ADVICE_NOTES_MAX, ADVICE_THREADS_MAX } from '#client/sdk';
-import type { AdviceThread } from '#client/sdk';
+import type { ConsultThread } from '#client/sdk';
 import type { LedgerStore, PrivateRow } from '#storage';
 
 /** reader | grant -> `Thread`: small, since every open page asks for them again and again. */
@@ -12,42 +12,42 @@ const BOXES = 'advice-boxes';
 const ID_BYTES = 32;
 const THREAD_BYTES_MAX = 8 * 1024;
 /** After the day on which the grant was to end. Advice that is to last belongs into the record. */
-export const ADVICE_KEPT_MS = 366 * 86_400_000;
+export const CONSULT_RETENTION_MS = 366 * 86_400_000;
 
-export type AdviceRows = Pick<LedgerStore, 'get' | 'write' | 'range' | 'list' | 'scrub'>;
+export type ConsultRows = Pick<LedgerStore, 'get' | 'write' | 'range' | 'list' | 'scrub'>;
 
-export interface KeptNote {
+export interface StoredConsultNote {
   readonly note: Uint8Array;
   /** The reader wrote it. */
   readonly isOwn: boolean;
   readonly box: Uint8Array;
 }
 
-interface Thread extends Omit<AdviceThread, 'grant'> {
-  readonly notes: readonly Omit<KeptNote, 'box'>[];
+interface Thread extends Omit<ConsultThread, 'grant'> {
+  readonly notes: readonly Omit<StoredConsultNote, 'box'>[];
   readonly newestMs: number;
   readonly untilMs: number;
 }
 
 /** Sealed notes under grants, for the people of this institution: rows of this node alone. */
-export class AdviceShelf {
-  readonly #rows: AdviceRows;
+export class ConsultStore {
+  readonly #rows: ConsultRows;
   /** Deleted rows may still lie in the logs of the database. */
   #isUnscrubbed = false;
 
-  constructor(rows: AdviceRows) {
+  constructor(rows: ConsultRows) {
     this.#rows = rows;
   }
 
   /** False when its writer has written too many under this grant. */
-  hasRoom(reader: Uint8Array, grant: Uint8Array, { note, isOwn }: Omit<KeptNote, 'box'>): boolean {
+  hasRoom(reader: Uint8Array, grant: Uint8Array, { note, isOwn }: Omit<StoredConsultNote, 'box'>): boolean {
     const notes = this.#thread(concatBytes(reader, grant))?.notes ?? [];
     const isKnown = notes.some((one) => equalBytes(one.note, note));
     return isKnown || notes.filter((one) => one.isOwn === isOwn).length < ADVICE_NOTES_MAX;
   }
 
   /** Durable when it returns. What was said stays said: a note that is there is not written over. @returns whether it is new */
-  keep(reader: Uint8Array, grant: Grant, { note, isOwn, box }: KeptNote, nowMs: number): boolean {
+  keep(reader: Uint8Array, grant: Grant, { note, isOwn, box }: StoredConsultNote, nowMs: number): boolean {
     const key = concatBytes(reader, grant.id);
     const { notes = [], unread = 0 } = this.#thread(key) ?? {};
     if (notes.some((one) => equalBytes(one.note, note))) return false;
@@ -57,7 +57,7 @@ export class AdviceShelf {
       unread: unread + (isOwn ? 0 : 1),
       notes: [...notes, { note, isOwn }],
       newestMs: nowMs,
-      untilMs: grant.expiresAtMs + ADVICE_KEPT_MS,
+      untilMs: grant.expiresAtMs + CONSULT_RETENTION_MS,
     };
     this.#rows.write([
       [THREADS, key, encode({ ...thread })],
@@ -66,7 +66,7 @@ export class AdviceShelf {
     return true;
   }
 
-  threads(reader: Uint8Array): AdviceThread[] {
+  threads(reader: Uint8Array): ConsultThread[] {
     return this.#rows
       .range(THREADS, reader, -1)
       .map(([key, value]) => ({ ...threadOf(value), grant: key.slice(ID_BYTES) }))
@@ -76,7 +76,7 @@ export class AdviceShelf {
   }
 
   /** They count as read from now on. */
-  read(reader: Uint8Array, grant: Uint8Array): KeptNote[] {
+  read(reader: Uint8Array, grant: Uint8Array): StoredConsultNote[] {
     const key = concatBytes(reader, grant);
     const thread = this.#thread(key);
     if (thread === undefined) return [];

@@ -2,9 +2,9 @@ import { equalBytes } from '#crypto';
 import { readAccess, readEmergency, readGrant, readRecoverySharing, readSharing } from '#consensus/ledger';
 import type { EmergencySharing, LedgerState } from '#consensus/ledger';
 import type { ReleaseRequest } from '#client/sdk';
-import { decodeProxyReply, Proxy, PROXY_PROTOCOL, PROXY_RESPONSE_BYTES_MAX } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy, PROXY_PROTOCOL, PROXY_RESPONSE_BYTES_MAX } from '#node/proxy';
 import { ServiceError } from './service-types.ts';
-import type { Conversions } from './service-types.ts';
+import type { CollectedConversions } from './service-types.ts';
 
 /** Once a threshold has answered, the others have this long to add theirs, so that a liar can be replaced. */
 const STRAGGLERS_MS = 250;
@@ -12,9 +12,9 @@ const PROXY_TIMEOUT_MS = 10_000;
 /** Nobody waits for what the node looks at for itself. */
 const AFTERWARDS_MS = 100;
 
-export interface ConversionsInit {
+export interface ConversionCollectorInit {
   nodeId: Uint8Array;
-  proxy: Proxy;
+  proxy: ReencryptionProxy;
   state(): LedgerState;
   request(
     node: Uint8Array,
@@ -34,10 +34,10 @@ export interface ConversionsInit {
  * @throws ServiceError `not-found` unless the access is committed and belongs to the requester
  */
 export async function collectConversions(
-  init: ConversionsInit,
+  init: ConversionCollectorInit,
   args: { access: Uint8Array; requester: Uint8Array; without: readonly Uint8Array[] },
   signal: AbortSignal,
-): Promise<Conversions> {
+): Promise<CollectedConversions> {
   const get = (key: Uint8Array): Uint8Array | undefined => init.state().get(key);
   const access = readAccess(get, args.access);
   if (access === undefined || !equalBytes(access.delegate, args.requester))
@@ -46,7 +46,12 @@ export async function collectConversions(
   if (grant === undefined) throw new ServiceError('not-found');
   const { shares, threshold } = grant;
   const { without } = args;
-  return await askHolders(init, Proxy.request(args.access), { shares, threshold, without }, signal);
+  return await askHolders(
+    init,
+    ReencryptionProxy.request(args.access),
+    { shares, threshold, without },
+    signal,
+  );
 }
 
 /**
@@ -56,16 +61,21 @@ export async function collectConversions(
  * @throws ServiceError `not-found` unless the emergency or recovery is the requester's own
  */
 export async function collectReleases(
-  init: ConversionsInit,
+  init: ConversionCollectorInit,
   args: { request: ReleaseRequest; requester: Uint8Array; without: readonly Uint8Array[] },
   signal: AbortSignal,
-): Promise<Conversions> {
+): Promise<CollectedConversions> {
   const get = (key: Uint8Array): Uint8Array | undefined => init.state().get(key);
   const { request, requester, without } = args;
   const sharing = sharingFor(get, request, requester);
   if (sharing === undefined) throw new ServiceError('not-found');
   const { shares, threshold } = sharing;
-  return await askHolders(init, Proxy.releaseRequest(request), { shares, threshold, without }, signal);
+  return await askHolders(
+    init,
+    ReencryptionProxy.releaseRequest(request),
+    { shares, threshold, without },
+    signal,
+  );
 }
 
 /** The deposit that a request is about, if it is the requester's own request. */
@@ -81,7 +91,7 @@ function sharingFor(
 }
 
 async function askHolders(
-  init: ConversionsInit,
+  init: ConversionCollectorInit,
   request: Uint8Array,
   holders: {
     shares: readonly { node: Uint8Array }[];
@@ -89,9 +99,9 @@ async function askHolders(
     without: readonly Uint8Array[];
   },
   signal: AbortSignal,
-): Promise<Conversions> {
+): Promise<CollectedConversions> {
   const { shares, threshold, without } = holders;
-  const result: Conversions = { answers: [], refusals: [] };
+  const result: CollectedConversions = { answers: [], refusals: [] };
   const ask = async (node: Uint8Array): Promise<void> => {
     try {
       const reply = equalBytes(node, init.nodeId)
@@ -124,7 +134,7 @@ async function askHolders(
 async function settled(
   asked: Promise<void>[],
   enough: () => boolean,
-  setTimeout: ConversionsInit['setTimeout'],
+  setTimeout: ConversionCollectorInit['setTimeout'],
 ): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let cancel: (() => void) | undefined;

@@ -13,40 +13,40 @@ import {
 } from '#consensus/ledger';
 import type { DecodedTransaction, Refusal } from '#consensus/ledger';
 import { LOG_BYTES_MAX, rosterKeys } from '#client/sdk';
-import type { LaneStretch, NodeStatus } from '#client/sdk';
+import type { LaneRange, NodeStatus } from '#client/sdk';
 import type { Network } from '#node/network';
 import { TagIndex } from '#node/runtime';
 import type {
   BlockRetention,
   LedgerApplication,
-  PastBlocks,
+  Backfill,
   RecordLog,
   TransactionRelay,
-  UnfinishedBlocks,
+  PendingUploads,
 } from '#node/runtime';
 import { StorageError } from '#storage';
 import type { DiskSpace, LedgerStore } from '#storage';
-import { concernsIn } from './notification-targets.ts';
+import { notificationTargets } from './notification-targets.ts';
 import { collectConversions, collectReleases } from './conversion-collector.ts';
-import type { ConversionsInit } from './conversion-collector.ts';
+import type { ConversionCollectorInit } from './conversion-collector.ts';
 import type { DirectoryService } from './directory-service.ts';
 import { collectHardenings } from './passphrase-hardening.ts';
 import { collectIdentities } from './identity-collector.ts';
 import type { IdentityOracle } from './identity-oracle.ts';
-import { Looks } from './viewer-presence.ts';
+import { ViewerPresence } from './viewer-presence.ts';
 import { RecoveredAccounts } from '../indexes/recovered-accounts.ts';
 import { ServiceError } from './service-types.ts';
 import type {
-  Account,
+  LedgerAccount,
   IdentityKeyStatement,
   NodeServices,
   RecordedBackup,
   ServiceEvent,
-  Shelf,
+  PeerBackupSource,
   StorageReceipt,
 } from './service-types.ts';
 
-export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'state'> {
+export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request' | 'state'> {
   identityKey: IdentityKeyStatement;
   signHost: NodeServices['signHost'];
   backups: () => RecordedBackup[];
@@ -60,16 +60,16 @@ export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'sta
   application: LedgerApplication;
   relay: TransactionRelay;
   store: LedgerStore;
-  past: Pick<PastBlocks, 'progress'>;
+  past: Pick<Backfill, 'progress'>;
   retention: Pick<BlockRetention, 'seen'>;
   recordLog: Pick<RecordLog, 'read'>;
   directory: Pick<DirectoryService, 'read'>;
-  unfinished: Pick<UnfinishedBlocks, 'stage'>;
+  unfinished: Pick<PendingUploads, 'stage'>;
   disk: Pick<DiskSpace, 'require'>;
   network: Network;
   advice: NodeServices['advice'];
   ownBoxes: NodeServices['ownBoxes'];
-  safekeeping: { keep(shelf: Shelf): { changed(): void; end(): void } };
+  safekeeping: { keep(shelf: PeerBackupSource): { changed(): void; end(): void } };
   status(): NodeStatus;
   /** False when so few validators are in reach that nothing can commit. */
   quorumInReach(): boolean;
@@ -86,12 +86,12 @@ export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'sta
 export function createNodeServices(init: NodeServicesInit): NodeServices {
   const { application, network, store } = init;
   const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
-  const looks = new Looks(init);
+  const looks = new ViewerPresence(init);
   application.onCommit(({ events }) => looks.committed(events));
   const recovered = new RecoveredAccounts(store, get);
   application.onCommit(({ events }) => recovered.committed(events));
   const tagIndex = new TagIndex({ recordLog: init.recordLog, state: () => application.state });
-  const holders: ConversionsInit = {
+  const holders: ConversionCollectorInit = {
     ...init,
     state: () => application.state,
     request: (node, protocol, bytes, options) => network.request(node, protocol, bytes, options),
@@ -116,17 +116,17 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     },
     isWatched: (device, { signal }) => looks.isLookedAt(readPerson(get, device)?.owner ?? device, signal),
     institutions: () => {
-      const { institutions, admissions } = institutionsIn(get);
+      const { institutions, admissions } = listInstitutionIds(get);
       return { ...readProven(application, rosterKeys(institutions, admissions)), institutions, admissions };
     },
-    log: (patient, lanes) => anchorsIn(init.recordLog, patient, lanes),
+    log: (patient, lanes) => readLaneAnchors(init.recordLog, patient, lanes),
     tags: (patient, tags, { signal }) => tagsIn(tagIndex, { patient, tags }, signal),
     directory: (question) => init.directory.read(question),
     ledgerBlock: (height) => store.blockAt(height),
     concerns: (height) => {
       const found = store.blockAt(height);
       if (found === undefined) return [];
-      return concernsIn(found.block, { nodeId: init.nodeId, get, decode: application.decode });
+      return notificationTargets(found.block, { nodeId: init.nodeId, get, decode: application.decode });
     },
     account: (id) => accountOf(get, id),
     recoveredAccount: (keys) => recovered.find(keys),
@@ -192,10 +192,10 @@ function readProven(application: LedgerApplication, keys: Uint8Array[]): ReturnT
 }
 
 /** @throws ServiceError `not-found`, `unavailable` */
-export function anchorsIn(
+export function readLaneAnchors(
   recordLog: Pick<RecordLog, 'read'>,
   patient: Uint8Array,
-  lanes: readonly LaneStretch[],
+  lanes: readonly LaneRange[],
 ): Uint8Array[] {
   const anchors = recordLog.read(patient, lanes, LOG_BYTES_MAX);
   if (anchors === undefined) throw new ServiceError('unavailable', { reason: 'log-not-written-yet' });
@@ -215,7 +215,7 @@ async function tagsIn(
 }
 
 /** Ids of every institution that ever belonged, in order of share index, and of the proposals that admitted some. */
-export function institutionsIn(get: (key: Uint8Array) => Uint8Array | undefined): {
+export function listInstitutionIds(get: (key: Uint8Array) => Uint8Array | undefined): {
   institutions: Uint8Array[];
   admissions: Uint8Array[];
 } {
@@ -284,7 +284,7 @@ async function submit(
   if (committed !== undefined) return { hash, height: committed.height };
   if (!init.quorumInReach()) throw new ServiceError('no-quorum', { transaction: toHex(hash) });
   const attachments = attachmentsOf(sent);
-  if (attachments.length > 0) await spreadAttachments(init, attachments, signal);
+  if (attachments.length > 0) await replicateAttachments(init, attachments, signal);
   // The wait begins before the transaction is in, or a quick block would be missed.
   const { settlement, giveUp } = init.application.mempool.watch(hash, signal);
   const admission = init.relay.submit(transaction);
@@ -305,7 +305,7 @@ async function submit(
 }
 
 /** What the transaction links is on f+1 nodes before it goes out: a committed grant must not hang on one disk. */
-async function spreadAttachments(
+async function replicateAttachments(
   init: NodeServicesInit,
   attachments: readonly CID[],
   signal: AbortSignal,
@@ -324,7 +324,10 @@ function refused({ past }: NodeServicesInit, refusal: Refusal): ServiceError {
   return new ServiceError('refused-by-ledger', { refusal: refusal.code, ...refusal.facts });
 }
 
-function accountOf(get: (key: Uint8Array) => Uint8Array | undefined, id: Uint8Array): Account | undefined {
+function accountOf(
+  get: (key: Uint8Array) => Uint8Array | undefined,
+  id: Uint8Array,
+): LedgerAccount | undefined {
   const person = readPerson(get, id);
   if (person === undefined) return undefined;
   return {

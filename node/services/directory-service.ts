@@ -2,10 +2,10 @@ import { decode, DOMAIN, encode, equalBytes, signTagged, verifyTagged } from '#c
 import type { Backend, NodeKeys } from '#crypto';
 import { quorum } from '#consensus';
 import type { ValidatorSet } from '#consensus';
-import { decodeEnd, DIRECTORY_LINES_MAX, directoryRootBytes } from '#client/sdk';
+import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#client/sdk';
 import type { Clock, DirectoryLists, DirectoryVersion } from '#node/runtime';
 import { ServiceError } from './service-types.ts';
-import type { DirectoryAnswer, DirectoryQuestion } from './service-types.ts';
+import type { DirectoryResult, DirectoryQuery } from './service-types.ts';
 
 export const DIRECTORY_PROTOCOL = '/phr/directory/1.0.0';
 export const DIRECTORY_MESSAGE_BYTES_MAX = 128;
@@ -15,7 +15,7 @@ const TIMEOUT_MS = 3_000;
 const WAIT_MS = 2_000;
 const POLL_MS = 25;
 
-export interface DirectoryInit {
+export interface DirectoryServiceInit {
   readonly backend: Backend;
   readonly keys: NodeKeys;
   readonly clock: Clock;
@@ -42,10 +42,10 @@ interface Signed extends DirectoryVersion {
  * lists, and learn nothing of which one somebody reads.
  */
 export class DirectoryService {
-  readonly #init: DirectoryInit;
+  readonly #init: DirectoryServiceInit;
   #signed: { readonly height: number; readonly version: Promise<Signed> } | undefined;
 
-  constructor(init: DirectoryInit) {
+  constructor(init: DirectoryServiceInit) {
     this.#init = init;
   }
 
@@ -65,7 +65,7 @@ export class DirectoryService {
   }
 
   /** @throws ServiceError `unavailable` while there are no lists, or too few nodes have the same */
-  async read(question: DirectoryQuestion): Promise<DirectoryAnswer> {
+  async read(question: DirectoryQuery): Promise<DirectoryResult> {
     const { lists } = this.#init;
     const fresh = question.lists.filter(({ before }) => before === undefined).map(({ list }) => list);
     const signed = fresh.length === 0 ? undefined : await this.#newest();
@@ -140,5 +140,5 @@ export class DirectoryService {
 /** How many lines a list has; 0 for one that does not exist. */
 function countOf(signed: Signed | undefined, list: Uint8Array): number {
   const end = signed?.ends.get(list);
-  return end === undefined ? 0 : decodeEnd(end).count;
+  return end === undefined ? 0 : decodeListHead(end).count;
 }

@@ -1,7 +1,7 @@
 const HOUR_MS = 3_600_000;
 
 /** So much for each name in an hour that begins with its first use. */
-export class HourlyLimit {
+export class HourlyRateLimit {
   readonly #most: number;
   readonly #clock: { now(): number };
   readonly #hours = new Map<string, { sinceMs: number; count: number }>();

@@ -9,15 +9,15 @@ import {
   IDENTITY_PROTOCOL,
   IdentityOracle,
   isApplicantAt,
-  isSeekerAt,
+  maySearchPatientsAt,
 } from './identity-oracle.ts';
-import type { IdentityQuestion } from './identity-oracle.ts';
+import type { IdentityQuery } from './identity-oracle.ts';
 import { ServiceError } from './service-types.ts';
 import type { IdentityAnswers, IdentityKeyStatement } from './service-types.ts';
 
 const IDENTITY_TIMEOUT_MS = 10_000;
 
-export interface IdentityInit {
+export interface IdentityCollectorInit {
   nodeId: Uint8Array;
   oracle: IdentityOracle;
   /** All institutions, this one included. */
@@ -39,8 +39,8 @@ export interface IdentityInit {
  * doctor or auditor of it for herself
  */
 export async function collectIdentities(
-  init: IdentityInit,
-  question: IdentityQuestion & { readonly requester: Uint8Array },
+  init: IdentityCollectorInit,
+  question: IdentityQuery & { readonly requester: Uint8Array },
   signal: AbortSignal,
 ): Promise<IdentityAnswers> {
   const get: Get = (key) => init.state().get(key);
@@ -49,7 +49,7 @@ export async function collectIdentities(
   const isAdministrator =
     asker?.role === 'administrator' && asker.status === 'active' && equalBytes(asker.home, init.nodeId);
   const isAboutApplicant = isAdministrator && isApplicantAt(get, applicant, init.nodeId);
-  const isSearch = equalBytes(applicant, requester) && isSeekerAt(get, requester, init.nodeId);
+  const isSearch = equalBytes(applicant, requester) && maySearchPatientsAt(get, requester, init.nodeId);
   if (!isAboutApplicant && !isSearch) throw new ServiceError('forbidden');
   const bytes = IdentityOracle.request(question);
   const result: IdentityAnswers = { answers: [], refusals: [] };

@@ -4,7 +4,7 @@ import { evaluateIdentities } from '#crypto/identity';
 import type { IdentityEvaluation, IdentityKeys } from '#crypto/identity';
 import { readMove, readPerson } from '#consensus/ledger';
 import type { Get, LedgerState } from '#consensus/ledger';
-import { HourlyLimit } from './hourly-rate-limit.ts';
+import { HourlyRateLimit } from './hourly-rate-limit.ts';
 
 export const IDENTITY_PROTOCOL = '/phr/identity/1.0.0';
 export const IDENTITY_MESSAGE_BYTES_MAX = 512;
@@ -17,7 +17,7 @@ const DAY_MS = 24 * 3_600_000;
 /** Evaluations for one institution in an hour. */
 export const IDENTITY_EVALUATIONS_PER_HOUR = 240;
 /** Room of the private rows of the ledger database. */
-const ROOM = 'identity-evaluations';
+const ROW_NAMESPACE = 'identity-evaluations';
 
 /** Why an institution does not evaluate. Sent to the asking node as the code alone. */
 export const IDENTITY_REFUSAL_CODES = ['malformed', 'applicant-unknown', 'limit-reached'] as const;
@@ -45,7 +45,7 @@ export interface IdentityOracleInit {
 }
 
 /** What is asked: for whom, and blinded inputs (32 bytes each). */
-export interface IdentityQuestion {
+export interface IdentityQuery {
   /** A patient whose application is open at the asking institution, or a doctor or auditor there who looks for a patient. */
   readonly applicant: Uint8Array;
   readonly blinded: readonly Uint8Array[];
@@ -58,22 +58,22 @@ export interface IdentityQuestion {
  */
 export class IdentityOracle {
   readonly #init: IdentityOracleInit;
-  readonly #hours: HourlyLimit;
+  readonly #hours: HourlyRateLimit;
 
   constructor(init: IdentityOracleInit) {
     this.#init = init;
-    this.#hours = new HourlyLimit(IDENTITY_EVALUATIONS_PER_HOUR, init.clock);
+    this.#hours = new HourlyRateLimit(IDENTITY_EVALUATIONS_PER_HOUR, init.clock);
   }
 
   /** Canonical bytes of a question. */
-  static request({ applicant, blinded }: IdentityQuestion): Uint8Array {
+  static request({ applicant, blinded }: IdentityQuery): Uint8Array {
     return encode({ applicant, blinded: [...blinded] });
   }
 
   /** Answers a member: canonical `{ evaluated, proof }` or `{ refused: code }`. */
   answer(from: Uint8Array, request: Uint8Array): Uint8Array {
     try {
-      const question = questionOf(request);
+      const question = decodeQuery(request);
       this.#admit(from, question);
       const { evaluated, proof } = this.#evaluate(question);
       return encode({ evaluated: [...evaluated], proof });
@@ -83,23 +83,23 @@ export class IdentityOracle {
     }
   }
 
-  #admit(from: Uint8Array, { applicant, blinded }: IdentityQuestion): void {
+  #admit(from: Uint8Array, { applicant, blinded }: IdentityQuery): void {
     const { clock, rows, state } = this.#init;
     const get: Get = (key) => state().get(key);
-    const isSeeker = isSeekerAt(get, applicant, from);
+    const isSeeker = maySearchPatientsAt(get, applicant, from);
     if (!isSeeker && !isApplicantAt(get, applicant, from)) throw new IdentityRefusal('applicant-unknown');
     const most = isSeeker ? IDENTITY_SEARCHES_PER_DAY : IDENTITY_EVALUATIONS_MAX;
     // Of an application the count is for good.
     const day = isSeeker ? uint32(Math.floor(clock.now() / DAY_MS)) : new Uint8Array(0);
-    const row = rows.get(ROOM, applicant) ?? new Uint8Array(1);
+    const row = rows.get(ROW_NAMESPACE, applicant) ?? new Uint8Array(1);
     const used = equalBytes(row.subarray(1), day) ? (row[0] ?? 0) : 0;
     const count = blinded.length;
     if (used + count > most || !this.#hours.take(toHex(from), count))
       throw new IdentityRefusal('limit-reached');
-    rows.put(ROOM, applicant, concatBytes(Uint8Array.of(used + count), day));
+    rows.put(ROW_NAMESPACE, applicant, concatBytes(Uint8Array.of(used + count), day));
   }
 
-  #evaluate({ blinded }: IdentityQuestion): IdentityEvaluation {
+  #evaluate({ blinded }: IdentityQuery): IdentityEvaluation {
     const { backend, identityKeys } = this.#init;
     try {
       return evaluateIdentities(backend, identityKeys, blinded);
@@ -120,7 +120,7 @@ export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint
 }
 
 /** Who may look for a patient: a doctor who has her before him, or an auditor to whom she turned. */
-export function isSeekerAt(get: Get, person: Uint8Array, institution: Uint8Array): boolean {
+export function maySearchPatientsAt(get: Get, person: Uint8Array, institution: Uint8Array): boolean {
   const found = readPerson(get, person);
   const isSeeker = found?.role === 'doctor' || found?.role === 'auditor';
   return isSeeker && found.status === 'active' && equalBytes(found.home, institution);
@@ -139,7 +139,7 @@ export function decodeIdentityReply(reply: Uint8Array): IdentityEvaluation | { r
   return { refused: 'malformed' };
 }
 
-function questionOf(request: Uint8Array): IdentityQuestion {
+function decodeQuery(request: Uint8Array): IdentityQuery {
   try {
     const value = decode(request, IDENTITY_MESSAGE_BYTES_MAX);
     if (typeof value === 'object' && value !== null && 'applicant' in value && 'blinded' in value) {

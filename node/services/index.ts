@@ -1,14 +1,19 @@
-export { ADVICE_LIMITS, ADVICE_PROTOCOL, AdvicePost } from './consult-relay.ts';
+export { CONSULT_LIMITS, CONSULT_PROTOCOL, ConsultRelay } from './consult-relay.ts';
 export {
   CERTIFICATE_ERROR_CODES,
   CertificateError,
   readCertificate,
   TLS_1_2_CIPHERS,
-  validityOf,
+  certificateValidity,
 } from './tls-certificate.ts';
-export type { Certificate, CertificateErrorCode, CertificateFiles, Validity } from './tls-certificate.ts';
-export type { Concern } from './notification-targets.ts';
-export { createNodeServices, institutionsIn } from './create-services.ts';
+export type {
+  TlsCertificate,
+  CertificateErrorCode,
+  CertificateFiles,
+  CertificateValidity,
+} from './tls-certificate.ts';
+export type { NotificationTarget } from './notification-targets.ts';
+export { createNodeServices, listInstitutionIds } from './create-services.ts';
 export {
   DIRECTORY_CONCURRENT_MAX,
   DIRECTORY_MESSAGE_BYTES_MAX,
@@ -31,18 +36,18 @@ export {
   HARDENING_MESSAGE_BYTES_MAX,
   HARDENING_PROTOCOL,
   HARDENINGS_PER_HOUR,
-  signHost,
-  Hardener,
+  signHostStatement,
+  PassphraseHardener,
 } from './passphrase-hardening.ts';
 export { collectIdentities, identityKeyStatement } from './identity-collector.ts';
 export { SERVICE_ERROR_CODES, ServiceError } from './service-types.ts';
 export type {
-  Account,
+  LedgerAccount,
   CertifiedHead,
-  Conversions,
-  DirectoryAnswer,
-  DirectoryQuestion,
-  Facts,
+  CollectedConversions,
+  DirectoryResult,
+  DirectoryQuery,
+  ServiceErrorDetails,
   HardeningAnswer,
   IdentityAnswers,
   IdentityKeyStatement,
@@ -50,9 +55,9 @@ export type {
   RecordedBackup,
   ServiceErrorCode,
   ServiceEvent,
-  Shelf,
+  PeerBackupSource,
   StorageReceipt,
 } from './service-types.ts';
 export { API_ERROR_CODES, ERROR_TEXTS, HTTP_ERROR_CODES } from './error-texts.ts';
 export type { ApiErrorCode, ErrorText, HttpErrorCode } from './error-texts.ts';
-export { withPause } from '../runtime/throttle.ts';
+export { throttle } from '../runtime/throttle.ts';

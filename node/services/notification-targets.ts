@@ -14,29 +14,29 @@ import type { DecodedTransaction, Get } from '#consensus/ledger';
  * their word, something new to read. `alert`: a step towards taking over or erasing an account, to which they can
  * object. `gone`: their account here has ended.
  */
-export interface Concern {
+export interface NotificationTarget {
   readonly kind: 'emergency' | 'alert' | 'request' | 'news' | 'gone';
   readonly people: readonly Uint8Array[];
   /** And the administrators of this node's institution. */
   readonly isForOffice?: boolean;
 }
 
-interface ConcernsInit {
+interface NotificationTargetsInit {
   readonly nodeId: Uint8Array;
   readonly get: Get;
   readonly decode: (wire: Uint8Array) => DecodedTransaction;
 }
 
 /** Whom an encoded block concerns, in order. */
-export function concernsIn(block: Uint8Array, init: ConcernsInit): Concern[] {
+export function notificationTargets(block: Uint8Array, init: NotificationTargetsInit): NotificationTarget[] {
   const { header, transactions } = decodeBlock(block);
   return transactions.flatMap((wire) => {
     const { transaction } = init.decode(wire);
     const { sender } = transaction;
     const subject = alertAbout(transaction, init.get);
-    const found: Concern | undefined = subject
+    const found: NotificationTarget | undefined = subject
       ? { kind: 'alert', people: objectorsOf(init.get, subject, header.time) }
-      : concernOf(transaction, circleOf(init, header.time));
+      : targetsForTransaction(transaction, circleOf(init, header.time));
     if (found === undefined) return [];
     const others = new Map(found.people.map((id) => [toHex(id), id]));
     // Nobody is told of what she did herself.
@@ -68,7 +68,7 @@ function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get)
 }
 
 /** Who stands around somebody at a time. */
-function circleOf({ nodeId, get }: ConcernsInit, timeMs: number) {
+function circleOf({ nodeId, get }: NotificationTargetsInit, timeMs: number) {
   return {
     withGuardians: (patient: Uint8Array) => [patient, ...readGuardians(get, patient, timeMs)],
     doctors: (patient: Uint8Array) => readCustodians(get, patient),
@@ -77,10 +77,10 @@ function circleOf({ nodeId, get }: ConcernsInit, timeMs: number) {
   };
 }
 
-function concernOf(
+function targetsForTransaction(
   { kind, sender, body }: DecodedTransaction['transaction'],
   { withGuardians, doctors, isHere, person }: ReturnType<typeof circleOf>,
-): Concern | undefined {
+): NotificationTarget | undefined {
   switch (kind) {
     case 'emergency.request': {
       // An administrator of the doctor's institution has to countersign within the hour.

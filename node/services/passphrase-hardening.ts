@@ -14,7 +14,7 @@ import {
 import type { Backend, NodeKeys } from '#crypto';
 import { evaluateIdentities } from '#crypto/identity';
 import type { IdentityKeys } from '#crypto/identity';
-import { HourlyLimit } from './hourly-rate-limit.ts';
+import { HourlyRateLimit } from './hourly-rate-limit.ts';
 import type { HardeningAnswer } from './service-types.ts';
 
 export const HARDENING_PROTOCOL = '/phr/hardening/1.0.0';
@@ -31,7 +31,7 @@ const TIMEOUT_MS = 3_000;
 /** Others are waited for so long once one has answered. */
 const GRACE_MS = 200;
 
-interface HardenerInit {
+interface PassphraseHardenerInit {
   readonly backend: Backend;
   readonly chainId: Uint8Array;
   readonly keys: NodeKeys;
@@ -40,14 +40,14 @@ interface HardenerInit {
 }
 
 /** An institution's part in the passphrases of others (SCHEME 7). It sees random points, and how many there are. */
-export class Hardener {
-  readonly #init: HardenerInit;
-  readonly #limit: HourlyLimit;
+export class PassphraseHardener {
+  readonly #init: PassphraseHardenerInit;
+  readonly #limit: HourlyRateLimit;
   readonly #signature: Uint8Array;
 
-  constructor(init: HardenerInit) {
+  constructor(init: PassphraseHardenerInit) {
     this.#init = init;
-    this.#limit = new HourlyLimit(HARDENINGS_PER_HOUR, init.clock);
+    this.#limit = new HourlyRateLimit(HARDENINGS_PER_HOUR, init.clock);
     const { backend, chainId, keys, hardeningKeys } = init;
     const said = concatBytes(chainId, keys.id, hardeningKeys.publicKey);
     this.#signature = signTagged(backend, DOMAIN.hardeningKey, said, keys.validator.secretKey);
@@ -69,8 +69,8 @@ export class Hardener {
 }
 
 /** The node's signed statement that it answers under this host name, with which a client checks the node's id (SCHEME 7). */
-export function signHost(
-  { backend, chainId, keys }: Pick<HardenerInit, 'backend' | 'chainId' | 'keys'>,
+export function signHostStatement(
+  { backend, chainId, keys }: Pick<PassphraseHardenerInit, 'backend' | 'chainId' | 'keys'>,
   host: string,
 ): Uint8Array {
   const statement = concatBytes(chainId, keys.id, utf8(host));

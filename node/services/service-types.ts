@@ -1,9 +1,9 @@
 import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
-import type { BlockEvent, LaneStretch, NodeStatus, ReleaseRequest } from '#client/sdk';
+import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest } from '#client/sdk';
 import type { RecordedRefusal } from '#node/proxy';
-import type { AdvicePost } from './consult-relay.ts';
-import type { Concern } from './notification-targets.ts';
+import type { ConsultRelay } from './consult-relay.ts';
+import type { NotificationTarget } from './notification-targets.ts';
 
 /**
  * What a node offers to its dashboard and API. The dashboard knows nothing else of the node.
@@ -39,7 +39,7 @@ export interface NodeServices {
    * Anchors of a patient's records, see `RecordLog.read`.
    * @throws ServiceError `not-found` when there are none; `unavailable` while this node still goes through old blocks
    */
-  log(patient: Uint8Array, lanes: readonly LaneStretch[]): Uint8Array[];
+  log(patient: Uint8Array, lanes: readonly LaneRange[]): Uint8Array[];
   /**
    * Which of these search tags of 16 bytes a patient's records have, see `TagIndex.find`.
    * @throws ServiceError `not-found`, as `log`
@@ -51,12 +51,12 @@ export interface NodeServices {
    * The newest lines of some lists of the directory, or those before a position, with what proves that none is left out.
    * @throws ServiceError `unavailable` while this node makes the lists, or too few others have the same
    */
-  directory(question: DirectoryQuestion): Promise<DirectoryAnswer>;
+  directory(question: DirectoryQuery): Promise<DirectoryResult>;
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /** Whom a committed block concerns; nobody when this node does not have it. */
-  concerns(height: number): Concern[];
+  concerns(height: number): NotificationTarget[];
   /** Who an id is at the newest height: a person, or an enrolled device. */
-  account(id: Uint8Array): Account | undefined;
+  account(id: Uint8Array): LedgerAccount | undefined;
   /** The person to whom a recovery gave the keys of this hash (`personIdOf`). */
   recoveredAccount(keys: Uint8Array): Uint8Array | undefined;
   /**
@@ -75,7 +75,7 @@ export interface NodeServices {
   conversions(
     args: { access: Uint8Array; requester: Uint8Array; without: readonly Uint8Array[] },
     options: { signal: AbortSignal },
-  ): Promise<Conversions>;
+  ): Promise<CollectedConversions>;
   /** This node's key for identities, as an administrator publishes it. */
   identityKey(): IdentityKeyStatement;
   /** Puts blinded identities of an open application to every institution. */
@@ -94,27 +94,27 @@ export interface NodeServices {
   releases(
     args: { request: ReleaseRequest; requester: Uint8Array; without: readonly Uint8Array[] },
     options: { signal: AbortSignal },
-  ): Promise<Conversions>;
+  ): Promise<CollectedConversions>;
   /** What this node's own proxy refused: all for an auditor, else what is about the reader. */
   refusals(reader: { id: Uint8Array; role: string }): RecordedRefusal[];
   /** What was backed up of this node. @throws ServiceError `forbidden` unless an administrator of its institution asks */
   backups(reader: { id: Uint8Array; role: string; home: Uint8Array }): RecordedBackup[];
   /** Sealed notes between the two people of a grant. */
-  readonly advice: Pick<AdvicePost, 'threads' | 'read' | 'send'>;
+  readonly advice: Pick<ConsultRelay, 'threads' | 'read' | 'send'>;
   /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */
   readonly ownBoxes: {
     seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;
     open(context: Uint8Array, box: Uint8Array): Uint8Array;
   };
   /** Has other institutions keep a shelf: `changed` is to be called after each change, `end` before it is closed. */
-  safekeep(shelf: Shelf): { changed(): void; end(): void };
+  safekeep(shelf: PeerBackupSource): { changed(): void; end(): void };
 }
 
 /**
  * What an institution has that the ledger does not know and nobody else has: the wrapped keys of its people. In pages 0 to
  * 255, each with a revision that grows with every change.
  */
-export interface Shelf {
+export interface PeerBackupSource {
   revisionOf(page: number): number;
   read(page: number): Uint8Array;
   /** Takes over what others kept; what was written here after `revision` stays. */
@@ -137,14 +137,14 @@ export interface CertifiedHead {
   certificate: Uint8Array;
 }
 
-export interface DirectoryQuestion {
-  /** Lists of 32 bytes, see `listKeys`; `before`: the position of the first line that is known already. */
+export interface DirectoryQuery {
+  /** Lists of 32 bytes, see `directoryListKeys`; `before`: the position of the first line that is known already. */
   lists: readonly { list: Uint8Array; before?: number | undefined }[];
   /** At most so many of each. */
   lines: number;
 }
 
-export interface DirectoryAnswer {
+export interface DirectoryResult {
   /** How far the lists go whose newest lines were asked for; absent when there was none. */
   ends?: CertifiedHead & {
     root: Uint8Array;
@@ -155,7 +155,7 @@ export interface DirectoryAnswer {
   lists: { before: Uint8Array; lines: Uint8Array[] }[];
 }
 
-export interface Account {
+export interface LedgerAccount {
   id: Uint8Array;
   kind: 'person' | 'device';
   role: string;
@@ -169,7 +169,7 @@ export interface StorageReceipt {
   signature: Uint8Array;
 }
 
-export interface Conversions {
+export interface CollectedConversions {
   answers: Uint8Array[];
   refusals: { node: Uint8Array; code: string }[];
 }
@@ -222,14 +222,14 @@ export const SERVICE_ERROR_CODES = [
 ] as const;
 export type ServiceErrorCode = (typeof SERVICE_ERROR_CODES)[number];
 
-export type Facts = Record<string, string | number | boolean | null>;
+export type ServiceErrorDetails = Record<string, string | number | boolean | null>;
 
 /** A refusal or failure of a service. `facts` never hold plaintext, keys, keywords or names. */
 export class ServiceError extends Error {
   override readonly name = 'ServiceError';
   readonly code: ServiceErrorCode;
-  readonly facts: Facts;
-  constructor(code: ServiceErrorCode, facts: Facts = {}, options?: ErrorOptions) {
+  readonly facts: ServiceErrorDetails;
+  constructor(code: ServiceErrorCode, facts: ServiceErrorDetails = {}, options?: ErrorOptions) {
     super(code, options);
     this.code = code;
     this.facts = facts;

@@ -26,7 +26,7 @@ export interface CertificateFiles {
   readonly key: string;
 }
 
-export interface Certificate {
+export interface TlsCertificate {
   readonly cert: string;
   readonly key: string;
   readonly expiresAtMs: number;
@@ -45,17 +45,17 @@ export const TLS_1_2_CIPHERS = [
 ].join(':');
 
 /** Whoever renews by a program does so a month before the end: with less left, something is wrong with it. */
-const ENDING_MS = 14 * 86_400_000;
+const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
-export type Validity = 'good' | 'ending' | 'expired';
+export type CertificateValidity = 'good' | 'ending' | 'expired';
 
-export function validityOf(expiresAtMs: number, nowMs: number): Validity {
+export function certificateValidity(expiresAtMs: number, nowMs: number): CertificateValidity {
   if (expiresAtMs < nowMs) return 'expired';
-  return expiresAtMs - nowMs < ENDING_MS ? 'ending' : 'good';
+  return expiresAtMs - nowMs < EXPIRY_WARNING_MS ? 'ending' : 'good';
 }
 
 /** @throws CertificateError for files that are not there, no PEM, or no pair; an expired certificate is read */
-export function readCertificate(files: CertificateFiles): Certificate {
+export function readCertificate(files: CertificateFiles): TlsCertificate {
   const [cert, key] = [textOf(files.certificate), textOf(files.key)];
   const first = parsed(files.certificate, () => new X509Certificate(cert));
   const secret = parsed(files.key, () => createPrivateKey(key));

@@ -2,7 +2,7 @@ import { stateKeys } from '#consensus/ledger';
 import type { LedgerEvent } from '#consensus/ledger';
 
 /** So long after a look the next readings are wanted soon: a page that stays open looks again and again. */
-const LOOKED_MS = 10 * 60_000;
+const PRESENCE_TTL_MS = 10 * 60_000;
 /** A question waits so long for a look, and so many do; beyond that they are answered at once, and come again. */
 const WAIT_MS = 25_000;
 const WAITING_MAX = 1_024;
@@ -23,7 +23,7 @@ interface Watched {
   waiting: (() => void)[];
 }
 
-export interface LooksClock {
+export interface PresenceClock {
   now(): number;
   setTimeout(run: () => void, ms: number): () => void;
 }
@@ -32,13 +32,13 @@ export interface LooksClock {
  * Whether somebody looks at the record of a patient, for the gateways that write for her. A node sees that anyway: by a
  * key that clients ask for (`stateKeys.look`), and by lines of the ledger. It is kept in memory, and nobody learns who it was.
  */
-export class Looks {
-  readonly #clock: LooksClock;
+export class ViewerPresence {
+  readonly #clock: PresenceClock;
   /** By `nameOf` of the key, who asked last at the end. */
   readonly #watched = new Map<number, Watched>();
   #waiting = 0;
 
-  constructor(clock: LooksClock) {
+  constructor(clock: PresenceClock) {
     this.#clock = clock;
   }
 
@@ -63,7 +63,7 @@ export class Looks {
   /** Waits a while for a look when there was none lately. True for who asks for the first time: nobody knows. */
   async isLookedAt(patient: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const watched = this.#watchedOf(patient);
-    const isNow = (): boolean => this.#clock.now() - watched.lookedMs < LOOKED_MS;
+    const isNow = (): boolean => this.#clock.now() - watched.lookedMs < PRESENCE_TTL_MS;
     if (isNow() || this.#waiting >= WAITING_MAX) return isNow();
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.#clock.setTimeout(resolve, WAIT_MS);

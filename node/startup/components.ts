@@ -3,23 +3,23 @@ import { DOMAIN, signTagged, verifyTagged } from '#crypto';
 import type { CID } from '#crypto';
 import { decodeBlock, quorum } from '#consensus';
 import { hashTransaction, storedHashOf } from '#consensus/ledger';
-import type { CopyKeeper, Safekeeping, Scrub } from '#node/replication';
-import { createNetwork, createReplication, namedRecord } from '#node/network';
+import type { ReplicaRepair, PeerBackup, Scrub } from '#node/replication';
+import { createNetwork, createReplication, summarizeRecordHeader } from '#node/network';
 import type { Network, RecordDag, Replication } from '#node/network';
-import { Proxy, Resharer } from '#node/proxy';
+import { ReencryptionProxy, Resharer } from '#node/proxy';
 import {
-  AttachmentKeeper,
-  BlockLinks,
+  AttachmentFetcher,
+  BlockReferences,
   createConsensusDriver,
-  judgingInParts,
+  withTimeSlicedValidation,
   errorCode,
-  inSlices,
+  createTimeSlicer,
   LedgerApplication,
-  RestingDriver,
+  RestartableDriver,
   ServingGate,
   TRANSACTIONS_TOPIC,
-  UnfinishedBlocks,
-  withBlocks,
+  PendingUploads,
+  withBlockSource,
 } from '#node/runtime';
 import type {
   BlockRetention,
@@ -30,56 +30,56 @@ import type {
   RecordLog,
   TransactionRelay,
 } from '#node/runtime';
-import { Hardener, IdentityOracle } from '#node/services';
+import { PassphraseHardener, IdentityOracle } from '#node/services';
 import type { DirectoryService } from '#node/services';
 import { DiskSpace, openBlockstore, openJournal, openLedgerStore } from '#storage';
 import type { DurableBlockstore, LedgerStore } from '#storage';
 import { EVIDENCE_TOPIC, EvidenceRelay } from '../evidence/evidence-relay.ts';
-import type { Member } from './node-context.ts';
-import { openCopies, openRetention, openUpkeep } from './replication-components.ts';
-import { openJoining } from './sync-components.ts';
-import type { JoiningParts } from './sync-components.ts';
-import { openLists } from './index-components.ts';
-import { openGathering, openRelay } from './mempool-components.ts';
-import { Roster, withId } from '../network/roster.ts';
-import { RulesTalk } from '../network/version-exchange.ts';
+import type { NodeContext } from './node-context.ts';
+import { openReplicaRepair, openRetention, openMaintenance } from './replication-components.ts';
+import { openSync } from './sync-components.ts';
+import type { SyncComponents } from './sync-components.ts';
+import { openIndexes } from './index-components.ts';
+import { openBatchLinger, openTransactionRelay } from './mempool-components.ts';
+import { PeerRoster, findById } from '../network/roster.ts';
+import { VersionExchange } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
 
 /** The parts of a node, made but not started. */
-export interface Parts extends JoiningParts {
+export interface NodeComponents extends SyncComponents {
   readonly store: LedgerStore;
   readonly application: LedgerApplication;
   readonly network: Network;
   readonly driver: ConsensusDriver;
   readonly relay: TransactionRelay;
   readonly replication: Replication;
-  readonly attachments: AttachmentKeeper;
+  readonly attachments: AttachmentFetcher;
   readonly retention: BlockRetention;
   readonly recordLog: RecordLog;
   readonly directory: DirectoryService;
   readonly directoryLists: DirectoryLists;
-  readonly unfinished: UnfinishedBlocks;
-  readonly copies: CopyKeeper;
+  readonly unfinished: PendingUploads;
+  readonly copies: ReplicaRepair;
   readonly scrub: Scrub;
-  readonly safekeeping: Safekeeping;
+  readonly safekeeping: PeerBackup;
   readonly disk: DiskSpace;
-  readonly proxy: Proxy;
+  readonly proxy: ReencryptionProxy;
   readonly oracle: IdentityOracle;
-  readonly hardener: Hardener;
+  readonly hardener: PassphraseHardener;
   readonly evidence: EvidenceRelay;
   readonly resharer: Resharer;
-  readonly roster: Roster;
-  readonly rules: RulesTalk;
+  readonly roster: PeerRoster;
+  readonly rules: VersionExchange;
   /** Closes what is open on disk, after writes under way. */
   readonly files: AsyncDisposableStack;
 }
 
 /** Opens what lies on disk and wires it to the network. @throws StartRefused, StorageError */
-export async function openParts(member: Member): Promise<Parts> {
+export async function openComponents(member: NodeContext): Promise<NodeComponents> {
   const { dataDir } = member.config;
   await using files = new AsyncDisposableStack();
   const store = files.adopt(openLedgerStore(join(dataDir, 'ledger')), (it) => it.close());
-  const links = new BlockLinks(store);
+  const links = new BlockReferences(store);
   const isErased = (digest: Uint8Array): boolean => links.isErased(digest);
   const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased });
   files.defer(() => blockstore.close());
@@ -87,39 +87,48 @@ export async function openParts(member: Member): Promise<Parts> {
   const { clock, logger } = member;
   const rulesKnownBy = (node: Uint8Array): number | undefined => rules.heard(node)?.rules;
   const application = new LedgerApplication({ ...member, store, now: () => clock.now(), rulesKnownBy });
-  const roster = new Roster(member, application);
+  const roster = new PeerRoster(member, application);
   const gate = new ServingGate(() => driver.freshness().statements >= quorum(roster.members().length));
   const network = await openNetwork(member, roster, blockstore, gate);
-  const rules = openRules(member, { application, network, roster });
+  const rules = openVersionExchange(member, { application, network, roster });
   const walkers = () => [retention, copies, lists.recordLog, lists.directoryLists];
   const disk = new DiskSpace(dataDir);
   const later = { driver: () => driver, walkers };
-  const joining = openJoining(member, { application, store, network, roster, gate, disk, ...later });
-  const gathering = openGathering(member, { application, files }, () => driver.notifyWork());
+  const joining = openSync(member, { application, store, network, roster, gate, disk, ...later });
+  const gathering = openBatchLinger(member, { application, files }, () => driver.notifyWork());
   const hasWork = (): boolean => application.hasWork() && !gathering.isOn();
-  const judging = { ...judgingInParts(application, joining.changes), hasWork };
+  const judging = { ...withTimeSlicedValidation(application, joining.changes), hasWork };
   const driver = openDriver(member, { application: judging, network, journal });
-  const relay = openRelay(member, { files, store, application, network, driver, roster, gathering });
+  const relay = openTransactionRelay(member, {
+    files,
+    store,
+    application,
+    network,
+    driver,
+    roster,
+    gathering,
+  });
   const attachments = openAttachments(member, { store, network, isErased });
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
   const remove = (cid: CID): Promise<void> => blockstore.delete(cid);
-  const unfinished = new UnfinishedBlocks({ store, links, clock, logger, isSettled, delete: remove });
-  const signed = (records: RecordDag['records']) => noteSigned({ copies, retention }, records, clock);
+  const unfinished = new PendingUploads({ store, links, clock, logger, isSettled, delete: remove });
+  const signed = (records: RecordDag['records']) =>
+    recordSignedReceipt({ copies, retention }, records, clock);
   const replication = openReplication(member, { roster, blockstore, network, unfinished, disk, signed });
   const evidence = openEvidence(member, { application, store, network, driver });
   const proxy = openProxy(member, { roster, application, network, driver, evidence, store });
   const oracle = new IdentityOracle({ ...member, state: () => application.state, rows: store });
-  const hardener = new Hardener(member);
+  const hardener = new PassphraseHardener(member);
   const { past } = joining;
   // Two long walks: what people read comes first.
   const blockAt = (at: number) => (past.isWhole ? application.blockAt(at) : undefined);
-  const kept = { store: withBlocks(store, blockAt), links, blockstore };
-  const copies = openCopies(member, { ...kept, roster, application, network, replication, gate });
-  const upkeep = openUpkeep(member, { ...kept, attachments, copies, roster, network, disk });
+  const kept = { store: withBlockSource(store, blockAt), links, blockstore };
+  const copies = openReplicaRepair(member, { ...kept, roster, application, network, replication, gate });
+  const upkeep = openMaintenance(member, { ...kept, attachments, copies, roster, network, disk });
   const retention = openRetention({ ...kept, application, proxy, attachments, copies, unfinished }, member);
   gate.watch(retention);
-  const lists = openLists(member, { application, store, network });
+  const lists = openIndexes(member, { application, store, network });
   const resharer = openResharer(member, { application, network, replication, relay });
   return {
     store,
@@ -148,12 +157,12 @@ export async function openParts(member: Member): Promise<Parts> {
 }
 
 /** A receipt is out: its records count as held here, and their bodies belong to them, also when they were committed long ago. */
-async function noteSigned(
-  { copies, retention }: Pick<Parts, 'copies' | 'retention'>,
+async function recordSignedReceipt(
+  { copies, retention }: Pick<NodeComponents, 'copies' | 'retention'>,
   records: RecordDag['records'],
   clock: Clock,
 ): Promise<void> {
-  const step = inSlices(clock);
+  const step = createTimeSlicer(clock);
   for (const { recordId, header } of records) {
     await step();
     await copies.stored(recordId);
@@ -162,8 +171,8 @@ async function noteSigned(
 }
 
 function openEvidence(
-  member: Member,
-  parts: Pick<Parts, 'application' | 'store' | 'network' | 'driver'>,
+  member: NodeContext,
+  parts: Pick<NodeComponents, 'application' | 'store' | 'network' | 'driver'>,
 ): EvidenceRelay {
   const { application, store, network, driver } = parts;
   const evidence = new EvidenceRelay({
@@ -179,14 +188,14 @@ function openEvidence(
 }
 
 function openAttachments(
-  { clock, logger }: Member,
+  { clock, logger }: NodeContext,
   {
     store,
     network: { blocks },
     isErased,
-  }: Pick<Parts, 'store' | 'network'> & { isErased: (digest: Uint8Array) => boolean },
-): AttachmentKeeper {
-  return new AttachmentKeeper({
+  }: Pick<NodeComponents, 'store' | 'network'> & { isErased: (digest: Uint8Array) => boolean },
+): AttachmentFetcher {
+  return new AttachmentFetcher({
     store,
     clock,
     logger,
@@ -196,17 +205,17 @@ function openAttachments(
   });
 }
 
-function openRules(
-  { keys, clock }: Member,
-  { application, network, roster }: Pick<Parts, 'application' | 'network' | 'roster'>,
-): RulesTalk {
+function openVersionExchange(
+  { keys, clock }: NodeContext,
+  { application, network, roster }: Pick<NodeComponents, 'application' | 'network' | 'roster'>,
+): VersionExchange {
   const own = { rules: application.rules.known, release: nodeVersion };
-  return new RulesTalk({ self: keys.id, own, network, peers: () => roster.members(), clock });
+  return new VersionExchange({ self: keys.id, own, network, peers: () => roster.members(), clock });
 }
 
 function openNetwork(
-  member: Member,
-  roster: Roster,
+  member: NodeContext,
+  roster: PeerRoster,
   blockstore: DurableBlockstore,
   gate: ServingGate,
 ): Promise<Network> {
@@ -221,15 +230,15 @@ function openNetwork(
     logger,
     // Ciphertext is for every member: any of them may have to serve, search or convert it. Strangers never get here.
     // Nothing goes out before this node has caught up: it may hold what the others have erased while it was away.
-    authorizeBlock: (node) => gate.isOpen() && withId(roster.peers(), node) !== undefined,
+    authorizeBlock: (node) => gate.isOpen() && findById(roster.peers(), node) !== undefined,
     limits: { requestTimeoutMs: config.limits.peerRequestTimeoutMs },
   });
 }
 
 function openDriver(
-  member: Member,
-  parts: Pick<ConsensusPorts, 'application' | 'journal'> & Pick<Parts, 'network'>,
-): RestingDriver {
+  member: NodeContext,
+  parts: Pick<ConsensusPorts, 'application' | 'journal'> & Pick<NodeComponents, 'network'>,
+): RestartableDriver {
   const { backend, keys, chainId, clock, logger } = member;
   const { application, journal, network } = parts;
   const ports: ConsensusPorts = {
@@ -243,11 +252,11 @@ function openDriver(
     transport: network.direct,
     logger,
   };
-  return new RestingDriver(() => createConsensusDriver(ports));
+  return new RestartableDriver(() => createConsensusDriver(ports));
 }
 
 function openReplication(
-  member: Member,
+  member: NodeContext,
   {
     roster,
     blockstore,
@@ -255,7 +264,7 @@ function openReplication(
     unfinished,
     disk,
     signed,
-  }: Pick<Parts, 'roster' | 'network' | 'unfinished' | 'disk'> & {
+  }: Pick<NodeComponents, 'roster' | 'network' | 'unfinished' | 'disk'> & {
     blockstore: DurableBlockstore;
     signed: (records: RecordDag['records']) => Promise<void>;
   },
@@ -267,7 +276,7 @@ function openReplication(
     nodes: () => roster.members().map(({ id }) => id),
     chainId,
     blockstore,
-    recordOf: namedRecord,
+    recordOf: summarizeRecordHeader,
     storedHashOf,
     custody: {
       take: async (blocks) => {
@@ -285,7 +294,7 @@ function openReplication(
     },
     signReceipt: (storedHash) => signTagged(backend, DOMAIN.receipt, storedHash, keys.validator.secretKey),
     verifyReceipt: (node, storedHash, signature) => {
-      const key = withId(roster.members(), node)?.validatorKey;
+      const key = findById(roster.members(), node)?.validatorKey;
       return key !== undefined && verifyTagged(backend, DOMAIN.receipt, storedHash, signature, key);
     },
     logger,
@@ -293,7 +302,7 @@ function openReplication(
 }
 
 function openProxy(
-  member: Member,
+  member: NodeContext,
   {
     roster,
     application,
@@ -301,10 +310,10 @@ function openProxy(
     driver,
     evidence,
     store,
-  }: Pick<Parts, 'roster' | 'application' | 'network' | 'driver' | 'evidence' | 'store'>,
-): Proxy {
+  }: Pick<NodeComponents, 'roster' | 'application' | 'network' | 'driver' | 'evidence' | 'store'>,
+): ReencryptionProxy {
   const { backend, keys, chainId, clock, genesis } = member;
-  return new Proxy({
+  return new ReencryptionProxy({
     backend,
     keys,
     chainId,
@@ -320,13 +329,13 @@ function openProxy(
 
 /** A node's own transactions go the way of its people's: durable here until a block has them. */
 function openResharer(
-  member: Member,
+  member: NodeContext,
   {
     application,
     network,
     replication,
     relay,
-  }: Pick<Parts, 'application' | 'network' | 'replication' | 'relay'>,
+  }: Pick<NodeComponents, 'application' | 'network' | 'replication' | 'relay'>,
 ): Resharer {
   return new Resharer({
     ...member,

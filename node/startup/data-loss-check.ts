@@ -1,19 +1,19 @@
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LostPart } from '#client/sdk';
-import { BlockLinks } from '#node/runtime';
-import { damageOf, hasBlockFile, openLedgerStore } from '#storage';
+import { BlockReferences } from '#node/runtime';
+import { checkDatabaseIntegrity, hasBlockFile, openLedgerStore } from '#storage';
 import { dataLayout } from '../config.ts';
 
 /** Attachments are among the first blocks that a network has, and every node keeps all of them. */
-const LINKS_LOOKED_AT = 4096;
+const LINK_SAMPLE_SIZE = 4096;
 
 /**
  * What a data directory had and has no more, as far as what is left tells. To be asked before anything is opened: what is
  * opened is made when it is not there.
  * @throws StorageError when the ledger can not be read
  */
-export function lostParts(dataDir: string): LostPart[] {
+export function detectDataLoss(dataDir: string): LostPart[] {
   const { ledger, journal, blocks, accounts } = dataLayout(dataDir);
   const hasLedger = isFilled(join(ledger, 'ledger.sqlite'));
   const hasJournal = isFilled(join(journal, 'journal.log'));
@@ -21,7 +21,8 @@ export function lostParts(dataDir: string): LostPart[] {
   const store = openLedgerStore(ledger);
   try {
     if (store.head() === undefined) return [];
-    const isLinked = new BlockLinks(store).attachments(new Uint8Array(0), LINKS_LOOKED_AT).cids.length > 0;
+    const isLinked =
+      new BlockReferences(store).attachments(new Uint8Array(0), LINK_SAMPLE_SIZE).cids.length > 0;
     return [
       ...(hasJournal ? [] : ['journal' as const]),
       ...(isFilled(accounts) ? [] : ['accounts' as const]),
@@ -36,12 +37,12 @@ export function lostParts(dataDir: string): LostPart[] {
  * What share of the sealed blocks that lay here is gone, judged by those that every node keeps. A few can be on their way
  * when a node stops.
  */
-export function lostShareOfBlocks(dataDir: string): number {
+export function estimateLostBlockFraction(dataDir: string): number {
   const { ledger, blocks } = dataLayout(dataDir);
   if (!isFilled(join(ledger, 'ledger.sqlite'))) return 0;
   const store = openLedgerStore(ledger);
   try {
-    const { cids } = new BlockLinks(store).attachments(new Uint8Array(0), LINKS_LOOKED_AT);
+    const { cids } = new BlockReferences(store).attachments(new Uint8Array(0), LINK_SAMPLE_SIZE);
     const gone = cids.filter((cid) => !hasBlockFile(blocks, cid)).length;
     return cids.length === 0 ? 0 : gone / cids.length;
   } finally {
@@ -53,9 +54,9 @@ export function lostShareOfBlocks(dataDir: string): number {
  * Accounts that can not be read are put aside, so that the node begins a new file and gets from the others what was in them:
  * with the damaged one it would fail whoever signs in. To be asked before the accounts are opened.
  */
-export function setDamagedAccountsAside(dataDir: string, nowMs: number): void {
+export function quarantineDamagedAccounts(dataDir: string, nowMs: number): void {
   const { accounts } = dataLayout(dataDir);
-  if (!isFilled(accounts) || damageOf(accounts) === undefined) return;
+  if (!isFilled(accounts) || checkDatabaseIntegrity(accounts) === undefined) return;
   renameSync(dirname(accounts), join(dataDir, `accounts-damaged-${nowMs}`));
 }
 

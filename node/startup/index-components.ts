@@ -1,21 +1,21 @@
-import { DirectoryLists, RecordLog, withBlocks } from '#node/runtime';
+import { DirectoryLists, RecordLog, withBlockSource } from '#node/runtime';
 import {
   DIRECTORY_CONCURRENT_MAX,
   DIRECTORY_MESSAGE_BYTES_MAX,
   DIRECTORY_PROTOCOL,
   DirectoryService,
 } from '#node/services';
-import type { Member } from './node-context.ts';
-import type { Parts } from './components.ts';
+import type { NodeContext } from './node-context.ts';
+import type { NodeComponents } from './components.ts';
 
 /** What a node makes of the committed blocks for those who ask: the logs of records, and the lists of people, which members sign for each other. */
-export function openLists(
-  member: Member,
-  { application, network, ...parts }: Pick<Parts, 'application' | 'store' | 'network'>,
-): Pick<Parts, 'recordLog' | 'directory' | 'directoryLists'> {
+export function openIndexes(
+  member: NodeContext,
+  { application, network, ...parts }: Pick<NodeComponents, 'application' | 'store' | 'network'>,
+): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists'> {
   const { clock, logger } = member;
   const { decode } = application;
-  const store = withBlocks(parts.store, (at) => application.blockAt(at));
+  const store = withBlockSource(parts.store, (at) => application.blockAt(at));
   const height = (): number => application.height;
   const recordLog = new RecordLog({ store, clock, logger, state: () => application.state, height, decode });
   const directoryLists = new DirectoryLists({ store, clock, logger, height, decode });

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { equalBytes } from '#crypto';
-import { Gathering, TransactionRelay, TRANSACTIONS_TOPIC } from '#node/runtime';
+import { BatchLinger, TransactionRelay, TRANSACTIONS_TOPIC } from '#node/runtime';
 import { SubmissionLog } from '#storage';
-import type { Member } from './node-context.ts';
-import type { Parts } from './components.ts';
+import type { NodeContext } from './node-context.ts';
+import type { NodeComponents } from './components.ts';
 
 /** The ways of a transaction from where it is submitted to the block that takes it. */
-export function openRelay(
-  { clock, config, keys }: Member,
-  parts: Pick<Parts, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'> & {
-    gathering: Gathering;
+export function openTransactionRelay(
+  { clock, config, keys }: NodeContext,
+  parts: Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'> & {
+    gathering: BatchLinger;
   },
 ): TransactionRelay {
   const { files, store, application, network, driver, roster, gathering } = parts;
@@ -37,13 +37,13 @@ export function openRelay(
 }
 
 /** Lets a block wait for those who send one transaction after the other. */
-export function openGathering(
-  { clock }: Member,
-  { application, files }: Pick<Parts, 'application' | 'files'>,
+export function openBatchLinger(
+  { clock }: NodeContext,
+  { application, files }: Pick<NodeComponents, 'application' | 'files'>,
   notifyWork: () => void,
-): Gathering {
+): BatchLinger {
   const hasSender = (sender: string): boolean => application.mempool.hasSender(sender);
-  const gathering = files.adopt(new Gathering({ clock, hasSender, notifyWork }), (it) => it.stop());
+  const gathering = files.adopt(new BatchLinger({ clock, hasSender, notifyWork }), (it) => it.stop());
   application.onCommit(({ events }) => gathering.committed(events));
   return gathering;
 }

@@ -5,11 +5,11 @@ import { deriveIdentityKeys } from '#crypto/identity';
 import type { IdentityKeys } from '#crypto/identity';
 import { chainIdOf, decodeGenesis, nodesOf } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
-import { takeUnusedMark } from '#node/config';
+import { consumeUnusedKeyMarker } from '#node/config';
 import type { Config } from '#node/config';
 import { StartRefused, systemClock } from '#node/runtime';
 import type { Clock, Logger } from '#node/runtime';
-import { rememberingSignatures } from '../consensus/signature-cache.ts';
+import { withSignatureCache } from '../consensus/signature-cache.ts';
 
 export interface NodeInit {
   config: Config;
@@ -23,7 +23,7 @@ export interface NodeInit {
 }
 
 /** Who this node is, and who the others are. */
-export interface Member {
+export interface NodeContext {
   readonly config: Config;
   readonly backend: Backend;
   readonly logger: Logger;
@@ -42,11 +42,11 @@ export interface Member {
  * A node that joins later is not named by the genesis: it needs peers in its configuration to learn the rest from.
  * @throws StartRefused `not-a-member` when it is neither, `key-of-another` when the genesis gives the key another name; LedgerError `genesis-malformed`
  */
-export function memberOf(init: NodeInit): Member {
+export function createNodeContext(init: NodeInit): NodeContext {
   const { config, logger, clock = systemClock } = init;
   const genesis = decodeGenesis(init.genesis);
   const keys = deriveNodeKeys(init.backend, init.nodeRoot);
-  const backend = rememberingSignatures(init.backend, keys.validator);
+  const backend = withSignatureCache(init.backend, keys.validator);
   const named = nodesOf(genesis).find(({ id }) => equalBytes(id, keys.id));
   if (named === undefined && config.peers.length === 0) throw new StartRefused('not-a-member');
   // A key that was copied to the wrong machine would vote against its owner.
@@ -62,6 +62,6 @@ export function memberOf(init: NodeInit): Member {
     keys,
     identityKeys: deriveIdentityKeys(init.nodeRoot),
     hardeningKeys: deriveHardeningKeys(init.nodeRoot),
-    takeUnused: () => takeUnusedMark(config.nodeKeyFile, init.nodeRoot),
+    takeUnused: () => consumeUnusedKeyMarker(config.nodeKeyFile, init.nodeRoot),
   };
 }

@@ -2,58 +2,58 @@ import { decodeRecordHeader } from '#crypto';
 import type { CID } from '#crypto';
 import { quorum } from '#consensus';
 import {
-  COPIES_ANSWER_BYTES_MAX,
-  COPIES_PROTOCOL,
-  COPIES_REQUEST_BYTES_MAX,
-  CopyKeeper,
-  encodeCopies,
-  encodeSafekeeping,
-  RecordRegister,
-  Safekeeping,
-  SAFEKEEPING_BYTES_MAX,
-  SAFEKEEPING_PROTOCOL,
+  REPAIR_RESPONSE_BYTES_MAX,
+  REPAIR_PROTOCOL,
+  REPAIR_REQUEST_BYTES_MAX,
+  ReplicaRepair,
+  encodeRepairMessage,
+  encodePeerBackupMessage,
+  RecordNumbering,
+  PeerBackup,
+  PEER_BACKUP_MESSAGE_BYTES_MAX,
+  PEER_BACKUP_PROTOCOL,
   Scrub,
 } from '#node/replication';
 import { bodyBlocks } from '#node/network';
 import type { Network, Replication } from '#node/network';
 import { BlockRetention } from '#node/runtime';
 import type {
-  AttachmentKeeper,
-  BlockLinks,
+  AttachmentFetcher,
+  BlockReferences,
   ChainReaderStore,
   LedgerApplication,
   ServingGate,
 } from '#node/runtime';
 import type { DiskSpace, DurableBlockstore } from '#storage';
-import type { Member } from './node-context.ts';
-import type { Parts } from './components.ts';
-import type { Roster } from '../network/roster.ts';
+import type { NodeContext } from './node-context.ts';
+import type { NodeComponents } from './components.ts';
+import type { PeerRoster } from '../network/roster.ts';
 
 /** Requests of the others that are answered at a time. */
-const COPIES_CONCURRENT_MAX = 32;
-const SAFEKEEPING_CONCURRENT_MAX = 8;
+const REPAIR_CONCURRENT_MAX = 32;
+const PEER_BACKUP_CONCURRENT_MAX = 8;
 
 /** Makes the keeper of copies and lets the other members ask it. */
-export function openCopies(
-  { keys, clock, logger }: Member,
+export function openReplicaRepair(
+  { keys, clock, logger }: NodeContext,
   parts: {
-    roster: Roster;
+    roster: PeerRoster;
     application: LedgerApplication;
     network: Network;
     replication: Replication;
     store: ChainReaderStore;
     blockstore: DurableBlockstore;
-    links: BlockLinks;
+    links: BlockReferences;
     gate: ServingGate;
   },
-): CopyKeeper {
+): ReplicaRepair {
   const { roster, application, network, replication, store, blockstore, links, gate } = parts;
   const read = (cid: CID): Promise<Uint8Array | undefined> => blockstore.find(cid);
-  const copies = new CopyKeeper({
+  const copies = new ReplicaRepair({
     self: keys.id,
     members: () => roster.members().map(({ id }) => id),
     connected: () => network.connected(),
-    register: new RecordRegister({
+    register: new RecordNumbering({
       store,
       height: () => application.height,
       state: () => application.state,
@@ -75,39 +75,39 @@ export function openCopies(
       return bytes && decodeRecordHeader(bytes).bodyLength;
     },
     ask: (node, request, signal) =>
-      network.request(node, COPIES_PROTOCOL, encodeCopies(request), {
-        bytesMax: COPIES_ANSWER_BYTES_MAX,
+      network.request(node, REPAIR_PROTOCOL, encodeRepairMessage(request), {
+        bytesMax: REPAIR_RESPONSE_BYTES_MAX,
         signal,
       }),
     lacking: (node, cids, signal) => replication.lacking(node, cids, { signal }),
     copy: (node, records, signal) => replication.copy(node, records, { signal }),
   });
-  network.handle(COPIES_PROTOCOL, (_from, bytes) => copies.answer(bytes), {
-    requestBytesMax: COPIES_REQUEST_BYTES_MAX,
-    responseBytesMax: COPIES_ANSWER_BYTES_MAX,
-    concurrentMax: COPIES_CONCURRENT_MAX,
+  network.handle(REPAIR_PROTOCOL, (_from, bytes) => copies.answer(bytes), {
+    requestBytesMax: REPAIR_REQUEST_BYTES_MAX,
+    responseBytesMax: REPAIR_RESPONSE_BYTES_MAX,
+    concurrentMax: REPAIR_CONCURRENT_MAX,
   });
   network.onPeer(() => copies.wake());
   return copies;
 }
 
 /** Makes what looks after the disk of this node, and has others keep what lies on it alone. */
-export function openUpkeep(
-  member: Member,
-  parts: Parameters<typeof openScrub>[1] & Parameters<typeof openSafekeeping>[1],
-): { scrub: Scrub; safekeeping: Safekeeping } {
-  return { scrub: openScrub(member, parts), safekeeping: openSafekeeping(member, parts) };
+export function openMaintenance(
+  member: NodeContext,
+  parts: Parameters<typeof openScrub>[1] & Parameters<typeof openPeerBackup>[1],
+): { scrub: Scrub; safekeeping: PeerBackup } {
+  return { scrub: openScrub(member, parts), safekeeping: openPeerBackup(member, parts) };
 }
 
 /** Makes what looks after the disk itself: records go back to the keeper of copies, the rest is fetched. */
 function openScrub(
-  { clock, logger }: Member,
+  { clock, logger }: NodeContext,
   parts: {
     store: ChainReaderStore;
     blockstore: DurableBlockstore;
-    links: BlockLinks;
-    attachments: AttachmentKeeper;
-    copies: CopyKeeper;
+    links: BlockReferences;
+    attachments: AttachmentFetcher;
+    copies: ReplicaRepair;
   },
 ): Scrub {
   const { store, blockstore, links, attachments, copies } = parts;
@@ -124,12 +124,12 @@ function openScrub(
 }
 
 /** Makes what has others keep this node's accounts, and lets them have theirs kept here. */
-function openSafekeeping(
-  { backend, keys, clock, logger }: Member,
-  parts: { roster: Roster; network: Network; store: ChainReaderStore; disk: DiskSpace },
-): Safekeeping {
+function openPeerBackup(
+  { backend, keys, clock, logger }: NodeContext,
+  parts: { roster: PeerRoster; network: Network; store: ChainReaderStore; disk: DiskSpace },
+): PeerBackup {
   const { roster, network, store, disk } = parts;
-  const safekeeping = new Safekeeping({
+  const safekeeping = new PeerBackup({
     backend,
     keys,
     clock,
@@ -139,27 +139,27 @@ function openSafekeeping(
     othersNeeded: () => quorum(roster.members().length) - 1,
     require: (bytes) => disk.require(bytes),
     ask: (node, request, signal) =>
-      network.request(node, SAFEKEEPING_PROTOCOL, encodeSafekeeping(request), {
-        bytesMax: SAFEKEEPING_BYTES_MAX,
+      network.request(node, PEER_BACKUP_PROTOCOL, encodePeerBackupMessage(request), {
+        bytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
         signal,
       }),
   });
-  network.handle(SAFEKEEPING_PROTOCOL, (from, bytes) => safekeeping.answer(from, bytes), {
-    requestBytesMax: SAFEKEEPING_BYTES_MAX,
-    responseBytesMax: SAFEKEEPING_BYTES_MAX,
-    concurrentMax: SAFEKEEPING_CONCURRENT_MAX,
+  network.handle(PEER_BACKUP_PROTOCOL, (from, bytes) => safekeeping.answer(from, bytes), {
+    requestBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
+    responseBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
+    concurrentMax: PEER_BACKUP_CONCURRENT_MAX,
   });
   return safekeeping;
 }
 
 /** Makes what keeps the disk as the chain says. */
 export function openRetention(
-  parts: Pick<Parts, 'application' | 'proxy' | 'attachments' | 'copies' | 'unfinished'> & {
+  parts: Pick<NodeComponents, 'application' | 'proxy' | 'attachments' | 'copies' | 'unfinished'> & {
     store: ChainReaderStore;
-    links: BlockLinks;
+    links: BlockReferences;
     blockstore: DurableBlockstore;
   },
-  { clock, logger }: Member,
+  { clock, logger }: NodeContext,
 ): BlockRetention {
   const { store, links, application, blockstore, proxy, attachments, copies, unfinished } = parts;
   return new BlockRetention({

@@ -1,77 +1,81 @@
 import { faultBound } from '#consensus';
 import type { Network, ProtocolId } from '#node/network';
 import {
-  answerChanges,
-  answerPast,
-  CHANGES_ANSWER_BYTES_MAX,
-  CHANGES_REQUEST_BYTES_MAX,
-  ChangesAhead,
-  Joining,
-  PAST_PROTOCOL,
-  PAST_REQUEST_BYTES_MAX,
-  PastBlocks,
-  Returning,
-  STATE_ANSWER_BYTES_MAX,
-  STATE_PROTOCOL,
-  STATE_REQUEST_BYTES_MAX,
-  StateOffers,
-  WIRE_BYTES_MAX,
+  serveStateDiffs,
+  serveBackfill,
+  STATE_DIFF_RESPONSE_BYTES_MAX,
+  STATE_DIFF_REQUEST_BYTES_MAX,
+  StateDiffSync,
+  SnapshotSync,
+  BACKFILL_PROTOCOL,
+  BACKFILL_REQUEST_BYTES_MAX,
+  Backfill,
+  LagDetector,
+  SNAPSHOT_RESPONSE_BYTES_MAX,
+  SNAPSHOT_PROTOCOL,
+  SNAPSHOT_REQUEST_BYTES_MAX,
+  SnapshotServer,
+  PEER_MESSAGE_BYTES_MAX,
 } from '#node/runtime';
-import type { LedgerApplication, RestingDriver, ServingGate } from '#node/runtime';
+import type { LedgerApplication, RestartableDriver, ServingGate } from '#node/runtime';
 import type { DiskSpace, LedgerStore } from '#storage';
-import type { Member } from './node-context.ts';
-import type { Roster } from '../network/roster.ts';
+import type { NodeContext } from './node-context.ts';
+import type { PeerRoster } from '../network/roster.ts';
 
-const CHANGES_PROTOCOL = '/phr/changes/1.0.0';
+const STATE_DIFF_PROTOCOL = '/phr/changes/1.0.0';
 /** Each answer is up to some megabytes that come from the disk. */
 const CONCURRENT_MAX = 8;
 const ASK_TIMEOUT_MS = 20_000;
 /** A node that catches up executes blocks by itself rather than wait for long. */
-const CHANGES_TIMEOUT_MS = 5_000;
+const STATE_DIFF_TIMEOUT_MS = 5_000;
 
 interface Init {
   readonly application: LedgerApplication;
   readonly store: LedgerStore;
   readonly network: Network;
-  readonly roster: Roster;
+  readonly roster: PeerRoster;
   readonly gate: ServingGate;
   readonly disk: DiskSpace;
-  readonly driver: () => RestingDriver;
+  readonly driver: () => RestartableDriver;
   /** Who goes through the chain, and waits for older blocks. */
   readonly walkers: () => readonly { wake(): void }[];
 }
 
-export interface JoiningParts {
-  readonly joining: Joining;
-  readonly returning: Returning;
-  readonly past: PastBlocks;
-  readonly offers: StateOffers;
-  readonly changes: ChangesAhead;
+export interface SyncComponents {
+  readonly joining: SnapshotSync;
+  readonly returning: LagDetector;
+  readonly past: Backfill;
+  readonly offers: SnapshotServer;
+  readonly changes: StateDiffSync;
 }
 
 /** Lets members that lack the ledger, or the end of it, have it from this node, and makes what takes it from them. */
-export function openJoining(member: Member, init: Init): JoiningParts {
+export function openSync(member: NodeContext, init: Init): SyncComponents {
   const { application, store, network, roster, gate, disk, driver, walkers } = init;
   const onBlocks = (): void => walkers().forEach((one) => one.wake());
-  const offers = new StateOffers({ application, clock: member.clock });
-  serve(network, STATE_PROTOCOL, (request) => offers.answer(request), {
-    requestBytesMax: STATE_REQUEST_BYTES_MAX,
-    responseBytesMax: STATE_ANSWER_BYTES_MAX,
+  const offers = new SnapshotServer({ application, clock: member.clock });
+  serve(network, SNAPSHOT_PROTOCOL, (request) => offers.answer(request), {
+    requestBytesMax: SNAPSHOT_REQUEST_BYTES_MAX,
+    responseBytesMax: SNAPSHOT_RESPONSE_BYTES_MAX,
   });
-  serve(network, PAST_PROTOCOL, (request) => answerPast(application, request), {
-    requestBytesMax: PAST_REQUEST_BYTES_MAX,
-    responseBytesMax: WIRE_BYTES_MAX,
+  serve(network, BACKFILL_PROTOCOL, (request) => serveBackfill(application, request), {
+    requestBytesMax: BACKFILL_REQUEST_BYTES_MAX,
+    responseBytesMax: PEER_MESSAGE_BYTES_MAX,
   });
   const parts = { ...member, application, store, peers: () => network.connected() };
-  const past = new PastBlocks({ ...parts, ask: asking(network, PAST_PROTOCOL, WIRE_BYTES_MAX), onBlocks });
+  const past = new Backfill({
+    ...parts,
+    ask: createRequester(network, BACKFILL_PROTOCOL, PEER_MESSAGE_BYTES_MAX),
+    onBlocks,
+  });
   const blocksFrom = (peer: Uint8Array, height: number) => past.blocksFrom(peer, height);
-  const joining = new Joining({
+  const joining = new SnapshotSync({
     ...parts,
     needed: () => Math.min(roster.peers().length - 1, faultBound(roster.members().length) + 1),
-    ask: asking(network, STATE_PROTOCOL, STATE_ANSWER_BYTES_MAX),
+    ask: createRequester(network, SNAPSHOT_PROTOCOL, SNAPSHOT_RESPONSE_BYTES_MAX),
     blocksFrom,
   });
-  const returning = new Returning({
+  const returning = new LagDetector({
     ...parts,
     joining,
     blocksFrom,
@@ -85,7 +89,7 @@ export function openJoining(member: Member, init: Init): JoiningParts {
         past.start();
       }),
   });
-  return { joining, returning, past, offers, changes: openChanges(member, init) };
+  return { joining, returning, past, offers, changes: openStateDiffSync(member, init) };
 }
 
 /** The height that the network has surely reached. */
@@ -98,19 +102,19 @@ function newestOf({ driver, roster }: Init): number {
   return heights[faultBound(roster.members().length)] ?? 0;
 }
 
-function openChanges({ clock, logger }: Member, init: Init): ChangesAhead {
+function openStateDiffSync({ clock, logger }: NodeContext, init: Init): StateDiffSync {
   const { application, store, network } = init;
-  serve(network, CHANGES_PROTOCOL, (request) => answerChanges(store.stateRows, request), {
-    requestBytesMax: CHANGES_REQUEST_BYTES_MAX,
-    responseBytesMax: CHANGES_ANSWER_BYTES_MAX,
+  serve(network, STATE_DIFF_PROTOCOL, (request) => serveStateDiffs(store.stateRows, request), {
+    requestBytesMax: STATE_DIFF_REQUEST_BYTES_MAX,
+    responseBytesMax: STATE_DIFF_RESPONSE_BYTES_MAX,
   });
-  return new ChangesAhead({
+  return new StateDiffSync({
     application,
     clock,
     logger,
     newest: () => newestOf(init),
     peers: () => network.connected(),
-    ask: asking(network, CHANGES_PROTOCOL, CHANGES_ANSWER_BYTES_MAX, CHANGES_TIMEOUT_MS),
+    ask: createRequester(network, STATE_DIFF_PROTOCOL, STATE_DIFF_RESPONSE_BYTES_MAX, STATE_DIFF_TIMEOUT_MS),
   });
 }
 
@@ -124,7 +128,7 @@ function serve(
   network.handle(protocol, async (_from, request) => answer(request), options);
 }
 
-const asking =
+const createRequester =
   (network: Network, protocol: ProtocolId, bytesMax: number, timeoutMs = ASK_TIMEOUT_MS) =>
   (peer: Uint8Array, request: Uint8Array): Promise<Uint8Array> =>
     network.request(peer, protocol, request, { bytesMax, timeoutMs });

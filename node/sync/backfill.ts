@@ -6,19 +6,24 @@ import type { Block } from '#consensus';
 import { hashTransaction, ValidatorHistory } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
 import type { LedgerStore, PrivateRow, StoredBlock } from '#storage';
-import { inSlices } from '../runtime/clock.ts';
+import { createTimeSlicer } from '../runtime/clock.ts';
 import type { Clock } from '../runtime/clock.ts';
-import { decodeWire, encodeWire, RANGE_BLOCKS_MAX, RANGE_BYTES_MAX } from '../consensus/messages.ts';
+import {
+  decodePeerMessage,
+  encodePeerMessage,
+  RANGE_BLOCKS_MAX,
+  RANGE_BYTES_MAX,
+} from '../consensus/messages.ts';
 import type { CertifiedBytes } from '../consensus/messages.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
 
-export const PAST_PROTOCOL = '/phr/past/1.0.0';
-export const PAST_REQUEST_BYTES_MAX = 16;
+export const BACKFILL_PROTOCOL = '/phr/past/1.0.0';
+export const BACKFILL_REQUEST_BYTES_MAX = 16;
 
 /** While blocks are missing: up to which height none is, and the height that the chain has leapt to. */
-const ROOM = 'past-blocks';
+const ROW_NAMESPACE = 'past-blocks';
 const KEY = utf8('progress');
 const RETRY_MS = 5_000;
 
@@ -28,22 +33,29 @@ interface Progress {
 }
 
 /** The row by which a chain knows that blocks are missing once it has leapt from its head to a height. */
-export const leapRow = (store: Pick<LedgerStore, 'get'>, from: number, to: number): PrivateRow =>
-  pastRow({ done: readPast(store)?.done ?? from, all: to });
+export const backfillStartRow = (store: Pick<LedgerStore, 'get'>, from: number, to: number): PrivateRow =>
+  progressRow({ done: readBackfillProgress(store)?.done ?? from, all: to });
 
-const pastRow = ({ done, all }: Progress): PrivateRow => [ROOM, KEY, concatBytes(uint64(done), uint64(all))];
+const progressRow = ({ done, all }: Progress): PrivateRow => [
+  ROW_NAMESPACE,
+  KEY,
+  concatBytes(uint64(done), uint64(all)),
+];
 
 /** Of the blocks before the one that a chain has leapt to, how many are there; undefined when it is whole. */
-export function readPast(store: Pick<LedgerStore, 'get'>): Progress | undefined {
-  const row = store.get(ROOM, KEY);
+export function readBackfillProgress(store: Pick<LedgerStore, 'get'>): Progress | undefined {
+  const row = store.get(ROW_NAMESPACE, KEY);
   if (row === undefined) return undefined;
   const view = new DataView(row.buffer, row.byteOffset);
   return { done: Number(view.getBigUint64(0)), all: Number(view.getBigUint64(8)) };
 }
 
 /** Certified blocks from a height on, as many as fit; none when this node lacks the first. */
-export function answerPast(application: Pick<LedgerApplication, 'blockAt'>, request: Uint8Array): Uint8Array {
-  const from = asInteger(decode(request, PAST_REQUEST_BYTES_MAX), 1, HEIGHT_MAX, 'height');
+export function serveBackfill(
+  application: Pick<LedgerApplication, 'blockAt'>,
+  request: Uint8Array,
+): Uint8Array {
+  const from = asInteger(decode(request, BACKFILL_REQUEST_BYTES_MAX), 1, HEIGHT_MAX, 'height');
   const blocks: CertifiedBytes[] = [];
   let bytes = 0;
   while (blocks.length < RANGE_BLOCKS_MAX) {
@@ -53,10 +65,10 @@ export function answerPast(application: Pick<LedgerApplication, 'blockAt'>, requ
     blocks.push(found);
   }
   if (blocks.length === 0) throw new ConsensusError('malformed', 'no such block');
-  return encodeWire({ kind: 'range', blocks });
+  return encodePeerMessage({ kind: 'range', blocks });
 }
 
-export interface PastBlocksInit {
+export interface BackfillInit {
   readonly backend: Backend;
   readonly genesis: Genesis;
   readonly application: Pick<LedgerApplication, 'changes'>;
@@ -65,7 +77,7 @@ export interface PastBlocksInit {
   readonly logger: Logger;
   /** Members in reach. */
   readonly peers: () => readonly Uint8Array[];
-  /** Bytes of `answerPast`; rejects when the peer has none to give. */
+  /** Bytes of `serveBackfill`; rejects when the peer has none to give. */
   readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
   /** There are more blocks than before. */
   readonly onBlocks: () => void;
@@ -75,21 +87,21 @@ export interface PastBlocksInit {
  * Brings the blocks that this node's chain has leapt over, from the first on: who goes through the chain waits for
  * them. A quorum of the validators of its height has certified each.
  */
-export class PastBlocks {
-  readonly #init: PastBlocksInit;
+export class Backfill {
+  readonly #init: BackfillInit;
   #cancel: (() => void) | undefined;
   #work: Promise<void> = Promise.resolve();
   #isStopped = false;
   #isWhole = true;
   #turn = 0;
 
-  constructor(init: PastBlocksInit) {
+  constructor(init: BackfillInit) {
     this.#init = init;
   }
 
   /** Of the blocks before the one that the chain has leapt to, how many are here; undefined when all are. */
   get progress(): (Progress & { readonly part: 'blocks' }) | undefined {
-    const past = readPast(this.#init.store);
+    const past = readBackfillProgress(this.#init.store);
     return past && { part: 'blocks', ...past };
   }
 
@@ -118,7 +130,7 @@ export class PastBlocks {
 
   /** Certified blocks from a height on, as a peer gives them. */
   async blocksFrom(peer: Uint8Array, from: number): Promise<StoredBlock[]> {
-    const said = decodeWire(await this.#init.ask(peer, encode(from)));
+    const said = decodePeerMessage(await this.#init.ask(peer, encode(from)));
     if (said.kind !== 'range') throw new ConsensusError('malformed', 'past');
     return said.blocks.map((block, i) => ({ height: from + i, ...block }));
   }
@@ -147,20 +159,20 @@ export class PastBlocks {
   async #next(peer: Uint8Array, history: ValidatorHistory): Promise<void> {
     const { store, clock, logger, onBlocks } = this.#init;
     const { done, all } = this.progress ?? { done: 0, all: 0 };
-    const step = inSlices(clock);
+    const step = createTimeSlicer(clock);
     const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
     const here = this.#here(done + 1, all);
     for (const block of here.length > 0 ? here : await this.blocksFrom(peer, done + 1)) {
       if (block.height > all) break;
       await step();
-      const { transactions } = checkPast(block, history, blocks.at(-1) ?? this.#at(done));
+      const { transactions } = verifyBackfilledBlocks(block, history, blocks.at(-1) ?? this.#at(done));
       blocks.push({ ...block, transactions: transactions.map((wire) => hashTransaction(wire)) });
     }
     if (this.#isStopped) return;
     const through = done + blocks.length;
     store.putBlocks(blocks);
     this.#isWhole = through >= all;
-    store.writeSoon([this.#isWhole ? [ROOM, KEY, null] : pastRow({ done: through, all })]);
+    store.writeSoon([this.#isWhole ? [ROW_NAMESPACE, KEY, null] : progressRow({ done: through, all })]);
     if (this.#isWhole) logger.info({ blocks: through }, 'past-taken');
     onBlocks();
   }
@@ -185,7 +197,7 @@ export class PastBlocks {
 }
 
 /** @throws ConsensusError, LedgerError unless a quorum certified exactly this block, on the one before */
-function checkPast(
+function verifyBackfilledBlocks(
   { height, block, certificate }: StoredBlock,
   history: ValidatorHistory,
   before: StoredBlock | undefined,

@@ -3,21 +3,21 @@ import { bodyMatchesHeader, ConsensusError, decodeBlock, encodeHeader } from '#c
 import type { Header } from '#consensus';
 import type { LedgerStore, StoredBlock } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
-import type { Joining } from './snapshot-sync.ts';
+import type { SnapshotSync } from './snapshot-sync.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
-import type { Offer } from './snapshot-offer.ts';
-import { PIECE_WEIGHT_MAX } from './snapshot-server.ts';
+import type { SnapshotOffer } from './snapshot-offer.ts';
+import { SNAPSHOT_CHUNK_WEIGHT_MAX } from './snapshot-server.ts';
 
 const WATCH_MS = 500;
 /** After a look that led to nothing; twice as long each time. */
-const AGAIN_MS = 10_000;
-const AGAIN_MS_MAX = 3_600_000;
+const RETRY_MS = 10_000;
+const RETRY_MS_MAX = 3_600_000;
 /** Places among the missed blocks at which their size is looked at. */
 const SAMPLES = 3;
 /** Of the disk, for a piece: its rows and its pages. */
-const PIECE_DISK_BYTES = 3 * PIECE_WEIGHT_MAX;
+const CHUNK_DISK_BYTES = 3 * SNAPSHOT_CHUNK_WEIGHT_MAX;
 
 /** What the two ways take on the reference machine (`tests/bench/ledger/snapshot-sync.ts`); it is their ratio that counts. */
 const COSTS = {
@@ -33,10 +33,10 @@ const COSTS = {
   blocksMin: 64,
 };
 
-export interface ReturningInit {
+export interface LagDetectorInit {
   readonly application: Pick<LedgerApplication, 'height' | 'head' | 'state' | 'knowsRules'>;
   readonly store: Pick<LedgerStore, 'coming'>;
-  readonly joining: Pick<Joining, 'look' | 'take'>;
+  readonly joining: Pick<SnapshotSync, 'look' | 'take'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly costs?: Partial<typeof COSTS>;
@@ -60,17 +60,17 @@ interface Listeners {
  * Notices that this node is far behind, after a start or when a line is back, and has it take the state of the others where
  * that is quicker than the blocks that it missed. Until then, and whenever that fails, it takes them one by one.
  */
-export class Returning {
-  readonly #init: ReturningInit;
+export class LagDetector {
+  readonly #init: LagDetectorInit;
   readonly #costs: typeof COSTS;
   #cancel: (() => void) | undefined;
   #work: Promise<void> = Promise.resolve();
   #isStopped = false;
-  #againMs = AGAIN_MS;
+  #againMs = RETRY_MS;
   /** An attempt, also one before this start, may have left a part of a state on the disk. */
   #hasRest = true;
 
-  constructor(init: ReturningInit) {
+  constructor(init: LagDetectorInit) {
     this.#init = init;
     this.#costs = { ...COSTS, ...init.costs };
   }
@@ -94,10 +94,10 @@ export class Returning {
     const { blocksMin, blockMsMax } = this.#costs;
     const behind = newest() - application.height;
     // A state hardly shrinks: so nobody has to outline his where even this node's own would take too long.
-    const ownPieces = (): number => (application.state.tree?.weight ?? 0) / PIECE_WEIGHT_MAX;
+    const ownPieces = (): number => (application.state.tree?.weight ?? 0) / SNAPSHOT_CHUNK_WEIGHT_MAX;
     if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownPieces()) || !application.knowsRules()) {
       if (newest() > 0) this.#tidy();
-      this.#againMs = AGAIN_MS;
+      this.#againMs = RETRY_MS;
       return WATCH_MS;
     }
     if (await this.leap()) {
@@ -106,11 +106,11 @@ export class Returning {
     }
     this.#tidy();
     const waitMs = this.#againMs;
-    this.#againMs = Math.min(2 * waitMs, AGAIN_MS_MAX);
+    this.#againMs = Math.min(2 * waitMs, RETRY_MS_MAX);
     return waitMs;
   }
 
-  /** Takes the first offer that is worth it and true. @throws as `Joining.take` */
+  /** Takes the first offer that is worth it and true. @throws as `SnapshotSync.take` */
   async leap(): Promise<boolean> {
     const { joining, resting } = this.#init;
     const outcome = { isTaken: false };
@@ -123,7 +123,7 @@ export class Returning {
     return outcome.isTaken;
   }
 
-  async #isWorth(offer: Offer): Promise<boolean> {
+  async #isWorth(offer: SnapshotOffer): Promise<boolean> {
     const { application, logger, requireDisk } = this.#init;
     const { blocksMin, blockMs, blockByteMs } = this.#costs;
     const { height, hash } = application.head();
@@ -139,7 +139,7 @@ export class Returning {
         bytes += sample.bytes / SAMPLES;
       }
       if (behind * (blockMs + bytes * blockByteMs) < this.#stateMs(offer.pieces.length)) return false;
-      await requireDisk(offer.pieces.length * PIECE_DISK_BYTES);
+      await requireDisk(offer.pieces.length * CHUNK_DISK_BYTES);
       return true;
     } catch (error) {
       logger.warn({ peer: toHex(offer.by), code: errorCode(error) }, 'state-not-taken');
@@ -148,7 +148,7 @@ export class Returning {
   }
 
   /** The certified header of a height, and the mean size of the blocks from there on. */
-  async #sample({ by, history }: Offer, height: number): Promise<{ first: Header; bytes: number }> {
+  async #sample({ by, history }: SnapshotOffer, height: number): Promise<{ first: Header; bytes: number }> {
     const blocks = await this.#init.blocksFrom(by, height);
     const [{ block, certificate } = { block: new Uint8Array(0), certificate: new Uint8Array(0) }] = blocks;
     const decoded = decodeBlock(block);

@@ -4,12 +4,12 @@ import { asArray, asBytes, BLOCK_BYTES_MAX, bodyMatchesHeader, CERTIFICATE_BYTES
 import { ConsensusError, decodeBlock, encodeHeader } from '#consensus';
 import { piecesOf, ValidatorHistory } from '#consensus/ledger';
 import type { Genesis, Piece, SetChange } from '#consensus/ledger';
-import { changesFrom } from '#client/sdk';
+import { parseSetChanges } from '#client/sdk';
 import type { StoredBlock } from '#storage';
-import { PIECES_MAX, STATE_ANSWER_BYTES_MAX } from './snapshot-server.ts';
+import { SNAPSHOT_CHUNKS_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
 
 /** The state after a certified block, as a member offers it. */
-export interface Offer {
+export interface SnapshotOffer {
   readonly by: Uint8Array;
   readonly head: StoredBlock;
   readonly root: Uint8Array;
@@ -26,21 +26,25 @@ interface Known {
 }
 
 /**
- * What `StateOffers.answer` says to the first question; undefined from a member that offers nothing.
+ * What `SnapshotServer.answer` says to the first question; undefined from a member that offers nothing.
  * @throws ConsensusError, CryptoError, LedgerError unless a quorum certified the block, and the pieces lead to its root
  */
-export function verifyOffer(known: Known, by: Uint8Array, bytes: Uint8Array): Offer | undefined {
-  const answer = decode(bytes, STATE_ANSWER_BYTES_MAX);
+export function verifySnapshotOffer(
+  known: Known,
+  by: Uint8Array,
+  bytes: Uint8Array,
+): SnapshotOffer | undefined {
+  const answer = decode(bytes, SNAPSHOT_RESPONSE_BYTES_MAX);
   if (answer === null) return undefined;
   const [first, second, third, nodes] = asArray(answer, 4, 4, 'state offer');
   const block = asBytes(first, 1, BLOCK_BYTES_MAX, 'block');
   const certificate = asBytes(second, 1, CERTIFICATE_BYTES_MAX, 'certificate');
   const decoded = decodeBlock(block);
   const history = new ValidatorHistory(known.backend, known.genesis);
-  for (const change of [...known.changes, ...changesFrom(third)]) history.follow(change);
+  for (const change of [...known.changes, ...parseSetChanges(third)]) history.follow(change);
   const { height, stateRoot: root } = history.verifyHead(encodeHeader(decoded.header), certificate);
   if (!bodyMatchesHeader(decoded)) throw new ConsensusError('malformed', 'body');
-  const pieces = piecesOf(nodes, root, PIECES_MAX);
+  const pieces = piecesOf(nodes, root, SNAPSHOT_CHUNKS_MAX);
   // Else rows of an earlier attempt would stay before the first piece.
   if (!equalBytes(pieces[0]?.from ?? root, new Uint8Array(root.length)))
     throw new ConsensusError('malformed', 'first piece');

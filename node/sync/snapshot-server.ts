@@ -2,15 +2,15 @@ import { decode, encode } from '#crypto';
 import { asArray, asInteger } from '#consensus';
 import { outlineOf } from '#consensus/ledger';
 import type { LedgerState, Outline, SetChange } from '#consensus/ledger';
-import { changesField } from '#client/sdk';
+import { setChangesField } from '#client/sdk';
 import type { Clock } from '../runtime/clock.ts';
 
-export const STATE_PROTOCOL = '/phr/state/1.0.0';
-export const STATE_REQUEST_BYTES_MAX = 32;
+export const SNAPSHOT_PROTOCOL = '/phr/state/1.0.0';
+export const SNAPSHOT_REQUEST_BYTES_MAX = 32;
 /** What a piece weighs at most, which is about its bytes: it is made and checked in some hundredths of a second. */
-export const PIECE_WEIGHT_MAX = 256 * 1024;
-export const PIECES_MAX = 200_000;
-export const STATE_ANSWER_BYTES_MAX = 16 * 1024 * 1024;
+export const SNAPSHOT_CHUNK_WEIGHT_MAX = 256 * 1024;
+export const SNAPSHOT_CHUNKS_MAX = 200_000;
+export const SNAPSHOT_RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 /** A younger and smaller ledger is had from its blocks within seconds. */
 const HEIGHT_MIN = 4_096;
 const WEIGHT_MIN = 4 * 1024 * 1024;
@@ -21,7 +21,7 @@ const OFFERS_MAX = 3;
 /** Kept so long after it was last asked for. */
 const KEPT_MS = 60_000;
 
-interface Offer {
+interface ServedSnapshot {
   /** In memory, and with it its pages on the disk. */
   readonly state: LedgerState;
   readonly rows: Outline['rows'];
@@ -30,7 +30,7 @@ interface Offer {
   askedAtMs: number;
 }
 
-export interface StateOffersInit {
+export interface SnapshotServerInit {
   readonly application: {
     readonly state: LedgerState;
     readonly height: number;
@@ -45,17 +45,17 @@ export interface StateOffersInit {
   };
 }
 
-const LIMITS = { heightMin: HEIGHT_MIN, weightMin: WEIGHT_MIN, pieceWeightMax: PIECE_WEIGHT_MAX };
+const LIMITS = { heightMin: HEIGHT_MIN, weightMin: WEIGHT_MIN, pieceWeightMax: SNAPSHOT_CHUNK_WEIGHT_MAX };
 
 /** Gives members that have no ledger, or an old one, the state after the newest block, piece by piece, while blocks go on. */
-export class StateOffers {
-  readonly #init: StateOffersInit;
+export class SnapshotServer {
+  readonly #init: SnapshotServerInit;
   readonly #limits: typeof LIMITS;
   /** By height. */
-  readonly #offers = new Map<number, Offer>();
+  readonly #offers = new Map<number, ServedSnapshot>();
   #cancel: (() => void) | undefined;
 
-  constructor(init: StateOffersInit) {
+  constructor(init: SnapshotServerInit) {
     this.#init = init;
     this.#limits = init.limits ?? LIMITS;
   }
@@ -70,7 +70,7 @@ export class StateOffers {
    * height and number of a piece its rows, or null when that state is not kept any more. @throws ConsensusError, CryptoError
    */
   answer(request: Uint8Array): Uint8Array {
-    const asked = asArray(decode(request, STATE_REQUEST_BYTES_MAX), 0, 2, 'state request');
+    const asked = asArray(decode(request, SNAPSHOT_REQUEST_BYTES_MAX), 0, 2, 'state request');
     if (asked.length === 0) return this.#offer()?.bytes ?? encode(null);
     const [height, piece] = asked.map((one) => asInteger(one, 0, Number.MAX_SAFE_INTEGER, 'state piece'));
     const offer = this.#offers.get(height ?? 0);
@@ -80,7 +80,7 @@ export class StateOffers {
     return encode(rows().flat());
   }
 
-  #offer(): Offer | undefined {
+  #offer(): ServedSnapshot | undefined {
     const { application, clock } = this.#init;
     const nowMs = clock.now();
     const newest = [...this.#offers.values()].at(-1);
@@ -90,7 +90,7 @@ export class StateOffers {
     const head = isSmall ? undefined : application.blockAt(height);
     if (head === undefined) return undefined;
     const { nodes, rows } = outlineOf(state, this.#limits.pieceWeightMax);
-    const bytes = encode([head.block, head.certificate, changesField(application.changes()), nodes]);
+    const bytes = encode([head.block, head.certificate, setChangesField(application.changes()), nodes]);
     const offer = { state, rows, bytes, atMs: nowMs, askedAtMs: nowMs };
     this.#offers.set(height, offer);
     this.#cancel ??= clock.setTimeout(() => this.#forget(), KEPT_MS);

@@ -4,31 +4,31 @@ import { bodyMatchesHeader, ConsensusError, decodeBlock, decodeHeader, encodeHea
 import { restoreState, rulesAt } from '#consensus/ledger';
 import type { Genesis, LedgerState, Piece, StateChange } from '#consensus/ledger';
 import type { LedgerStore, StoredBlock } from '#storage';
-import { rowsFrom } from './state-diff-sync.ts';
-import { breathe } from '../runtime/clock.ts';
+import { decodeStateRows } from './state-diff-sync.ts';
+import { yieldToEventLoop } from '../runtime/clock.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
-import { verifyOffer } from './snapshot-offer.ts';
-import type { Offer } from './snapshot-offer.ts';
-import { leapRow } from './backfill.ts';
-import { setChanges } from '../ledger/validator-set-changes.ts';
-import { StateKeeper } from '../ledger/state-store.ts';
-import { STATE_ANSWER_BYTES_MAX } from './snapshot-server.ts';
+import { verifySnapshotOffer } from './snapshot-offer.ts';
+import type { SnapshotOffer } from './snapshot-offer.ts';
+import { backfillStartRow } from './backfill.ts';
+import { readValidatorSetChanges } from '../ledger/validator-set-changes.ts';
+import { StateStore } from '../ledger/state-store.ts';
+import { SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
 
 /** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
-const LOOK_MS = 5_000;
-const LOOK_STEP_MS = 50;
+const POLL_INTERVAL_MS = 5_000;
+const POLL_STEP_MS = 50;
 /** Of asking all members. */
 const ROUNDS_MAX = 5;
 /** So the next pieces are on their way while one is checked. */
-const PIECES_AT_ONCE = 4;
+const CHUNK_CONCURRENCY = 4;
 /** A member that gives its pieces more slowly than this, after the first minute, holds nobody up: a line of 1 Mbit/s is quicker. */
-const PIECE_MS_MAX = 2_000;
-const PATIENCE_MS = 60_000;
+const CHUNK_MS_MAX = 2_000;
+const GRACE_PERIOD_MS = 60_000;
 
-export interface JoiningInit {
+export interface SnapshotSyncInit {
   readonly backend: Backend;
   readonly genesis: Genesis;
   readonly application: Pick<LedgerApplication, 'height' | 'changes' | 'rules' | 'leapt'>;
@@ -39,7 +39,7 @@ export interface JoiningInit {
   readonly needed: () => number;
   /** Members in reach. */
   readonly peers: () => readonly Uint8Array[];
-  /** Bytes of `StateOffers.answer`; rejects when the peer has none to give. */
+  /** Bytes of `SnapshotServer.answer`; rejects when the peer has none to give. */
   readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
   /** Certified blocks from a height on. */
   readonly blocksFrom: (peer: Uint8Array, height: number) => Promise<readonly StoredBlock[]>;
@@ -48,14 +48,14 @@ export interface JoiningInit {
 /**
  * How a node without a ledger begins, and one that was away for long goes on (`Returning`): with the state after a newest block
  * that a quorum has certified, taken in pieces that the root in its header proves. It can vote at once; the blocks before come
- * afterwards (`PastBlocks`). Until that state is whole, the ledger that is here is not touched.
+ * afterwards (`Backfill`). Until that state is whole, the ledger that is here is not touched.
  */
-export class Joining {
-  readonly #init: JoiningInit;
+export class SnapshotSync {
+  readonly #init: SnapshotSyncInit;
   readonly #stopping = new AbortController();
   #progress: { part: 'state'; done: number; all: number } | undefined;
 
-  constructor(init: JoiningInit) {
+  constructor(init: SnapshotSyncInit) {
     this.#init = init;
   }
 
@@ -82,7 +82,7 @@ export class Joining {
    * Leaps to the offered state, while nothing else commits. False when it did not come, and the ledger is as it was.
    * @throws StorageError, StartRefused when the leap itself failed: the node is to start anew
    */
-  async take(offer: Offer): Promise<boolean> {
+  async take(offer: SnapshotOffer): Promise<boolean> {
     const { application, store, logger } = this.#init;
     const { head } = offer;
     if (head.height <= application.height || this.#stopping.signal.aborted) return false;
@@ -97,18 +97,18 @@ export class Joining {
     } finally {
       this.#progress = undefined;
     }
-    store.leap(head, ends, [leapRow(store, application.height, head.height)]);
+    store.leap(head, ends, [backfillStartRow(store, application.height, head.height)]);
     application.leapt();
     logger.info(facts, 'state-taken');
     return true;
   }
 
   /** Asks whoever comes into reach until enough have answered. The newest offer is the first. */
-  async look(): Promise<Offer[]> {
+  async look(): Promise<SnapshotOffer[]> {
     const { clock, needed, peers } = this.#init;
-    const endMs = clock.now() + LOOK_MS;
+    const endMs = clock.now() + POLL_INTERVAL_MS;
     const asked = new Set<string>();
-    const offers: Offer[] = [];
+    const offers: SnapshotOffer[] = [];
     let answers = 0;
     while (answers < needed() && clock.now() < endMs && !this.#stopping.signal.aborted) {
       for (const peer of peers()) {
@@ -119,16 +119,16 @@ export class Joining {
           if (offer !== undefined) offers.push(offer);
         });
       }
-      await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOOK_STEP_MS));
+      await new Promise<void>((resolve) => void clock.setTimeout(resolve, POLL_STEP_MS));
     }
     return offers.toSorted((a, b) => b.head.height - a.head.height);
   }
 
-  async #offerOf(by: Uint8Array): Promise<Offer | undefined> {
+  async #offerOf(by: Uint8Array): Promise<SnapshotOffer | undefined> {
     const { application, ask, backend, genesis, logger } = this.#init;
     try {
       const answer = await ask(by, encode([]));
-      return verifyOffer({ backend, genesis, changes: application.changes() }, by, answer);
+      return verifySnapshotOffer({ backend, genesis, changes: application.changes() }, by, answer);
     } catch (error) {
       logger.debug({ peer: toHex(by), code: errorCode(error) }, 'state-not-offered');
       return undefined;
@@ -136,7 +136,7 @@ export class Joining {
   }
 
   /** Brings and checks all that a start from the offered block needs. Gives the last blocks of former validators. */
-  async #gather(offer: Offer): Promise<StoredBlock[]> {
+  async #gather(offer: SnapshotOffer): Promise<StoredBlock[]> {
     const { application, store } = this.#init;
     const { head, pieces } = offer;
     const progress = { part: 'state' as const, done: 0, all: 2 * pieces.length };
@@ -153,7 +153,7 @@ export class Joining {
       if (found === undefined) throw new ConsensusError('malformed', 'a change is left out');
       return found;
     };
-    setChanges({ blockAt }, get, head.height);
+    readValidatorSetChanges({ blockAt }, get, head.height);
     // What blocks of unknown rules mean for the records on this disk, this program can not say.
     if (application.height > 0 && rulesAt(get, head.height) > application.rules.known)
       throw new ConsensusError('version-unknown', 'rules');
@@ -161,7 +161,7 @@ export class Joining {
   }
 
   /** Their blocks prove the next validators to whoever asks this node. */
-  async #endsOf({ by, head, history }: Offer): Promise<StoredBlock[]> {
+  async #endsOf({ by, head, history }: SnapshotOffer): Promise<StoredBlock[]> {
     const { store, blocksFrom } = this.#init;
     const ends: StoredBlock[] = [];
     for (const { header, certificate } of history.changes) {
@@ -177,7 +177,7 @@ export class Joining {
   }
 
   /** Gives the number of rows. Nothing is on its way any more when this ends: a late piece would spoil the next attempt. */
-  async #bringAll({ by, head, pieces }: Offer, onPiece: () => number): Promise<number> {
+  async #bringAll({ by, head, pieces }: SnapshotOffer, onPiece: () => number): Promise<number> {
     const { clock } = this.#init;
     const beganMs = clock.now();
     const failed = new AbortController();
@@ -189,12 +189,12 @@ export class Joining {
         signal.throwIfAborted();
         const brought = await this.#bring(by, [head.height, number], piece, pieces[number + 1]?.from);
         rows += brought;
-        if (clock.now() > beganMs + PATIENCE_MS + onPiece() * PIECE_MS_MAX)
+        if (clock.now() > beganMs + GRACE_PERIOD_MS + onPiece() * CHUNK_MS_MAX)
           throw new DOMException('pieces', 'TimeoutError');
-        await breathe(clock);
+        await yieldToEventLoop(clock);
       }
     };
-    const workers = Array.from({ length: PIECES_AT_ONCE }, worker);
+    const workers = Array.from({ length: CHUNK_CONCURRENCY }, worker);
     await Promise.all(workers.map((one) => one.catch((error: unknown) => failed.abort(error))));
     signal.throwIfAborted();
     return rows;
@@ -202,11 +202,11 @@ export class Joining {
 
   async #inPages(height: number, onRows: (stored: number) => void): Promise<LedgerState> {
     const { store, clock } = this.#init;
-    const keeper = new StateKeeper({ store, pages: store.coming.newPages() });
+    const keeper = new StateStore({ store, pages: store.coming.newPages() });
     let stored = 0;
     for (const rows of keeper.storeRows(store.coming.rows(), height)) {
       onRows((stored += rows));
-      await breathe(clock);
+      await yieldToEventLoop(clock);
       this.#stopping.signal.throwIfAborted();
     }
     return keeper.stored;
@@ -222,7 +222,7 @@ export class Joining {
     const { store, ask } = this.#init;
     const there = store.coming.between(from, to);
     if (there.length > 0 && equalBytes(rootOf(there as StateChange[]), root)) return there.length;
-    const rows = rowsFrom(decode(await ask(by, encode(request)), STATE_ANSWER_BYTES_MAX));
+    const rows = decodeStateRows(decode(await ask(by, encode(request)), SNAPSHOT_RESPONSE_BYTES_MAX));
     const [first, last] = [rows[0]?.[0], rows.at(-1)?.[0]];
     const isWithin =
       first !== undefined &&

@@ -11,15 +11,15 @@ import { errorCode } from '../runtime/logger.ts';
 import type { Logger } from '../runtime/logger.ts';
 
 /** Closer to the head a node executes every block, as those did who certified it. */
-export const FAR_BLOCKS = 16;
-export const CHANGES_REQUEST_BYTES_MAX = 16;
+export const STATE_DIFF_LAG_MIN = 16;
+export const STATE_DIFF_REQUEST_BYTES_MAX = 16;
 /** An answer stops before so many bytes of keys and values, except that it always has its first block: more holds up who answers. */
 const CHANGES_BYTES_MAX = 512 * 1024;
 const CHANGES_BLOCKS_MAX = 256;
 const CHANGES_KEYS_MAX = 65_536;
-export const CHANGES_ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+export const STATE_DIFF_RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 /** Who gave nothing in time, or what is not true, is asked again after this long. */
-const SHUN_MS = 60_000;
+const PEER_BAN_MS = 60_000;
 
 /** What successive blocks changed, from a height on. */
 interface Batch {
@@ -29,7 +29,7 @@ interface Batch {
 }
 const NOTHING: Batch = { from: 0, by: new Uint8Array(0), blocks: [] };
 
-export interface ChangesAheadInit {
+export interface StateDiffSyncInit {
   readonly application: Pick<LedgerApplication, 'takeChanges'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -37,7 +37,7 @@ export interface ChangesAheadInit {
   newest(): number;
   /** Members in reach. */
   peers(): readonly Uint8Array[];
-  /** Bytes of `answerChanges`; rejects when the peer has none to give. */
+  /** Bytes of `serveStateDiffs`; rejects when the peer has none to give. */
   ask(peer: Uint8Array, request: Uint8Array): Promise<Uint8Array>;
 }
 
@@ -45,15 +45,15 @@ export interface ChangesAheadInit {
  * What the blocks before a node that is far behind do to the state, as other nodes have it on their disks. The root after each is
  * in its certified header: so nothing can be left out, added or changed, and the block need not be executed here.
  */
-export class ChangesAhead {
-  readonly #init: ChangesAheadInit;
+export class StateDiffSync {
+  readonly #init: StateDiffSyncInit;
   readonly #shunnedAtMs = new Map<string, number>();
   #turn = 0;
   #batch = NOTHING;
   /** The next one, on its way while this one is used. */
   #coming = Promise.resolve(NOTHING);
 
-  constructor(init: ChangesAheadInit) {
+  constructor(init: StateDiffSyncInit) {
     this.#init = init;
   }
 
@@ -78,7 +78,7 @@ export class ChangesAhead {
 
   /** The first block brings the genesis to the disk, and is executed by everybody. */
   #isFar(height: number): boolean {
-    return height > 1 && this.#init.newest() - height >= FAR_BLOCKS;
+    return height > 1 && this.#init.newest() - height >= STATE_DIFF_LAG_MIN;
   }
 
   async #next(height: number): Promise<Batch> {
@@ -94,7 +94,7 @@ export class ChangesAhead {
     const nowMs = clock.now();
     const willing = peers().filter((peer) => {
       const atMs = this.#shunnedAtMs.get(toHex(peer));
-      return atMs === undefined || !isWithin(SHUN_MS, atMs, nowMs);
+      return atMs === undefined || !isWithin(PEER_BAN_MS, atMs, nowMs);
     });
     this.#turn += 1;
     for (const step of willing.keys()) {
@@ -122,8 +122,8 @@ const changesAt = ({ from, blocks }: Batch, height: number): StateChange[] | und
   blocks[height - from];
 
 /** What blocks changed from the height on that a peer asks for: for each a list of keys and values, null where a key was removed. */
-export function answerChanges(rows: LedgerStore['stateRows'], request: Uint8Array): Uint8Array {
-  const from = asInteger(decode(request, CHANGES_REQUEST_BYTES_MAX), 2, HEIGHT_MAX, 'height');
+export function serveStateDiffs(rows: LedgerStore['stateRows'], request: Uint8Array): Uint8Array {
+  const from = asInteger(decode(request, STATE_DIFF_REQUEST_BYTES_MAX), 2, HEIGHT_MAX, 'height');
   const blocks: (Uint8Array | null)[][] = [];
   let bytes = 0;
   while (blocks.length < CHANGES_BLOCKS_MAX) {
@@ -136,14 +136,14 @@ export function answerChanges(rows: LedgerStore['stateRows'], request: Uint8Arra
   return encode(blocks);
 }
 
-/** Inverse of `answerChanges`. @throws ConsensusError, CryptoError */
+/** Inverse of `serveStateDiffs`. @throws ConsensusError, CryptoError */
 function decodeChanges(bytes: Uint8Array): StateChange[][] {
-  const blocks = asArray(decode(bytes, CHANGES_ANSWER_BYTES_MAX), 0, CHANGES_BLOCKS_MAX, 'changes');
-  return blocks.map(rowsFrom);
+  const blocks = asArray(decode(bytes, STATE_DIFF_RESPONSE_BYTES_MAX), 0, CHANGES_BLOCKS_MAX, 'changes');
+  return blocks.map(decodeStateRows);
 }
 
 /** Keys and values by turns, null where a key was removed, as they are in a message. @throws ConsensusError */
-export function rowsFrom(value: unknown): StateChange[] {
+export function decodeStateRows(value: unknown): StateChange[] {
   const parts = asArray(value, 0, 2 * CHANGES_KEYS_MAX, 'rows');
   const rows: StateChange[] = [];
   for (let i = 0; i < parts.length; i += 2) {

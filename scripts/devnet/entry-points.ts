@@ -12,6 +12,6 @@ export const NODE_ENTRY =
 export const ACTOR_ENTRY = place(`actor/main${ENDING}`);
 export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
 /** Synthetic patients as FHIR Bundles. */
-export const FIXTURES = place('../../tests/fixtures/fhir/');
+export const FHIR_FIXTURES = place('../../tests/fixtures/fhir/');
 /** How a person calls the devnet. */
 export const DEVNET_COMMAND = ENDING === '.ts' ? 'npm run devnet --' : 'phr devnet';

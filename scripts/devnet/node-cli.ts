@@ -1,11 +1,11 @@
 /** What the devnet shares with `phr`: one way to read a command line and one way to ask a node for its status. */
 export {
-  conditionText,
+  describeNetworkCondition,
   DEVNET_NAME_PREFIX,
   EXIT,
   flagOption,
   numberOption,
-  readStatus,
+  fetchNodeStatus,
   runCommandLine,
   textOption,
   UsageError,

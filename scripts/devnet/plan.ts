@@ -58,7 +58,7 @@ export function planDevnet(init: {
 }
 
 /** Every port that the plan listens on. */
-export function portsOf(plan: DevnetPlan): { port: number; use: string }[] {
+export function plannedPorts(plan: DevnetPlan): { port: number; use: string }[] {
   return plan.nodes.flatMap((node) => [
     { port: node.peerPort, use: `${node.name} peers` },
     { port: node.apiPort, use: `${node.name} API` },

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
-import { BASE_PORT_DEFAULT, PORTS_PER_NODE, planDevnet, portsOf } from './plan.ts';
+import { BASE_PORT_DEFAULT, PORTS_PER_NODE, planDevnet, plannedPorts } from './plan.ts';
 import type { DevnetPlan } from './plan.ts';
-import { listenerOf } from './processes/process-table.ts';
+import { pidListeningOn } from './processes/process-table.ts';
 import { DevnetError } from './devnet-error.ts';
 
 const SEARCH_BLOCKS_MAX = 200;
@@ -10,9 +10,9 @@ const SEARCH_BLOCKS_MAX = 200;
 /** @throws DevnetError `ports-taken`, naming every taken port and, where the system tells, who has it */
 export async function requireFreePorts(plan: DevnetPlan): Promise<void> {
   const taken: string[] = [];
-  for (const { port, use } of portsOf(plan)) {
+  for (const { port, use } of plannedPorts(plan)) {
     if (await isFree(port)) continue;
-    const pid = listenerOf(port);
+    const pid = pidListeningOn(port);
     taken.push(`${port} (for ${use}) is taken by ${pid === undefined ? 'another process' : `pid ${pid}`}`);
   }
   if (taken.length > 0)
@@ -29,7 +29,7 @@ export async function findFreeBasePort(nodes: number, from: number = BASE_PORT_D
     const basePort = from + block * stride;
     if (basePort + stride > 32_000) break;
     const free = await Promise.all(
-      portsOf(planDevnet({ seed: '', nodes, basePort })).map(({ port }) => isFree(port)),
+      plannedPorts(planDevnet({ seed: '', nodes, basePort })).map(({ port }) => isFree(port)),
     );
     if (free.every(Boolean) && (await reserve(basePort, nodes))) return basePort;
   }

@@ -11,8 +11,8 @@ import { DEVNET_NAME_PREFIX } from './node-cli.ts';
 import { nodeFiles } from './processes/spawn.ts';
 import type { DevnetPlan } from './plan.ts';
 import { DEVNET_COMMAND } from './entry-points.ts';
-import { nodeRootOf, personRootOf } from './seeded-keys.ts';
-import { aliveProcesses, readState, writeState } from './state-file.ts';
+import { seededNodeRoot, seededPersonRoot } from './seeded-keys.ts';
+import { aliveProcesses, readDevnetState, writeDevnetState } from './state-file.ts';
 
 /** Every devnet began at this moment, so that the same seed and ports give the same genesis. */
 export const GENESIS_TIME_MS = Date.UTC(2026, 0, 1);
@@ -22,24 +22,24 @@ export function genesisFile(dataDir: string): string {
 }
 
 /** The genesis of a plan, with rules of this version: the same bytes whenever and wherever it is computed. */
-export async function genesisOf(plan: DevnetPlan, version = RULES_KNOWN): Promise<Uint8Array> {
-  const { peerIdOf } = await import('#node/network');
+export async function devnetGenesis(plan: DevnetPlan, version = RULES_KNOWN): Promise<Uint8Array> {
+  const { peerIdFromSeed } = await import('#node/network');
   const institutions = await Promise.all(
     plan.nodes.slice(0, plan.founders).map(async (node): Promise<Institution> => {
-      const keys = deriveNodeKeys(nobleBackend, nodeRootOf(plan.seed, node.name));
+      const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(plan.seed, node.name));
       return {
         id: keys.id,
         name: node.name,
         validatorKey: keys.validator.publicKey,
         sealKey: keys.seal.publicKey,
-        peerId: await peerIdOf(keys.peerSeed),
+        peerId: await peerIdFromSeed(keys.peerSeed),
         addresses: [node.listen],
         administrators: node.administrators.map(
           // Each with a stream of its own: the order of the work must not show in the bytes.
           (name) =>
             derivePersonKeys(
               seededBackend(nobleBackend, `${plan.seed}/${name}`),
-              personRootOf(plan.seed, name),
+              seededPersonRoot(plan.seed, name),
             ).publicKeys,
         ),
       };
@@ -65,7 +65,7 @@ export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<
   if (existsSync(genesisFile(dataDir))) {
     // An earlier release began with the rules that it knew.
     const kept = readFileSync(genesisFile(dataDir));
-    if (!kept.equals(await genesisOf(plan, decodeGenesis(kept).version))) {
+    if (!kept.equals(await devnetGenesis(plan, decodeGenesis(kept).version))) {
       throw new DevnetError('wrong-plan', [
         `${dataDir} holds a devnet of another seed, size or port: use --fresh or another --data`,
       ]);
@@ -73,7 +73,7 @@ export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<
     return;
   }
   mkdirSync(dataDir, { recursive: true });
-  writeState(dataDir, { plan, processes: new Map() });
+  writeDevnetState(dataDir, { plan, processes: new Map() });
   for (const node of plan.nodes) {
     const files = nodeFiles(dataDir, node.name);
     mkdirSync(files.directory, { recursive: true, mode: 0o700 });
@@ -86,15 +86,15 @@ export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<
     };
     writeFileSync(files.config, `${JSON.stringify(config, undefined, 2)}\n`);
     rmSync(files.key, { force: true });
-    createNodeKeyFile(files.key, { root: nodeRootOf(plan.seed, node.name), devnet: true });
+    createNodeKeyFile(files.key, { root: seededNodeRoot(plan.seed, node.name), devnet: true });
   }
   // Last, since its presence says that the rest is there.
-  writeFileSync(genesisFile(dataDir), await genesisOf(plan));
+  writeFileSync(genesisFile(dataDir), await devnetGenesis(plan));
 }
 
 /** @throws DevnetError `already-running` with every live node's pid */
 export function requireNotRunning(dataDir: string): void {
-  const state = readState(dataDir);
+  const state = readDevnetState(dataDir);
   const alive = state === undefined ? [] : aliveProcesses(state);
   if (alive.length === 0) return;
   throw new DevnetError('already-running', [
@@ -106,7 +106,7 @@ export function requireNotRunning(dataDir: string): void {
 /** Removes a devnet's data. @throws DevnetError `data-foreign`: a directory without a devnet is never removed */
 export function removeDevnet(dataDir: string): void {
   if (!existsSync(dataDir) || readdirSync(dataDir).length === 0) return;
-  if (readState(dataDir) === undefined) {
+  if (readDevnetState(dataDir) === undefined) {
     throw new DevnetError('data-foreign', [`${dataDir} is there and holds no devnet: it was left alone`]);
   }
   rmSync(dataDir, { recursive: true, force: true });

@@ -45,7 +45,7 @@ export interface DevnetState {
 }
 
 /** @returns undefined when the directory holds no devnet; @throws DevnetError `state-malformed` */
-export function readState(dataDir: string): DevnetState | undefined {
+export function readDevnetState(dataDir: string): DevnetState | undefined {
   const file = join(dataDir, STATE_FILE);
   if (!existsSync(file)) return undefined;
   let value: unknown;
@@ -65,7 +65,7 @@ export function readState(dataDir: string): DevnetState | undefined {
 }
 
 /** Replaces the state file in one step, so that no reader ever sees half of it. */
-export function writeState(dataDir: string, state: DevnetState): void {
+export function writeDevnetState(dataDir: string, state: DevnetState): void {
   mkdirSync(dataDir, { recursive: true });
   const { seed, basePort, nodes, founders } = state.plan;
   const value: z.input<typeof stateSchema> = {
@@ -89,16 +89,16 @@ export function writeState(dataDir: string, state: DevnetState): void {
 }
 
 /** Notes the process of one node beside the others, from the newest state on disk. */
-export function noteProcess(dataDir: string, node: string, id: ProcessId | undefined): void {
-  const state = requireState(dataDir);
+export function recordProcess(dataDir: string, node: string, id: ProcessId | undefined): void {
+  const state = requireDevnetState(dataDir);
   if (id === undefined) state.processes.delete(node);
   else state.processes.set(node, id);
-  writeState(dataDir, state);
+  writeDevnetState(dataDir, state);
 }
 
 /** @throws DevnetError `not-running` when the directory holds no devnet */
-export function requireState(dataDir: string): DevnetState {
-  const state = readState(dataDir);
+export function requireDevnetState(dataDir: string): DevnetState {
+  const state = readDevnetState(dataDir);
   if (state === undefined)
     throw new DevnetError('not-running', [`${dataDir} holds no devnet: start one with "up"`]);
   return state;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { tableOf } from './markdown.ts';
+import { markdownTable } from './markdown.ts';
 
 /** One row of `tests/asvs.json`: `id` is a requirement `1.2.3`, a section `4.3`, or a chapter `V17`. */
 export interface AsvsRow {
@@ -19,11 +19,11 @@ export function readAsvsRows(): AsvsRow[] {
 }
 
 /** What is missing first; how the others are met is in the rows themselves. */
-export function requirementTables(): string {
+export function asvsTables(): string {
   const rows = readAsvsRows();
   const of = (status: string): AsvsRow[] => rows.filter((row) => row.status === status);
   const tableFor = (status: string): string =>
-    tableOf(
+    markdownTable(
       ['id', 'what is missing'],
       of(status).map(({ id, note }) => [id, note]),
     );

@@ -1,4 +1,4 @@
-import { PATIENCE_HELP, PERSON_HELP, PERSON_USAGE, phrCommandLine } from '#cli';
+import { RETRY_HELP, PERSON_HELP, PERSON_USAGE, phrCommandLine } from '#cli';
 
 /** What most commands say of an option that they all have. */
 const JSON_HELP = /^ +--json +(?:the|its|one) .*(?:as|of) (?:one line of )?JSON.*$/m;
@@ -10,14 +10,14 @@ const CONFIG_HELP = /^ +--config <file> +the node's configuration$/m;
 const OPTIONAL = / \[--[^\]]*\](?:\.{3})?/g;
 
 /** The help of every command of `phr`, with what many of them share said once. */
-export function commandTexts(): string {
+export function commandReference(): string {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node is started here')));
-  const shared = `## Who you are\n\nCommands with \`<person>\` in their usage act for a person and take these options; those that have much to do also take the last one.\n\n${blockOf(`${PERSON_HELP}${PATIENCE_HELP}`)}`;
+  const shared = `## Who you are\n\nCommands with \`<person>\` in their usage act for a person and take these options; those that have much to do also take the last one.\n\n${blockOf(`${PERSON_HELP}${RETRY_HELP}`)}`;
   return [
     shared,
     ...commands.map(({ name, usage, help }) => {
       const words = `phr ${name} ${usage.replace(PERSON_USAGE, '<person>')}`.replaceAll(OPTIONAL, '');
-      const said = [PERSON_HELP, PATIENCE_HELP, JSON_HELP, CONFIG_HELP];
+      const said = [PERSON_HELP, RETRY_HELP, JSON_HELP, CONFIG_HELP];
       const text = said.reduce<string>(
         (rest, one) => rest.replace(one, ''),
         help.replace(PERSON_USAGE, '<person>'),

@@ -1,6 +1,6 @@
-import { ERROR_ROOMS } from '#cli';
+import { ERROR_GROUPS } from '#cli';
 import { API_ERROR_CODES, ERROR_TEXTS } from '#node/services';
-import { cellOf, tableOf } from './markdown.ts';
+import { markdownCell, markdownTable } from './markdown.ts';
 
 /** Parts inside the program, whose codes people see only beside another one: `phr explain` has them. */
 const INNER: ReadonlySet<string> = new Set([
@@ -21,15 +21,15 @@ export function errorTables(): string {
   const api = Object.entries(ERROR_TEXTS).map(([code, { status, message, safe, action }]) => [
     `\`${code}\``,
     String(status),
-    ...[message, safe, action].map(cellOf),
+    ...[message, safe, action].map(markdownCell),
   ]);
   return [
-    `## API\n\n${tableOf(['code', 'status', 'what happened', 'what is safe', 'what to do'], api)}`,
-    ...ERROR_ROOMS.filter(({ name }) => !INNER.has(name)).map(({ name, about, safe, texts }) => {
+    `## API\n\n${markdownTable(['code', 'status', 'what happened', 'what is safe', 'what to do'], api)}`,
+    ...ERROR_GROUPS.filter(({ name }) => !INNER.has(name)).map(({ name, about, safe, texts }) => {
       const rows = Object.entries(texts)
         .filter(([code]) => !said.has(code) && said.add(code))
-        .map(([code, text]) => [`\`${code}\``, ...text.map(cellOf)]);
-      return `## ${name}\n\n${about} ${safe}\n\n${tableOf(['code', 'what happened', 'what to do'], rows)}`;
+        .map(([code, text]) => [`\`${code}\``, ...text.map(markdownCell)]);
+      return `## ${name}\n\n${about} ${safe}\n\n${markdownTable(['code', 'what happened', 'what to do'], rows)}`;
     }),
   ].join('\n\n');
 }

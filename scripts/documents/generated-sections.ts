@@ -1,29 +1,29 @@
 import { errorTables } from './error-tables.ts';
-import { commandTexts } from './command-reference.ts';
+import { commandReference } from './command-reference.ts';
 import { sessionTable, sizeTable } from './limit-tables.ts';
-import { requirementTables } from './asvs-tables.ts';
+import { asvsTables } from './asvs-tables.ts';
 import { routeTable } from './route-table.ts';
 import { settingTable } from './setting-table.ts';
 
 /** The parts of documents that are made from the code, each between marks with its name. */
-const REFERENCES: Readonly<Record<string, Readonly<Record<string, () => string>>>> = {
+const GENERATED_SECTIONS: Readonly<Record<string, Readonly<Record<string, () => string>>>> = {
   'docs/API.md': { routes: routeTable },
-  'docs/ASVS.md': { requirements: requirementTables },
-  'docs/CLI.md': { commands: commandTexts },
+  'docs/ASVS.md': { requirements: asvsTables },
+  'docs/CLI.md': { commands: commandReference },
   'docs/ERRORS.md': { codes: errorTables },
   'docs/INSTALL.md': { configuration: settingTable },
   'docs/OPERATING.md': { sessions: sessionTable, sizes: sizeTable },
 };
-export const DOCUMENTS_WITH_REFERENCES = Object.keys(REFERENCES);
+export const GENERATED_DOCUMENTS = Object.keys(GENERATED_SECTIONS);
 
 /**
  * A document with its references made anew; the text around them stays.
  *
  * @throws Error when a mark is missing
  */
-export function withReferences(document: string, markdown: string): string {
+export function withGeneratedSections(document: string, markdown: string): string {
   let text = markdown;
-  for (const [name, make] of Object.entries(REFERENCES[document] ?? {})) {
+  for (const [name, make] of Object.entries(GENERATED_SECTIONS[document] ?? {})) {
     const begin = `<!-- made from the code: ${name} -->\n`;
     const end = '\n<!-- end -->';
     const from = text.indexOf(begin);

@@ -1,15 +1,15 @@
 /** The tables of limits in docs/OPERATING.md, with the values that the code enforces. */
 import { FILE_BYTES_MAX, JSON_BODY_BYTES_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
 import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#client/clinical';
-import { UNFINISHED_BYTES_MAX, UNFINISHED_KEPT_MS } from '#node/runtime';
+import { PENDING_UPLOAD_BYTES_MAX, PENDING_UPLOAD_TTL_MS } from '#node/runtime';
 import { DISK_RESERVE_BYTES } from '#storage';
 import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphrase-quality.ts';
-import { SHOWN_BYTES_MAX } from '../../dashboard/app/worker/record/write-records.ts';
+import { INLINE_DOCUMENT_BYTES_MAX } from '../../dashboard/app/worker/record/write-records.ts';
 import { DEFAULT_LIMITS as LIMITS } from '../../dashboard/options.ts';
 import { CHALLENGE_LIFETIME_MS } from '../../dashboard/security/challenges.ts';
 import { PASSPHRASE_POOLS, PASSPHRASE_SHARES } from '../../dashboard/security/passphrase-budget.ts';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../dashboard/security/sessions.ts';
-import { tableOf } from './markdown.ts';
+import { markdownTable } from './markdown.ts';
 
 const seconds = (ms: number): string => `${ms / 1000} seconds`;
 const minutes = (ms: number): string => `${ms / 60_000} minutes`;
@@ -42,7 +42,7 @@ const PASSPHRASE_ROWS = (
 ).map(([who, limit, why]) => [`passphrase checks ${who}`, hourlyRate(limit), why]);
 
 export function sessionTable(): string {
-  return tableOf(
+  return markdownTable(
     ['limit', 'value', 'why'],
     [
       [
@@ -77,12 +77,12 @@ export function sessionTable(): string {
 }
 
 export function sizeTable(): string {
-  return tableOf(
+  return markdownTable(
     ['limit', 'value', 'notes'],
     [
       [
         'a document shown in the page',
-        `${SHOWN_BYTES_MAX / 1e6} MB`,
+        `${INLINE_DOCUMENT_BYTES_MAX / 1e6} MB`,
         'PDF, PNG, JPEG or plain text; encrypted in the browser and never opened by a node',
       ],
       [
@@ -92,8 +92,8 @@ export function sizeTable(): string {
       ],
       [
         'unfinished uploads per person',
-        mebibytes(UNFINISHED_BYTES_MAX),
-        `507 beyond this; blocks that belong to no committed record are deleted after ${hours(UNFINISHED_KEPT_MS)}, unless the node signed a receipt for them`,
+        mebibytes(PENDING_UPLOAD_BYTES_MAX),
+        `507 beyond this; blocks that belong to no committed record are deleted after ${hours(PENDING_UPLOAD_TTL_MS)}, unless the node signed a receipt for them`,
       ],
       [
         'free disk space kept in reserve',

@@ -1,8 +1,8 @@
 /** `npm run documents`: writes the references of the documents, after a change of what they are made from. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { DOCUMENTS_WITH_REFERENCES, withReferences } from './generated-sections.ts';
+import { GENERATED_DOCUMENTS, withGeneratedSections } from './generated-sections.ts';
 
-for (const document of DOCUMENTS_WITH_REFERENCES) {
+for (const document of GENERATED_DOCUMENTS) {
   const file = new URL(`../../${document}`, import.meta.url);
-  writeFileSync(file, withReferences(document, readFileSync(file, 'utf8')));
+  writeFileSync(file, withGeneratedSections(document, readFileSync(file, 'utf8')));
 }

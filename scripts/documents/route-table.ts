@@ -1,6 +1,6 @@
-import { ROUTE_TEXTS } from '#dashboard';
+import { ROUTE_SUMMARIES } from '#dashboard';
 import { ROUTES } from '#client/sdk';
-import { cellOf, tableOf } from './markdown.ts';
+import { markdownCell, markdownTable } from './markdown.ts';
 
 const ACCESS: Readonly<Record<(typeof ROUTES)[number]['access'], string>> = {
   public: 'anybody',
@@ -11,12 +11,12 @@ const ACCESS: Readonly<Record<(typeof ROUTES)[number]['access'], string>> = {
 };
 
 export function routeTable(): string {
-  return tableOf(
+  return markdownTable(
     ['route', 'who', 'what it does'],
     ROUTES.map(({ method, path, access }) => [
       `\`${method} ${path}\``,
       ACCESS[access],
-      cellOf(ROUTE_TEXTS[`${method} ${path}` as keyof typeof ROUTE_TEXTS]),
+      markdownCell(ROUTE_SUMMARIES[`${method} ${path}` as keyof typeof ROUTE_SUMMARIES]),
     ]),
   );
 }

@@ -1,11 +1,11 @@
-import { configSchema, settingsOf } from '#node/config';
-import { tableOf } from './markdown.ts';
+import { configSchema, listSettings } from '#node/config';
+import { markdownTable } from './markdown.ts';
 
 /** Every field of a node's configuration, with its variable and its default. */
 export function settingTable(): string {
-  return tableOf(
+  return markdownTable(
     ['field', 'variable', 'default', 'what it is'],
-    settingsOf(configSchema).map(({ name, variable, default: otherwise, description }) => [
+    listSettings(configSchema).map(({ name, variable, default: otherwise, description }) => [
       `\`${name}\``,
       `\`${variable}\``,
       otherwise === undefined ? '' : `\`${JSON.stringify(otherwise)}\``,

@@ -1,26 +1,26 @@
 /** One run of a test file with no mutant: which mutants each test reaches, and what it takes. Every test must pass. */
-import { load, NOT_MEASURED, runTest, type Measured } from './run-test.ts';
+import { loadTestFile, NOT_MEASURED, runTest, type TestCost } from './run-test.ts';
 import { state } from './mutant-switch.ts';
 
-export interface TestFacts extends Measured {
+export interface TestBaseline extends TestCost {
   readonly name: string;
   /** Mutants reached by the test itself. */
   readonly reached: readonly number[];
 }
 
-export interface FileFacts {
+export interface FileBaseline {
   readonly file: string;
-  readonly load: Measured;
+  readonly load: TestCost;
   /** Mutants reached while the file loads: module-level values and fixtures. */
   readonly reached: readonly number[];
-  readonly tests: readonly TestFacts[];
+  readonly tests: readonly TestBaseline[];
 }
 
 /** Asks what `action` reaches and how long it takes. */
 async function measure(
   what: string,
   action: () => Promise<unknown>,
-): Promise<Measured & { reached: readonly number[] }> {
+): Promise<TestCost & { reached: readonly number[] }> {
   state.reached = new Set();
   const before = process.cpuUsage();
   const failure = await action();
@@ -29,16 +29,16 @@ async function measure(
   return { reached: [...state.reached], turns: state.turns, ms: Math.ceil((user + system) / 1000) };
 }
 
-export async function factsOf(file: string): Promise<FileFacts> {
+export async function measureBaseline(file: string): Promise<FileBaseline> {
   state.active = 0;
   state.isRecording = true;
-  let tests: Awaited<ReturnType<typeof load>>['tests'] = [];
+  let tests: Awaited<ReturnType<typeof loadTestFile>>['tests'] = [];
   const { reached, ...loading } = await measure(file, async () => {
-    const loaded = await load(file, NOT_MEASURED);
+    const loaded = await loadTestFile(file, NOT_MEASURED);
     tests = loaded.tests;
     return loaded.failure;
   });
-  const measured: TestFacts[] = [];
+  const measured: TestBaseline[] = [];
   for (const test of tests) {
     const fact = await measure(`${file} "${test.name}"`, () => runTest(file, test, NOT_MEASURED));
     measured.push({ name: test.name, ...fact });

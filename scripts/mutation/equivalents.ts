@@ -1,7 +1,7 @@
 /** Mutants that no test can tell from the code as written: listed with a reason, and checked to be there still. */
 import { z } from 'zod';
 import type { Mutant } from './instrument.ts';
-import { read } from './sources.ts';
+import { readSource } from './sources.ts';
 
 const PATH = 'scripts/mutation/equivalents.json';
 
@@ -27,7 +27,7 @@ export function classifyEquivalents(mutants: readonly Mutant[]): {
 } {
   const equivalents = new Map<number, string>();
   const faults: string[] = [];
-  for (const entry of ENTRIES.parse(JSON.parse(read(PATH)))) {
+  for (const entry of ENTRIES.parse(JSON.parse(readSource(PATH)))) {
     for (const written of entry.mutants) {
       const found = mutants.filter(
         (mutant) => mutant.file === entry.file && mutant.lineText === entry.line && matches(mutant, written),

@@ -3,8 +3,8 @@
  * they carry no claim, codes do), what a `catch` without a binding swallows, and defaults that only the type checker
  * asks for. Every other mutant that no test can tell apart is listed with a reason in `equivalents.json`.
  */
-import type { Place } from './operators.ts';
-import { childOf, listOf, textOf, type SyntaxNode } from './syntax-tree.ts';
+import type { MutationSite } from './operators.ts';
+import { childField, listField, textField, type SyntaxNode } from './syntax-tree.ts';
 
 const NAME_FIELDS: Readonly<Record<string, readonly string[]>> = {
   Property: ['key'],
@@ -16,7 +16,7 @@ const NAME_FIELDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Names of properties and of modules; the callee of a call is mutated with its call. */
-export function isName({ node, field, ancestors }: Place): boolean {
+export function isName({ node, field, ancestors }: MutationSite): boolean {
   const parent = ancestors[0]?.node;
   if (parent === undefined) return false;
   if (parent.type === 'CallExpression' && field === 'callee' && node.type === 'MemberExpression') return true;
@@ -26,7 +26,7 @@ export function isName({ node, field, ancestors }: Place): boolean {
   return !isComputed && (NAME_FIELDS[parent.type] ?? []).includes(field);
 }
 
-function isInChain(ancestors: readonly Place[]): boolean {
+function isInChain(ancestors: readonly MutationSite[]): boolean {
   for (const { node } of ancestors) {
     if (node.type === 'ChainExpression') return true;
     if (!['MemberExpression', 'CallExpression'].includes(node.type)) return false;
@@ -35,7 +35,7 @@ function isInChain(ancestors: readonly Place[]): boolean {
 }
 
 /** The left of an assignment or a pattern is a place, not a value; an index in it is a value again. */
-export function isInAssignmentTarget({ node, field, ancestors }: Place): boolean {
+export function isInAssignmentTarget({ node, field, ancestors }: MutationSite): boolean {
   const parent = ancestors[0]?.node;
   if (parent === undefined) return false;
   if (parent.type === 'AssignmentExpression' && field === 'left') return true;
@@ -44,12 +44,12 @@ export function isInAssignmentTarget({ node, field, ancestors }: Place): boolean
 }
 
 /** `new CryptoError(code, text)`, `new RangeError(text)`, and the field names that shape checks put in their texts. */
-export function isErrorText({ node, ancestors }: Place, source: string): boolean {
+export function isErrorText({ node, ancestors }: MutationSite, source: string): boolean {
   const [parent, grandparent] = ancestors.map((place) => place.node);
   const isText = node.type === 'TemplateLiteral' || typeof node['value'] === 'string';
   if (!isText || parent === undefined) return false;
-  const at = listOf(parent, 'arguments').indexOf(node);
-  const callee = childOf(parent, 'callee');
+  const at = listField(parent, 'arguments').indexOf(node);
+  const callee = childField(parent, 'callee');
   const name = callee === undefined ? '' : source.slice(callee.start, callee.end);
   if (name === 'CryptoError') return at === 1;
   if (['RangeError', 'FetchFailure'].includes(name)) return true;
@@ -58,11 +58,11 @@ export function isErrorText({ node, ancestors }: Place, source: string): boolean
   // `expectLink(value, field, codec)`; all others name the field last.
   return name === 'expectLink'
     ? at === 1
-    : at === listOf(parent, 'arguments').length - 1 && grandparent !== undefined;
+    : at === listField(parent, 'arguments').length - 1 && grandparent !== undefined;
 }
 
 /** Inside a `throw` whose error a `catch` without a binding swallows: what it says is seen by nobody. */
-export function isUnobservable({ node, ancestors }: Place): boolean {
+export function isUnobservable({ node, ancestors }: MutationSite): boolean {
   if (node.type === 'ThrowStatement') return false;
   const at = ancestors.findIndex((place) => place.node.type === 'ThrowStatement');
   if (at < 0) return false;
@@ -70,21 +70,21 @@ export function isUnobservable({ node, ancestors }: Place): boolean {
     if (/Function/.test(around.type) && !isCalledInPlace(ancestors, around)) return false;
     const outer = ancestors.find((place) => place.node === around)?.ancestors[0]?.node;
     if (outer?.type !== 'TryStatement' || field !== 'block') continue;
-    const handler = childOf(outer, 'handler');
-    return handler !== undefined && childOf(handler, 'param') === undefined;
+    const handler = childField(outer, 'handler');
+    return handler !== undefined && childField(handler, 'param') === undefined;
   }
   return false;
 }
 
 /** An arrow handed to `map`, `some` and the like runs where it stands. */
-function isCalledInPlace(ancestors: readonly Place[], fn: SyntaxNode): boolean {
+function isCalledInPlace(ancestors: readonly MutationSite[], fn: SyntaxNode): boolean {
   const call = ancestors.find((place) => place.node === fn)?.ancestors[0]?.node;
-  const method = textOf(childOf(childOf(call ?? fn, 'callee') ?? fn, 'property'), 'name');
+  const method = textField(childField(childField(call ?? fn, 'callee') ?? fn, 'property'), 'name');
   return call?.type === 'CallExpression' && ['map', 'flatMap', 'some', 'every', 'find'].includes(method);
 }
 
 /** `list[i] ?? 0` where i is in range: `noUncheckedIndexedAccess` wants the default, nothing reaches it. */
-export function isUnreachableDefault({ node, field, ancestors }: Place): boolean {
+export function isUnreachableDefault({ node, field, ancestors }: MutationSite): boolean {
   const inDefault = [{ node, field }, ...ancestors].findIndex(
     (place, i) => place.field === 'right' && isDefaulted(ancestors[i]?.node),
   );
@@ -93,18 +93,19 @@ export function isUnreachableDefault({ node, field, ancestors }: Place): boolean
 }
 
 function isDefaulted(node: SyntaxNode | undefined): boolean {
-  if (node?.type === 'AssignmentPattern') return childOf(node, 'right')?.['value'] === 0;
-  if (node?.type !== 'LogicalExpression' || textOf(node, 'operator') !== '??') return false;
-  const right = childOf(node, 'right');
+  if (node?.type === 'AssignmentPattern') return childField(node, 'right')?.['value'] === 0;
+  if (node?.type !== 'LogicalExpression' || textField(node, 'operator') !== '??') return false;
+  const right = childField(node, 'right');
   const isEmpty =
     right !== undefined && ['Literal', 'NewExpression', 'ObjectExpression'].includes(right.type);
-  return isEmpty && isIndexed(childOf(node, 'left'));
+  return isEmpty && isIndexed(childField(node, 'left'));
 }
 
 /** `list[i]`, `list[31]`, `list[i]?.id`; not `list[0]?.id`, which asks whether the list is empty. */
 function isIndexed(node: SyntaxNode | undefined): boolean {
   if (node?.type === 'MemberExpression') return node['computed'] === true;
-  let inner = node?.type === 'ChainExpression' ? childOf(node, 'expression') : undefined;
-  while (inner?.type === 'MemberExpression' && inner['computed'] !== true) inner = childOf(inner, 'object');
-  return inner?.['computed'] === true && childOf(inner, 'property')?.type === 'Identifier';
+  let inner = node?.type === 'ChainExpression' ? childField(node, 'expression') : undefined;
+  while (inner?.type === 'MemberExpression' && inner['computed'] !== true)
+    inner = childField(inner, 'object');
+  return inner?.['computed'] === true && childField(inner, 'property')?.type === 'Identifier';
 }

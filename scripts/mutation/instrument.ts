@@ -1,6 +1,6 @@
 /** Puts all mutants of one file behind one number: the text of the file with a switch at every mutated place. */
-import { alternativesOf, type Alternative, type Place } from './operators.ts';
-import { childrenOf, type SyntaxNode } from './syntax-tree.ts';
+import { alternativesOf, type Alternative, type MutationSite } from './operators.ts';
+import { childNodes, type SyntaxNode } from './syntax-tree.ts';
 
 export interface Mutant {
   /** 1, 2, ... over all files in order. */
@@ -40,7 +40,7 @@ class Instrumenter {
     this.#firstId = firstId;
   }
 
-  render(place: Place): string {
+  render(place: MutationSite): string {
     const { node } = place;
     const alternatives = alternativesOf(place, this.#source);
     const inner = this.#withChildren(place);
@@ -68,11 +68,11 @@ class Instrumenter {
   }
 
   /** The text of the node with its children rendered, and a count of turns at the start of every loop's body. */
-  #withChildren(place: Place): string {
+  #withChildren(place: MutationSite): string {
     const { node } = place;
     let text = '';
     let at = node.start;
-    for (const { field, child } of childrenOf(node)) {
+    for (const { field, child } of childNodes(node)) {
       // Shorthand properties hold one node twice.
       if (child.start < at) continue;
       const rendered = this.render({ node: child, field, ancestors: [place, ...place.ancestors] });

@@ -3,12 +3,12 @@
  * in fixtures or in a value of a module, those that may notice that. Asking fewer can let a mutant survive that a full
  * run would kill; it can never kill one.
  */
-import type { FileFacts, TestFacts } from './baseline.ts';
+import type { FileBaseline, TestBaseline } from './baseline.ts';
 import type { Mutant } from './instrument.ts';
 import { state } from './mutant-switch.ts';
-import { load, runTest, type Loaded } from './run-test.ts';
+import { loadTestFile, runTest, type LoadedTestFile } from './run-test.ts';
 
-export type Verdict =
+export type MutantVerdict =
   | { readonly kind: 'killed' | 'endless'; readonly by: string }
   | { readonly kind: 'survived' }
   /** No test runs the place at all. */
@@ -21,7 +21,7 @@ export type Importers = ReadonlyMap<string, readonly string[]>;
 const QUICK_MS_MAX = 100;
 
 interface Question {
-  readonly facts: FileFacts;
+  readonly facts: FileBaseline;
   /** Indices of the tests to run, the ones that reach the mutant first. */
   readonly tests: readonly number[];
   /** The file runs the mutant while it loads, so it has to load under it. */
@@ -34,16 +34,16 @@ interface Record {
 }
 
 export class Judge {
-  readonly #facts: readonly FileFacts[];
-  readonly #reached: ReadonlyMap<FileFacts | TestFacts, ReadonlySet<number>>;
+  readonly #facts: readonly FileBaseline[];
+  readonly #reached: ReadonlyMap<FileBaseline | TestBaseline, ReadonlySet<number>>;
   /** By source file: the ids of its mutants, and with those of the files that import it. */
   readonly #neighbours: ReadonlyMap<string, { own: ReadonlySet<number>; importing: ReadonlySet<number> }>;
   /** Test files as they loaded with no mutant, for mutants that loading does not reach. */
-  readonly #loaded = new Map<string, Loaded>();
+  readonly #loaded = new Map<string, LoadedTestFile>();
   /** How often a test file killed when it was asked, over all and by source file: who kills most is asked first. */
   readonly #records = new Map<string, Record>();
 
-  constructor(facts: readonly FileFacts[], mutants: readonly Mutant[], importers: Importers) {
+  constructor(facts: readonly FileBaseline[], mutants: readonly Mutant[], importers: Importers) {
     this.#facts = facts;
     const both = facts.flatMap((file) => [file, ...file.tests]);
     this.#reached = new Map(both.map((one) => [one, new Set(one.reached)]));
@@ -57,7 +57,7 @@ export class Judge {
     );
   }
 
-  async judge(mutant: Mutant): Promise<Verdict> {
+  async judge(mutant: Mutant): Promise<MutantVerdict> {
     const reaching = this.#facts.filter((file) =>
       [file, ...file.tests].some((one) => this.#reaches(one, mutant)),
     );
@@ -79,11 +79,11 @@ export class Judge {
     }
   }
 
-  #reaches(one: FileFacts | TestFacts, { id }: Mutant): boolean {
+  #reaches(one: FileBaseline | TestBaseline, { id }: Mutant): boolean {
     return this.#reached.get(one)?.has(id) === true;
   }
 
-  #recordsOf({ file: source }: Mutant, { file }: FileFacts): readonly [all: Record, own: Record] {
+  #recordsOf({ file: source }: Mutant, { file }: FileBaseline): readonly [all: Record, own: Record] {
     const [all, own] = [file, `${source} ${file}`].map((key) => {
       const record = this.#records.get(key) ?? { asked: 0, killed: 0 };
       this.#records.set(key, record);
@@ -93,11 +93,11 @@ export class Judge {
     return [all, own];
   }
 
-  #questions(mutant: Mutant, reaching: readonly FileFacts[], isQuick: boolean): readonly Question[] {
+  #questions(mutant: Mutant, reaching: readonly FileBaseline[], isQuick: boolean): readonly Question[] {
     // A value of the module, which no test runs again: whoever reads it may notice.
     const isValue = reaching.every(({ tests }) => !tests.some((test) => this.#reaches(test, mutant)));
     const near = this.#neighbours.get(mutant.file)?.[isQuick ? 'importing' : 'own'] ?? new Set();
-    const isConcerned = (isLoaded: boolean, test: TestFacts): boolean =>
+    const isConcerned = (isLoaded: boolean, test: TestBaseline): boolean =>
       this.#reaches(test, mutant) ||
       (isLoaded && isValue && isQuick) ||
       (isLoaded && (isValue || isQuick) && test.reached.some((id) => near.has(id)));
@@ -114,22 +114,22 @@ export class Judge {
       .toSorted((a, b) => b.rank - a.rank);
   }
 
-  #order(mutant: Mutant, a: TestFacts, b: TestFacts): number {
+  #order(mutant: Mutant, a: TestBaseline, b: TestBaseline): number {
     return Number(this.#reaches(b, mutant)) - Number(this.#reaches(a, mutant)) || a.ms - b.ms;
   }
 
   /** Expected kills a millisecond. */
-  #rank(mutant: Mutant, facts: FileFacts, tests: readonly number[], isLoaded: boolean): number {
+  #rank(mutant: Mutant, facts: FileBaseline, tests: readonly number[], isLoaded: boolean): number {
     const [all, own] = this.#recordsOf(mutant, facts);
     const chance = (all.killed + 4 * own.killed + 1) / (all.asked + 4 * own.asked + 2);
     const ms = tests.reduce((sum, index) => sum + (facts.tests[index]?.ms ?? 0), 5);
     return chance / (ms + (isLoaded ? facts.load.ms : 0));
   }
 
-  async #ask(mutant: Mutant, { facts, tests, isLoaded }: Question): Promise<Verdict | undefined> {
+  async #ask(mutant: Mutant, { facts, tests, isLoaded }: Question): Promise<MutantVerdict | undefined> {
     const { file } = facts;
     state.active = isLoaded ? mutant.id : 0;
-    const loaded = (isLoaded ? undefined : this.#loaded.get(file)) ?? (await load(file, facts.load));
+    const loaded = (isLoaded ? undefined : this.#loaded.get(file)) ?? (await loadTestFile(file, facts.load));
     if (loaded.failure !== undefined) return verdictOf(file);
     if (!isLoaded) this.#loaded.set(file, loaded);
     for (const index of tests) {
@@ -148,13 +148,18 @@ export class Judge {
    * The file was not loaded for this mutant alone, so the test must pass again without it; when it does not, something
    * was left behind, and the question is put once more to a file that loaded afresh.
    */
-  async #isItsDoing(mutant: Mutant, facts: FileFacts, loaded: Loaded, index: number): Promise<boolean> {
+  async #isItsDoing(
+    mutant: Mutant,
+    facts: FileBaseline,
+    loaded: LoadedTestFile,
+    index: number,
+  ): Promise<boolean> {
     const { file } = facts;
     const [usual, test] = [facts.tests[index], loaded.tests[index]];
     if (usual === undefined || test === undefined) return true;
     state.active = 0;
     if ((await runTest(file, test, usual)) === undefined) return true;
-    const fresh = await load(file, facts.load);
+    const fresh = await loadTestFile(file, facts.load);
     this.#loaded.set(file, fresh);
     state.active = mutant.id;
     const again = fresh.tests[index];
@@ -165,6 +170,6 @@ export class Judge {
   }
 }
 
-function verdictOf(by: string): Verdict {
+function verdictOf(by: string): MutantVerdict {
   return { kind: state.hasHungUp ? 'endless' : 'killed', by };
 }

@@ -13,8 +13,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { importAfresh, installHooks, keepGeneration } from './module-hooks.ts';
-import { read, roomFiles, ROOT, stripped, testFiles } from './sources.ts';
-import { load, NOT_MEASURED, runTest } from './run-test.ts';
+import { readSource, sourceFiles, ROOT, stripTypes, testFiles } from './sources.ts';
+import { loadTestFile, NOT_MEASURED, runTest } from './run-test.ts';
 
 interface Block {
   readonly startOffset: number;
@@ -71,7 +71,7 @@ function slowness(file: string): number {
 /** Until `isEnough` says so, which is asked after every test. */
 async function runTests(file: string, isEnough: () => Promise<boolean>): Promise<boolean> {
   const before = process.cpuUsage();
-  const { tests, failure } = await load(file, NOT_MEASURED);
+  const { tests, failure } = await loadTestFile(file, NOT_MEASURED);
   if (failure !== undefined) throw new Error(`${file} does not load`, { cause: failure });
   for (const test of tests) {
     const failed = await runTest(file, test, NOT_MEASURED);
@@ -86,7 +86,7 @@ async function runTests(file: string, isEnough: () => Promise<boolean>): Promise
 /** What ran of every file of the room so far, by its offsets. */
 class Coverage {
   readonly #session = new Session();
-  readonly #sources = new Map(roomFiles().map((file) => [file, stripped(read(file))]));
+  readonly #sources = new Map(sourceFiles().map((file) => [file, stripTypes(readSource(file))]));
   readonly #ran = new Map([...this.#sources].map(([file, { length }]) => [file, new Uint8Array(length)]));
 
   async start(): Promise<void> {
@@ -116,7 +116,7 @@ class Coverage {
 
 /** What is compiled before the profiler starts gets no counters, which make Argon2 and the curves many times slower. */
 async function compileLibraries(): Promise<void> {
-  const names = roomFiles().flatMap((file) => read(file).match(/(?<=')@noble\/[^']+/g) ?? []);
+  const names = sourceFiles().flatMap((file) => readSource(file).match(/(?<=')@noble\/[^']+/g) ?? []);
   setFlagsFromString('--no-lazy');
   setFlagsFromString('--no-flush-bytecode');
   for (const name of new Set(names)) await import(name);
@@ -130,7 +130,7 @@ async function main(isLinesAlone: boolean, only: string): Promise<void> {
   const coverage = new Coverage();
   await coverage.start();
   // Files of types alone have no lines, but every file is loaded, so that an unused one is seen.
-  for (const file of roomFiles()) await importAfresh(file);
+  for (const file of sourceFiles()) await importAfresh(file);
   const files = testFiles().filter((file) => file.includes(only));
   for (const file of files.toSorted((a, b) => slowness(a) - slowness(b))) {
     const isEnough = async (): Promise<boolean> => {

@@ -19,9 +19,9 @@ import { inspect, parseArgs } from 'node:util';
 import { classifyEquivalents } from './equivalents.ts';
 import type { Mutant } from './instrument.ts';
 import { printReport } from './report.ts';
-import { instrumentRoom } from './sources.ts';
+import { instrumentPackage } from './sources.ts';
 import { forgetVerdicts, Verdicts } from './verdicts.ts';
-import { GROWN_EXIT_CODE, work } from './worker.ts';
+import { MEMORY_LIMIT_EXIT_CODE, runMutationWorker } from './worker.ts';
 
 /** A mutant that blocks the whole process is stopped from outside after this. */
 const SILENCE_MS_MAX = 120_000;
@@ -72,7 +72,7 @@ async function judgeAll(all: readonly Mutant[], chosen: readonly Mutant[]): Prom
     const silent = all.find(({ id }) => id === silentAt);
     if (silent !== undefined)
       new Verdicts(all).add(silent, { kind: 'endless', by: 'the process fell silent' });
-    else if (code !== GROWN_EXIT_CODE) {
+    else if (code !== MEMORY_LIMIT_EXIT_CODE) {
       if (code !== 0) throw new Error(`the worker ended with ${code}`);
       return;
     }
@@ -93,7 +93,7 @@ async function main(): Promise<void> {
     },
   });
   if (values.fresh) forgetVerdicts();
-  const { mutants } = instrumentRoom();
+  const { mutants } = instrumentPackage();
   const { equivalents, faults } = classifyEquivalents(mutants);
   if (faults.length > 0) throw new Error(`equivalents.json: ${faults.join('; ')}`);
   const isAsked = (file: string): boolean =>
@@ -111,7 +111,7 @@ async function main(): Promise<void> {
 if (process.argv[2] === '--work') {
   process.once('message', ({ ids }: { ids: readonly number[] }) => {
     // The worker hears no rejection, so that a mutant's is no verdict; its own must end it.
-    work(ids).catch((error: unknown) => {
+    runMutationWorker(ids).catch((error: unknown) => {
       process.stderr.write(`${inspect(error)}\n`);
       process.exit(1);
     });

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { ROOT, stripped } from './sources.ts';
+import { ROOT, stripTypes } from './sources.ts';
 
 const TEST_INTERFACE = new URL('test-interface.ts', import.meta.url).href;
 const HERE = new URL('.', import.meta.url).href;
@@ -36,7 +36,7 @@ export function installHooks(sources: ReadonlyMap<string, string>): void {
       if (!url.includes('?generation=') || !address.endsWith('.ts')) return next(url, context);
       const path = fileURLToPath(address);
       const file = relative(ROOT, path).replaceAll('\\', '/');
-      const source = sources.get(file) ?? withoutTypes.get(file) ?? stripped(readFileSync(path, 'utf8'));
+      const source = sources.get(file) ?? withoutTypes.get(file) ?? stripTypes(readFileSync(path, 'utf8'));
       if (!sources.has(file)) withoutTypes.set(file, source);
       return { format: 'module', source, shortCircuit: true };
     },

@@ -2,7 +2,7 @@
  * What instrumented code asks while it runs: which mutant is active, whether to note what is reached, and whether a
  * loop has turned too often. One number switches every mutant of the room, so nothing is built or restarted.
  */
-export class TurnLimit extends Error {}
+export class IterationLimitError extends Error {}
 
 export const state = {
   /** Number of the active mutant; 0 is the code as written. */
@@ -15,13 +15,13 @@ export const state = {
 };
 
 /** Notes the mutants of one place as reached. */
-export function touch(first: number, count: number): void {
+export function markReached(first: number, count: number): void {
   for (let id = first; id < first + count; id++) state.reached.add(id);
 }
 
 /** Counts one turn of a loop; a mutant that never ends is stopped here, at the same turn every time. */
-export function turn(): void {
+export function countIteration(): void {
   if (++state.turns <= state.turnsMax) return;
   state.hasHungUp = true;
-  throw new TurnLimit('a loop does not end');
+  throw new IterationLimitError('a loop does not end');
 }

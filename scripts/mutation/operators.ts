@@ -9,7 +9,7 @@ import {
   isUnobservable,
   isUnreachableDefault,
 } from './exclusions.ts';
-import { childOf, listOf, textOf, type SyntaxNode } from './syntax-tree.ts';
+import { childField, listField, textField, type SyntaxNode } from './syntax-tree.ts';
 
 export interface Alternative {
   readonly operator: string;
@@ -18,10 +18,10 @@ export interface Alternative {
 }
 
 /** A node and the nodes around it, the nearest first; `field` is where it hangs in the nearest. */
-export interface Place {
+export interface MutationSite {
   readonly node: SyntaxNode;
   readonly field: string;
-  readonly ancestors: readonly Place[];
+  readonly ancestors: readonly MutationSite[];
 }
 
 const BINARY: Readonly<Record<string, { operator: string; others: readonly string[] }>> = {
@@ -81,7 +81,7 @@ const INPUTS_FROM = new Map<string, number>(
 );
 
 /** Every text that may stand in place of this node. */
-export function alternativesOf(place: Place, source: string): readonly Alternative[] {
+export function alternativesOf(place: MutationSite, source: string): readonly Alternative[] {
   const { node } = place;
   if (isInAssignmentTarget(place) || isName(place) || isErrorText(place, source) || isUnobservable(place)) {
     return [];
@@ -95,9 +95,9 @@ export function alternativesOf(place: Place, source: string): readonly Alternati
 }
 
 /** A number that is itself a bound of a cut: the cut's own mutants move it. */
-function isBound({ node, ancestors }: Place): boolean {
-  const callee = childOf(ancestors[0]?.node ?? node, 'callee');
-  const method = textOf(childOf(callee ?? node, 'property'), 'name');
+function isBound({ node, ancestors }: MutationSite): boolean {
+  const callee = childField(ancestors[0]?.node ?? node, 'callee');
+  const method = textField(childField(callee ?? node, 'property'), 'name');
   return node.type === 'Literal' && ['slice', 'subarray'].includes(method);
 }
 
@@ -112,15 +112,15 @@ function byType(node: SyntaxNode, text: TextOf): readonly Alternative[] {
     case 'UnaryExpression':
       return unary(node, text);
     case 'UpdateExpression': {
-      const other = textOf(node, 'operator') === '++' ? '--' : '++';
-      const argument = text(childOf(node, 'argument'));
+      const other = textField(node, 'operator') === '++' ? '--' : '++';
+      const argument = text(childField(node, 'argument'));
       const isPrefix = node['prefix'] === true;
       return [{ operator: 'arithmetic', text: isPrefix ? `${other}${argument}` : `${argument}${other}` }];
     }
     case 'AssignmentExpression': {
-      const other = ASSIGNMENT[textOf(node, 'operator')];
+      const other = ASSIGNMENT[textField(node, 'operator')];
       if (other === undefined) return [];
-      const [left, right] = [text(childOf(node, 'left')), text(childOf(node, 'right'))];
+      const [left, right] = [text(childField(node, 'left')), text(childField(node, 'right'))];
       return [{ operator: 'arithmetic', text: `${left} ${other} ${right}` }];
     }
     case 'Literal':
@@ -130,7 +130,7 @@ function byType(node: SyntaxNode, text: TextOf): readonly Alternative[] {
     case 'ArrayExpression':
       return array(node, text);
     case 'MemberExpression':
-      return text(childOf(node, 'object')) === 'DOMAIN'
+      return text(childField(node, 'object')) === 'DOMAIN'
         ? [{ operator: 'tag', text: `'phr-mesh/v1/mutant'` }]
         : [];
     case 'CallExpression':
@@ -141,7 +141,7 @@ function byType(node: SyntaxNode, text: TextOf): readonly Alternative[] {
     case 'BreakStatement':
     case 'ReturnStatement': {
       // A return that only carries a value is the 'return' operator's; leaving early is removed here.
-      if (node.type === 'ReturnStatement' && childOf(node, 'argument') !== undefined) return [];
+      if (node.type === 'ReturnStatement' && childField(node, 'argument') !== undefined) return [];
       return [{ operator: node.type === 'ThrowStatement' ? 'throw' : 'statement', text: '' }];
     }
     default:
@@ -150,8 +150,8 @@ function byType(node: SyntaxNode, text: TextOf): readonly Alternative[] {
 }
 
 function binary(node: SyntaxNode, text: TextOf): readonly Alternative[] {
-  const rule = BINARY[textOf(node, 'operator')];
-  const [left, right] = [text(childOf(node, 'left')), text(childOf(node, 'right'))];
+  const rule = BINARY[textField(node, 'operator')];
+  const [left, right] = [text(childField(node, 'left')), text(childField(node, 'right'))];
   return (rule?.others ?? []).map((other) => ({
     operator: rule?.operator ?? '',
     text: `(${left}) ${other} (${right})`,
@@ -159,8 +159,8 @@ function binary(node: SyntaxNode, text: TextOf): readonly Alternative[] {
 }
 
 function logical(node: SyntaxNode, text: TextOf): readonly Alternative[] {
-  const operator = textOf(node, 'operator');
-  const [left, right] = [text(childOf(node, 'left')), text(childOf(node, 'right'))];
+  const operator = textField(node, 'operator');
+  const [left, right] = [text(childField(node, 'left')), text(childField(node, 'right'))];
   if (operator === '??') return [left, right].map((side) => ({ operator: 'conditional', text: side }));
   const other = operator === '&&' ? '||' : '&&';
   return [
@@ -171,8 +171,8 @@ function logical(node: SyntaxNode, text: TextOf): readonly Alternative[] {
 }
 
 function unary(node: SyntaxNode, text: TextOf): readonly Alternative[] {
-  const operator = textOf(node, 'operator');
-  const argument = text(childOf(node, 'argument'));
+  const operator = textField(node, 'operator');
+  const argument = text(childField(node, 'argument'));
   if (operator === '!') return [{ operator: 'boolean', text: argument }];
   return operator === '-' ? [{ operator: 'arithmetic', text: argument }] : [];
 }
@@ -206,17 +206,17 @@ function pattern(written: string): readonly Alternative[] {
 }
 
 function array(node: SyntaxNode, text: TextOf): readonly Alternative[] {
-  const elements = listOf(node, 'elements').map(text);
+  const elements = listField(node, 'elements').map(text);
   if (elements.length === 0) return [];
   const without = elements.map((_, skipped) => elements.filter((_element, i) => i !== skipped));
   return [[], ...without].map((left) => ({ operator: 'array', text: `[${left.join(', ')}]` }));
 }
 
 function call(node: SyntaxNode, text: TextOf): readonly Alternative[] {
-  const callee = childOf(node, 'callee');
-  const argumentTexts = listOf(node, 'arguments').map(text);
+  const callee = childField(node, 'callee');
+  const argumentTexts = listField(node, 'arguments').map(text);
   const called = (name: string, list: readonly string[]): string => `${name}(${list.join(', ')})`;
-  const from = INPUTS_FROM.get(textOf(callee, 'name'));
+  const from = INPUTS_FROM.get(textField(callee, 'name'));
   if (from !== undefined) {
     return argumentTexts.flatMap((_, skipped) => {
       const left = argumentTexts.filter((_text, i) => i !== skipped);
@@ -224,8 +224,8 @@ function call(node: SyntaxNode, text: TextOf): readonly Alternative[] {
     });
   }
   if (callee?.type !== 'MemberExpression') return [];
-  const receiver = text(childOf(callee, 'object'));
-  const method = textOf(childOf(callee, 'property'), 'name');
+  const receiver = text(childField(callee, 'object'));
+  const method = textField(childField(callee, 'property'), 'name');
   if (['slice', 'subarray'].includes(method)) return bounds(`${receiver}.${method}`, argumentTexts);
   if (DROPPED_METHODS.includes(method)) return [{ operator: 'method', text: receiver }];
   return (METHODS.get(method) ?? []).map((other) => ({
@@ -244,7 +244,7 @@ function bounds(callee: string, list: readonly string[]): readonly Alternative[]
 }
 
 /** What depends on where the node stands: tests of branches, and what functions give back. */
-function byPosition({ node, field, ancestors }: Place): readonly Alternative[] {
+function byPosition({ node, field, ancestors }: MutationSite): readonly Alternative[] {
   const parent = ancestors[0]?.node;
   if (parent === undefined) return [];
   const decides = ['IfStatement', 'ConditionalExpression', 'WhileStatement', 'ForStatement'];
@@ -263,8 +263,8 @@ function byPosition({ node, field, ancestors }: Place): readonly Alternative[] {
 }
 
 function onlyThrows(branch: SyntaxNode): boolean {
-  if (branch.type !== 'IfStatement' || childOf(branch, 'alternate') !== undefined) return false;
-  const consequent = childOf(branch, 'consequent');
-  const [only, second] = consequent?.type === 'BlockStatement' ? listOf(consequent, 'body') : [consequent];
+  if (branch.type !== 'IfStatement' || childField(branch, 'alternate') !== undefined) return false;
+  const consequent = childField(branch, 'consequent');
+  const [only, second] = consequent?.type === 'BlockStatement' ? listField(consequent, 'body') : [consequent];
   return only?.type === 'ThrowStatement' && second === undefined;
 }

@@ -2,7 +2,7 @@
 import type { Mutant } from './instrument.ts';
 import type { Verdicts } from './verdicts.ts';
 
-export interface Run {
+export interface MutationRun {
   readonly mutants: readonly Mutant[];
   /** How many mutants the chosen ones were taken from. */
   readonly population: number;
@@ -25,7 +25,7 @@ function emptyTally(file: string): Tally {
   return { file, mutants: 0, killed: 0, endless: 0, survived: 0, unreached: 0, equivalent: 0, waiting: 0 };
 }
 
-function tallies({ mutants, equivalents, verdicts }: Run): { files: readonly Tally[]; total: Tally } {
+function tallies({ mutants, equivalents, verdicts }: MutationRun): { files: readonly Tally[]; total: Tally } {
   const byFile = new Map<string, Tally>();
   const total = emptyTally('all');
   for (const mutant of mutants) {
@@ -80,7 +80,7 @@ const HEAD = [
   'score',
 ];
 
-function sentenceOf(run: Run, total: Tally): string {
+function sentenceOf(run: MutationRun, total: Tally): string {
   if (run.mutants.length === run.population && total.waiting === 0) return 'All mutants were judged.';
   if (scoreOf(total) === undefined) return `None of ${run.population} mutants was judged.`;
   const [low, high] = interval(total);
@@ -91,7 +91,7 @@ function sentenceOf(run: Run, total: Tally): string {
 }
 
 /** Prints the table; true when nothing waits and no mutant that is listed as equivalent was killed. */
-export function printReport(run: Run, withSurvivors: boolean): boolean {
+export function printReport(run: MutationRun, withSurvivors: boolean): boolean {
   const { files, total } = tallies(run);
   const rows = [HEAD, ...[...files, total].map(rowOf)];
   const widths = HEAD.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
@@ -113,7 +113,7 @@ function describe({ file, line, operator, original, replacement }: Mutant): stri
   return `${file}:${line} ${operator}: ${short(original)} => ${short(replacement) || '(removed)'}`;
 }
 
-function survivorsOf({ mutants, equivalents, verdicts }: Run): readonly string[] {
+function survivorsOf({ mutants, equivalents, verdicts }: MutationRun): readonly string[] {
   return mutants.flatMap((mutant) => {
     const kind = verdicts.of(mutant)?.kind;
     const isLeft = (kind === 'survived' || kind === 'unreached') && !equivalents.has(mutant.id);

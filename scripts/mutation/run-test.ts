@@ -1,7 +1,7 @@
 /** Runs tests in this process under one mutant, each the same way every time: seeded chance, bounded loops and waits. */
 import { importAfresh } from './module-hooks.ts';
 import { state } from './mutant-switch.ts';
-import { collect, type NotedTest } from './test-interface.ts';
+import { collectTests, type CollectedTest } from './test-interface.ts';
 
 /** Waits that end with nothing are given up after this and many times the processor's time of the test as written. */
 const WAIT_MS_MIN = 20_000;
@@ -29,7 +29,7 @@ function generator(label: string): () => number {
 let draw = generator('start');
 
 /** Puts seeded chance under Web Crypto and `Math.random`. */
-export function seedChance(): void {
+export function seedRandomness(): void {
   const fill = <T extends ArrayBufferView | null>(array: T): T => {
     if (array === null) return array;
     const bytes = new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
@@ -40,16 +40,16 @@ export function seedChance(): void {
   Math.random = () => draw() / 2 ** 32;
 }
 
-export interface Measured {
+export interface TestCost {
   readonly turns: number;
   /** Of the processor: what else the machine does is no part of it. */
   readonly ms: number;
 }
 
-export const NOT_MEASURED: Measured = { turns: Number.POSITIVE_INFINITY, ms: 10_000 };
+export const NOT_MEASURED: TestCost = { turns: Number.POSITIVE_INFINITY, ms: 10_000 };
 
 /** Undefined when all went well, else what went wrong. */
-async function attempt(label: string, usual: Measured, action: () => Promise<void>): Promise<unknown> {
+async function attempt(label: string, usual: TestCost, action: () => Promise<void>): Promise<unknown> {
   draw = generator(label);
   state.turns = 0;
   state.hasHungUp = false;
@@ -73,20 +73,20 @@ async function attempt(label: string, usual: Measured, action: () => Promise<voi
   }
 }
 
-export interface Loaded {
-  readonly tests: readonly NotedTest[];
+export interface LoadedTestFile {
+  readonly tests: readonly CollectedTest[];
   readonly failure: unknown;
 }
 
 /** Loads a test file with the room behind it afresh, under the active mutant. */
-export async function load(file: string, usual: Measured): Promise<Loaded> {
-  let tests: readonly NotedTest[] = [];
+export async function loadTestFile(file: string, usual: TestCost): Promise<LoadedTestFile> {
+  let tests: readonly CollectedTest[] = [];
   const failure = await attempt(file, usual, async () => {
-    tests = await collect(() => importAfresh(file));
+    tests = await collectTests(() => importAfresh(file));
   });
   return { tests, failure };
 }
 
-export async function runTest(file: string, test: NotedTest, usual: Measured): Promise<unknown> {
+export async function runTest(file: string, test: CollectedTest, usual: TestCost): Promise<unknown> {
   return attempt(`${file} ${test.name}`, usual, () => test.run());
 }

@@ -6,10 +6,10 @@ import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseAst } from 'vitest/node';
 import { instrument, type Mutant } from './instrument.ts';
-import { isNode } from './syntax-tree.ts';
+import { isSyntaxNode } from './syntax-tree.ts';
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const ROOM = 'crypto';
+const PACKAGE = 'crypto';
 const SWITCH_URL = new URL('mutant-switch.ts', import.meta.url).href;
 
 /**
@@ -18,7 +18,7 @@ const SWITCH_URL = new URL('mutant-switch.ts', import.meta.url).href;
  * which are not on every machine.
  */
 const TEST_FOLDERS = ['tests/unit/crypto', 'tests/property/crypto', 'tests/vectors/crypto'];
-const NOT_ASKED = [
+const EXCLUDED_TESTS = [
   'tests/unit/crypto/attacks/bit-flips.long.test.ts',
   'tests/unit/crypto/bundle.test.ts',
   'tests/unit/crypto/attacks/fresh-keys.slow.test.ts',
@@ -36,29 +36,29 @@ function filesUnder(folder: string, ending: string): string[] {
     .toSorted();
 }
 
-export function roomFiles(): readonly string[] {
-  return filesUnder(ROOM, '.ts');
+export function sourceFiles(): readonly string[] {
+  return filesUnder(PACKAGE, '.ts');
 }
 
 export function testFiles(): readonly string[] {
   return TEST_FOLDERS.flatMap((folder) => filesUnder(folder, '.test.ts')).filter(
-    (file) => !NOT_ASKED.includes(file),
+    (file) => !EXCLUDED_TESTS.includes(file),
   );
 }
 
-export function read(file: string): string {
+export function readSource(file: string): string {
   return readFileSync(join(ROOT, file), 'utf8');
 }
 
 /** Everything that a verdict depends on: sources, tests, vectors and this tool. 16 hex digits. */
-export function fingerprint(files: readonly string[]): string {
+export function inputsFingerprint(files: readonly string[]): string {
   const hash = createHash('sha256');
-  for (const file of files) hash.update(`${file}\n${read(file)}\n`);
+  for (const file of files) hash.update(`${file}\n${readSource(file)}\n`);
   return hash.digest('hex').slice(0, 16);
 }
 
 /** Files that the tests are made of, helpers and vectors included. */
-export function testMaterial(): readonly string[] {
+export function testInputFiles(): readonly string[] {
   return TEST_FOLDERS.flatMap((folder) => [...filesUnder(folder, '.ts'), ...filesUnder(folder, '.json')]);
 }
 
@@ -66,7 +66,7 @@ export function testMaterial(): readonly string[] {
 export function importersOf(files: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const imports = new Map(
     files.map((file) => {
-      const named = [...read(file).matchAll(/from '(\.[^']+)'/g)].map(([, path]) => path ?? '');
+      const named = [...readSource(file).matchAll(/from '(\.[^']+)'/g)].map(([, path]) => path ?? '');
       return [file, named.map((path) => posix.join(posix.dirname(file), path))] as const;
     }),
   );
@@ -74,25 +74,25 @@ export function importersOf(files: readonly string[]): ReadonlyMap<string, reado
 }
 
 /** JavaScript with every character of the TypeScript at its place. */
-export function stripped(source: string): string {
+export function stripTypes(source: string): string {
   return stripTypeScriptTypes(source, { mode: 'strip' });
 }
 
-export interface InstrumentedRoom {
+export interface InstrumentedPackage {
   readonly mutants: readonly Mutant[];
   /** Instrumented JavaScript by file. */
   readonly sources: ReadonlyMap<string, string>;
 }
 
 /** The whole room with its mutants numbered in the order of files and places. */
-export function instrumentRoom(): InstrumentedRoom {
+export function instrumentPackage(): InstrumentedPackage {
   const mutants: Mutant[] = [];
   const sources = new Map<string, string>();
-  for (const file of roomFiles()) {
-    const original = read(file);
-    const source = stripped(original);
+  for (const file of sourceFiles()) {
+    const original = readSource(file);
+    const source = stripTypes(original);
     const program: unknown = parseAst(source);
-    if (!isNode(program)) throw new TypeError(`${file} has no syntax tree`);
+    if (!isSyntaxNode(program)) throw new TypeError(`${file} has no syntax tree`);
     const init = { file, source, original, firstId: mutants.length + 1 };
     const instrumented = instrument(init, program, SWITCH_URL);
     mutants.push(...instrumented.mutants);

@@ -6,32 +6,32 @@ export interface SyntaxNode {
   readonly [field: string]: unknown;
 }
 
-export function isNode(value: unknown): value is SyntaxNode {
+export function isSyntaxNode(value: unknown): value is SyntaxNode {
   return typeof value === 'object' && value !== null && 'type' in value && typeof value.type === 'string';
 }
 
 /** A child node, when the field holds one. */
-export function childOf(node: SyntaxNode, field: string): SyntaxNode | undefined {
+export function childField(node: SyntaxNode, field: string): SyntaxNode | undefined {
   const value = node[field];
-  return isNode(value) ? value : undefined;
+  return isSyntaxNode(value) ? value : undefined;
 }
 
 /** The nodes of a list field. */
-export function listOf(node: SyntaxNode, field: string): readonly SyntaxNode[] {
+export function listField(node: SyntaxNode, field: string): readonly SyntaxNode[] {
   const value = node[field];
-  return Array.isArray(value) ? value.filter(isNode) : [];
+  return Array.isArray(value) ? value.filter(isSyntaxNode) : [];
 }
 
 /** A text field (operators, names), or the empty text. */
-export function textOf(node: SyntaxNode | undefined, field: string): string {
+export function textField(node: SyntaxNode | undefined, field: string): string {
   const value = node?.[field];
   return typeof value === 'string' ? value : '';
 }
 
 /** All children in the order of the source, each once. */
-export function childrenOf(node: SyntaxNode): readonly { field: string; child: SyntaxNode }[] {
+export function childNodes(node: SyntaxNode): readonly { field: string; child: SyntaxNode }[] {
   const children = Object.entries(node).flatMap(([field, value]) =>
-    (Array.isArray(value) ? value : [value]).filter(isNode).map((child) => ({ field, child })),
+    (Array.isArray(value) ? value : [value]).filter(isSyntaxNode).map((child) => ({ field, child })),
   );
   return children.toSorted((a, b) => a.child.start - b.child.start);
 }

@@ -7,7 +7,7 @@ export { expect, vi } from 'vitest';
 
 type Body = (...parameters: never[]) => unknown;
 
-export interface NotedTest {
+export interface CollectedTest {
   readonly name: string;
   readonly hooks: readonly Hooks[];
   run(): Promise<void>;
@@ -32,12 +32,12 @@ interface WaitingGroup {
 
 const outermost = (): Group => ({ names: [], hooks: [{ before: [], after: [] }] });
 
-let tests: NotedTest[] = [];
+let tests: CollectedTest[] = [];
 let group = outermost();
 let waiting: WaitingGroup[] = [];
 
 /** Loads a test file through `load` and gives the tests that it noted: its own, then those of its groups in order. */
-export async function collect(load: () => Promise<unknown>): Promise<readonly NotedTest[]> {
+export async function collectTests(load: () => Promise<unknown>): Promise<readonly CollectedTest[]> {
   tests = [];
   waiting = [];
   group = outermost();

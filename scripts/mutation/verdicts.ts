@@ -4,25 +4,25 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'nod
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Mutant } from './instrument.ts';
-import type { Verdict } from './judge.ts';
-import { fingerprint, read, testMaterial } from './sources.ts';
+import type { MutantVerdict } from './judge.ts';
+import { inputsFingerprint, readSource, testInputFiles } from './sources.ts';
 
 /** In the user's cache folder: a verdict holds for the bytes of its file, wherever these lie. */
 const CACHE = process.env['XDG_CACHE_HOME'] ?? '';
-export const FOLDER = join(CACHE === '' ? join(homedir(), '.cache') : CACHE, 'phr-mesh/mutation');
-const PATH = join(FOLDER, 'verdicts.jsonl');
+export const VERDICTS_FOLDER = join(CACHE === '' ? join(homedir(), '.cache') : CACHE, 'phr-mesh/mutation');
+const PATH = join(VERDICTS_FOLDER, 'verdicts.jsonl');
 
 interface Line {
   readonly key: string;
   /** Fingerprint of the tests: a mutant that survived is asked again when they change. */
   readonly tests: string;
-  readonly verdict: Verdict;
+  readonly verdict: MutantVerdict;
 }
 
 export class Verdicts {
-  readonly #found = new Map<string, Verdict>();
+  readonly #found = new Map<string, MutantVerdict>();
   readonly #keys: ReadonlyMap<number, string>;
-  readonly #tests = fingerprint(testMaterial());
+  readonly #tests = inputsFingerprint(testInputFiles());
 
   constructor(mutants: readonly Mutant[]) {
     const sources = new Map<string, string>();
@@ -35,14 +35,14 @@ export class Verdicts {
     }
   }
 
-  of(mutant: Mutant): Verdict | undefined {
+  of(mutant: Mutant): MutantVerdict | undefined {
     return this.#found.get(this.#keys.get(mutant.id) ?? '');
   }
 
-  add(mutant: Mutant, verdict: Verdict): void {
+  add(mutant: Mutant, verdict: MutantVerdict): void {
     const key = this.#keys.get(mutant.id) ?? '';
     this.#found.set(key, verdict);
-    mkdirSync(FOLDER, { recursive: true });
+    mkdirSync(VERDICTS_FOLDER, { recursive: true });
     const line: Line = { key, tests: this.#tests, verdict };
     appendFileSync(PATH, `${JSON.stringify(line)}\n`);
   }
@@ -62,5 +62,5 @@ function keyOf(mutant: Mutant, sources: Map<string, string>): string {
 }
 
 function codeOf(file: string): string {
-  return read(file).replaceAll(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$|^\s+/gm, '');
+  return readSource(file).replaceAll(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$|^\s+/gm, '');
 }

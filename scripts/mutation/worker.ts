@@ -2,16 +2,23 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { factsOf, type FileFacts } from './baseline.ts';
+import { measureBaseline, type FileBaseline } from './baseline.ts';
 import { Judge } from './judge.ts';
 import { installHooks } from './module-hooks.ts';
-import { fingerprint, importersOf, instrumentRoom, roomFiles, testFiles, testMaterial } from './sources.ts';
-import { seedChance } from './run-test.ts';
-import { FOLDER, Verdicts } from './verdicts.ts';
+import {
+  inputsFingerprint,
+  importersOf,
+  instrumentPackage,
+  sourceFiles,
+  testFiles,
+  testInputFiles,
+} from './sources.ts';
+import { seedRandomness } from './run-test.ts';
+import { VERDICTS_FOLDER, Verdicts } from './verdicts.ts';
 
 /** Modules are never given back, so a worker that has grown to this is followed by a fresh one. */
 const RESIDENT_BYTES_MAX = 1.5 * 2 ** 30;
-export const GROWN_EXIT_CODE = 75;
+export const MEMORY_LIMIT_EXIT_CODE = 75;
 
 const ALIVE_EVERY_MS = 2_000;
 
@@ -20,45 +27,45 @@ const TOOL_FILES = ['instrument', 'operators', 'exclusions', 'trial', 'test-inte
 );
 
 /** The facts of every test file; only files that something changed for are run again. */
-async function baseline(): Promise<readonly FileFacts[]> {
-  const folder = join(FOLDER, 'facts');
+async function baseline(): Promise<readonly FileBaseline[]> {
+  const folder = join(VERDICTS_FOLDER, 'facts');
   mkdirSync(folder, { recursive: true });
   const shared = [
-    ...roomFiles(),
-    ...testMaterial().filter((file) => !file.endsWith('.test.ts')),
+    ...sourceFiles(),
+    ...testInputFiles().filter((file) => !file.endsWith('.test.ts')),
     ...TOOL_FILES,
   ];
-  const facts: FileFacts[] = [];
+  const facts: FileBaseline[] = [];
   for (const file of testFiles()) {
-    const path = join(folder, `${fingerprint([...shared, file])}.json`);
+    const path = join(folder, `${inputsFingerprint([...shared, file])}.json`);
     if (!existsSync(path)) {
       process.send?.({ kind: 'baseline' });
-      writeFileSync(path, JSON.stringify(await factsOf(file)));
+      writeFileSync(path, JSON.stringify(await measureBaseline(file)));
     }
-    facts.push(JSON.parse(readFileSync(path, 'utf8')) as FileFacts);
+    facts.push(JSON.parse(readFileSync(path, 'utf8')) as FileBaseline);
   }
   return facts;
 }
 
 /** Judges the mutants with these ids that have no verdict yet; ends the process. */
-export async function work(ids: readonly number[]): Promise<void> {
+export async function runMutationWorker(ids: readonly number[]): Promise<void> {
   // What a mutant breaks in the background is no verdict: only a test's own failure is.
   process.on('unhandledRejection', () => undefined);
   // Says that the process is not blocked, however long its tests take.
   setInterval(() => process.send?.({ kind: 'alive' }), ALIVE_EVERY_MS);
-  const { mutants, sources } = instrumentRoom();
+  const { mutants, sources } = instrumentPackage();
   installHooks(sources);
-  seedChance();
+  seedRandomness();
   // The first counterexample is enough: shrinking takes most of the time and changes no verdict.
   fc.configureGlobal({ seed: 1, endOnFailure: true });
-  const judge = new Judge(await baseline(), mutants, importersOf(roomFiles()));
+  const judge = new Judge(await baseline(), mutants, importersOf(sourceFiles()));
   const verdicts = new Verdicts(mutants);
   for (const id of ids) {
     const mutant = mutants[id - 1];
     if (mutant === undefined || verdicts.of(mutant) !== undefined) continue;
     process.send?.({ kind: 'asked', id: mutant.id });
     verdicts.add(mutant, await judge.judge(mutant));
-    if (process.memoryUsage.rss() > RESIDENT_BYTES_MAX) process.exit(GROWN_EXIT_CODE);
+    if (process.memoryUsage.rss() > RESIDENT_BYTES_MAX) process.exit(MEMORY_LIMIT_EXIT_CODE);
   }
   process.exit(0);
 }

@@ -16,7 +16,7 @@ import {
 import { builtinModules } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { FIXTURES } from '../devnet/entry-points.ts';
+import { FHIR_FIXTURES } from '../devnet/entry-points.ts';
 import { hashInputs, hasStamp, writeStamp } from './stamp.ts';
 import { listComponents, writeThirdPartyFiles } from './third-party.ts';
 
@@ -31,17 +31,17 @@ const NOT_SERVED = /(?:chunks\.json|inputs\.sha256)$/;
 
 const builtins = new Set(builtinModules);
 /** The pages of the package are built. */
-const BUILT_ALREADY = {
+const SKIP_DASHBOARD_BUILD = {
   name: 'pages-are-built',
   resolveId: (id: string) => (id === '#dashboard/build' ? id : null),
   load: (id: string) =>
     id === '#dashboard/build' ? 'export const ensureBuilt = () => Promise.resolve(false);' : null,
 };
 /** The program brings its own Node; the SDK runs on the one of its user. */
-const OLDER = fileURLToPath(new URL('polyfills.ts', import.meta.url));
-const OLDER_NODE: Record<string, [string, string]> = {
-  'Map.groupBy': [OLDER, 'groupBy'],
-  'Promise.withResolvers': [OLDER, 'withResolvers'],
+const POLYFILLS_FILE = fileURLToPath(new URL('polyfills.ts', import.meta.url));
+const POLYFILLS: Record<string, [string, string]> = {
+  'Map.groupBy': [POLYFILLS_FILE, 'groupBy'],
+  'Promise.withResolvers': [POLYFILLS_FILE, 'withResolvers'],
 };
 const isExternal = (id: string): boolean => id.startsWith('node:') || builtins.has(id) || id === NATIVE;
 
@@ -52,7 +52,7 @@ interface Manifest {
 const manifestOf = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'));
 
 /** What every command needs is one file; what few need is loaded when they do. */
-const IN_PARTS = { groups: [{ name: 'program', tags: ['$initial' as const] }] };
+const CODE_SPLITTING = { groups: [{ name: 'program', tags: ['$initial' as const] }] };
 
 /**
  * One file, or one and its parts: those of an entry that waits for something at its top would wait for it, and it for them.
@@ -61,7 +61,7 @@ const IN_PARTS = { groups: [{ name: 'program', tags: ['$initial' as const] }] };
 async function bundle(
   entry: string,
   platform: 'node' | 'browser',
-  codeSplitting: false | typeof IN_PARTS = false,
+  codeSplitting: false | typeof CODE_SPLITTING = false,
   outputFolder = dirname(entry),
 ): Promise<string[]> {
   const { rolldown } = await import('rolldown');
@@ -69,8 +69,8 @@ async function bundle(
     input: join(ROOT, entry),
     platform,
     external: isExternal,
-    plugins: [BUILT_ALREADY],
-    ...(platform === 'browser' && { transform: { inject: OLDER_NODE } }),
+    plugins: [SKIP_DASHBOARD_BUILD],
+    ...(platform === 'browser' && { transform: { inject: POLYFILLS } }),
     logLevel: 'silent',
   });
   const { output } = await build.generate({ format: 'esm', codeSplitting });
@@ -119,14 +119,14 @@ function writeDeclarations(): void {
 
 /** What `phr.cjs` prints without loading the program: to load it takes five times as long as all the rest. */
 async function writeHelp(): Promise<void> {
-  const { foldColumns, phrCommandLine, runCli } = await import('#cli');
+  const { wrapWidth, phrCommandLine, runCli } = await import('#cli');
   const never = (): never => {
     throw new Error('help starts no node');
   };
   const names = phrCommandLine(never).commands.map(({ name }) => [name, '--help']);
   const help: Record<string, Record<string, string>> = {};
   // As a script and as a wide terminal see it.
-  for (const columns of new Set([undefined, Number.POSITIVE_INFINITY].map(foldColumns))) {
+  for (const columns of new Set([undefined, Number.POSITIVE_INFINITY].map(wrapWidth))) {
     const texts: Record<string, string> = {};
     for (const words of [['--help'], ['--version'], ...names]) {
       const parts: string[] = [];
@@ -150,7 +150,7 @@ async function writeHelp(): Promise<void> {
 async function writePackage(): Promise<void> {
   const modules = await Promise.all([
     // Installed service units start the program in `lib/node/`.
-    bundle('cli/main.ts', 'node', IN_PARTS, 'node'),
+    bundle('cli/main.ts', 'node', CODE_SPLITTING, 'node'),
     bundle('client/index.ts', 'browser'),
     bundle('crypto/native.ts', 'node'),
     bundle('scripts/devnet/main.ts', 'node'),
@@ -165,8 +165,8 @@ async function writePackage(): Promise<void> {
     recursive: true,
     filter: (file) => !NOT_SERVED.test(file),
   });
-  for (const name of readdirSync(FIXTURES).filter((file) => file !== 'hl7'))
-    cpSync(join(FIXTURES, name), join(STAGED, 'tests/fixtures/fhir', name));
+  for (const name of readdirSync(FHIR_FIXTURES).filter((file) => file !== 'hl7'))
+    cpSync(join(FHIR_FIXTURES, name), join(STAGED, 'tests/fixtures/fhir', name));
   cpSync(join(dirname(fileURLToPath(import.meta.url)), 'phr.cjs'), join(STAGED, 'node/phr.cjs'));
 }
 

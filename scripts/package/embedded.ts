@@ -23,7 +23,7 @@ const libsodium = (version: string, host: string, description: string): Embedded
   notice: 'Copyright (c) Frank Denis <j at pureftpd dot org>',
 });
 
-export const EMBEDDED: readonly Embedded[] = [
+export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
   libsodium('1.0.22', 'libsodium-sumo@0.8.4', 'Compiled to WebAssembly in libsodium-sumo'),
   libsodium('1.0.21', 'sodium-native@5.1.0', 'Compiled into the native addon of sodium-native'),
   {

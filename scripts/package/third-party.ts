@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { EMBEDDED } from './embedded.ts';
+import { EMBEDDED_COMPONENTS } from './embedded.ts';
 
 export interface Component {
   name: string;
@@ -76,11 +76,11 @@ const STANDARD_TEXTS = new Map([
 export function listComponents(root: string, modules: readonly string[]): Component[] {
   const packages = listPackages(root, modules);
   const present = new Set(packages.flatMap(({ name, version }) => [name, `${name}@${version}`]));
-  for (const { name, host } of EMBEDDED) {
+  for (const { name, host } of EMBEDDED_COMPONENTS) {
     if (host !== undefined && !present.has(host))
       throw new Error(`${host} is no longer shipped: update "${name}" in scripts/package/embedded.ts`);
   }
-  return [...packages, ...EMBEDDED].toSorted((a, b) => (titleOf(a) < titleOf(b) ? -1 : 1));
+  return [...packages, ...EMBEDDED_COMPONENTS].toSorted((a, b) => (titleOf(a) < titleOf(b) ? -1 : 1));
 }
 
 export function writeThirdPartyFiles(root: string, outDir: string, components: readonly Component[]): void {

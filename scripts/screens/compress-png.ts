@@ -5,7 +5,7 @@ const COLOURS_MAX = 256;
 const [RGB, PALETTE, RGBA] = [2, 3, 6];
 
 /** A browser's screenshot with its 256 commonest colours, a third as large: pages are flat, so that no eye sees it. */
-export function smallPng(png: Buffer): Buffer {
+export function compressPng(png: Buffer): Buffer {
   const chunks = chunksOf(png);
   const header = Buffer.from(chunks.get('IHDR') ?? []);
   const width = header.readUInt32BE(0);

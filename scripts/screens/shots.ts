@@ -1,5 +1,5 @@
 /** One page: whose window, where it is, and what its pictures are called in docs/screens. */
-export interface Shot {
+export interface Screenshot {
   name: string;
   /** Account name; undefined for who has not signed in. */
   who: string | undefined;
@@ -11,9 +11,9 @@ export interface Shot {
   press?: { button: string; until: string };
 }
 
-type Place = string | Omit<Shot, 'name' | 'who'>;
+type Place = string | Omit<Screenshot, 'name' | 'who'>;
 
-const by = (who: string | undefined, prefix: string, places: Record<string, Place>): Shot[] =>
+const by = (who: string | undefined, prefix: string, places: Record<string, Place>): Screenshot[] =>
   Object.entries(places).map(([name, place]) => ({
     name: `${prefix}${name}`,
     who,
@@ -21,7 +21,7 @@ const by = (who: string | undefined, prefix: string, places: Record<string, Plac
   }));
 
 /** The main pages of every role, in the scenario `clinic`. */
-export const SHOTS: readonly Shot[] = [
+export const SCREENSHOTS: readonly Screenshot[] = [
   ...by(undefined, '', {
     start: '/',
     network: '/network',

@@ -30,8 +30,8 @@ import {
 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { benchBody } from './crypto/body.ts';
-import { medians, ms, printTable, times, type Operations } from './crypto/measure.ts';
-import { withPeers } from './crypto/reference-libraries.ts';
+import { medians, formatMillis, printTable, formatRatio, type Operations } from './crypto/measure.ts';
+import { withReferenceLibraries } from './crypto/reference-libraries.ts';
 import { benchSearch } from './crypto/search.ts';
 
 const SEAL = 'seal 500 B, proof and signature';
@@ -161,7 +161,7 @@ if (process.argv[2] === 'bodies') {
 }
 const native = await benchOf(nativeBackend);
 const noble = await benchOf(nobleBackend);
-await withPeers(async (peers = {}) => {
+await withReferenceLibraries(async (peers = {}) => {
   const spent = await medians(
     { ...prefixed('native', native.operations), ...prefixed('noble', noble.operations), ...peers },
     rounds,
@@ -171,8 +171,8 @@ await withPeers(async (peers = {}) => {
     ['', 'native ms', 'noble ms'],
     Object.keys(native.operations).map((name) => [
       name,
-      ms(spent[`native ${name}`]),
-      ms(spent[`noble ${name}`]),
+      formatMillis(spent[`native ${name}`]),
+      formatMillis(spent[`noble ${name}`]),
     ]),
   );
   const rows = TARGETS.filter(({ peer }) => peers[peer] !== undefined).map((target) => {
@@ -180,7 +180,7 @@ await withPeers(async (peers = {}) => {
     const [own, other] = [spent[`native ${ours}`] ?? Number.NaN, spent[peer] ?? Number.NaN];
     const most = 'most' in target ? `<= ${target.most}x` : '';
     const verdict = 'most' in target ? (own / other <= target.most ? 'met' : 'MISSED') : '';
-    return [ours, ms(own), peer, ms(other), times(own / other), most, verdict];
+    return [ours, formatMillis(own), peer, formatMillis(other), formatRatio(own / other), most, verdict];
   });
   const head = ['ours (native)', 'ms', 'peer', 'ms', 'ratio', 'target', ''];
   printTable('Against the peers, same run', head, rows);

@@ -12,13 +12,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
-import { endNodes, signalNode, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
-import { viewNodes } from '../../scripts/devnet/processes/readiness.ts';
-import { bringUp } from '../../scripts/devnet/commands/up.ts';
+import { inspectNodes } from '../../scripts/devnet/processes/readiness.ts';
+import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { sha256, toHex, utf8 } from '#crypto';
 import { createClient } from '#client/sdk';
 import { loadConfig } from '#node/config';
@@ -57,12 +57,12 @@ const restoreOnceFree = async () => {
 let connection: Connection;
 
 const heightOf = async (name: string): Promise<number | undefined> => {
-  const view = (await viewNodes(dataDir)).find(({ node }) => node.name === name);
+  const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === name);
   return view?.answers === true && view.status.condition === 'working' ? view.status.height : undefined;
 };
 
 beforeAll(async () => {
-  await bringUp(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
+  await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
   const [patient] = await admitPatients(plan, genesis, 1);
   if (patient === undefined) throw new Error('nobody was admitted');
@@ -77,7 +77,7 @@ beforeAll(async () => {
   await connection.api.bytes({ method: 'POST', path: '/wraps', json: wayIn }, 1024, {});
 });
 afterAll(async () => {
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   rmSync(scratch, { recursive: true, force: true });
 });
 
@@ -115,7 +115,7 @@ describe('a lost part of a disk', () => {
     expect(checked?.code).toBe(1);
     expect(checked?.out).toMatch(/failed +accounts +the accounts are gone/);
     expect(checked?.out).toMatch(/failed +records +the sealed records are gone/);
-    startNode(dataDir, 'north');
+    startDevnetNode(dataDir, 'north');
     expect(await poll(kept, { timeoutMs: 120_000, signal })).toBe(true);
     const whole = await poll(
       async () => {
@@ -196,7 +196,7 @@ describe('a backup', () => {
     expect([restored.code, restored.err]).toEqual([0, '']);
     expect(existsSync(join(own, 'journal'))).toBe(false);
     const elsewhere = await heightOf('east');
-    startNode(dataDir, 'north');
+    startDevnetNode(dataDir, 'north');
     const back = await poll(
       async () => {
         const height = await heightOf('north');
@@ -215,7 +215,7 @@ describe('a backup', () => {
     expect(restored.code).toBe(0);
     expect(existsSync(join(String(restored.json['aside']), 'ledger', 'ledger.sqlite'))).toBe(true);
     expect(readdirSync(join(own, 'journal'))).toEqual(journal);
-    startNode(dataDir, 'north');
+    startDevnetNode(dataDir, 'north');
     expect(await poll(async () => heightOf('north'), { timeoutMs: 120_000, signal })).toBeGreaterThan(0);
   });
 });

@@ -2,41 +2,41 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { beginCapture, playSteps, STEPS } from '../../scripts/devnet/demo/run.ts';
+import { beginCapture, playSteps, DEMO_STEPS } from '../../scripts/devnet/demo/run.ts';
 import type { StepOutcome } from '../../scripts/devnet/demo/run.ts';
-import { World } from '../../scripts/devnet/demo/context.ts';
-import { endNodes } from '../../scripts/devnet/processes/lifecycle.ts';
+import { DemoContext } from '../../scripts/devnet/demo/context.ts';
+import { stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
-import { readState } from '../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../scripts/devnet/commands/up.ts';
+import { readDevnetState } from '../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 
 /** The steps of `npm run demo` from the sources, one test each. package.test.ts runs them from the installed package. */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-demo-'));
 const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
 const outcomes: StepOutcome[] = [];
-let world: World;
+let world: DemoContext;
 
 beforeAll(async () => {
   const plan = planDevnet({ seed: 'e2e', nodes: 4, basePort: await findFreeBasePort(4, 24_000) });
-  await bringUp(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
-  world = new World({ dataDir, plan, signal, progress: () => undefined });
+  await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
+  world = new DemoContext({ dataDir, plan, signal, progress: () => undefined });
   await beginCapture(world);
 });
 
 afterAll(async () => {
   await world.capture?.end();
   await world.endActors();
-  if (readState(dataDir) !== undefined) await endNodes(dataDir);
+  if (readDevnetState(dataDir) !== undefined) await stopNodes(dataDir);
   // What failed is left for whoever looks into it; its place stands in the failure.
-  if (outcomes.length === STEPS.length && outcomes.every(({ kind }) => kind === 'true')) {
+  if (outcomes.length === DEMO_STEPS.length && outcomes.every(({ kind }) => kind === 'true')) {
     rmSync(scratch, { recursive: true, force: true });
   }
 });
 
 describe('the mission on four node processes', () => {
-  it.each(STEPS.map((step) => [step.number, step.title, step] as const))(
+  it.each(DEMO_STEPS.map((step) => [step.number, step.title, step] as const))(
     '%i. %s',
     async (_number, _title, step) => {
       const ready = step.needs.every(

@@ -6,13 +6,13 @@ import { derivePersonKeys, sha256, toHex, utf8 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { ClientError, createClient } from '#client/sdk';
 import type { Identity, IdentityCheck, PhrClient } from '#client/sdk';
-import { endNodes, signalNode, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
-import { personRootOf } from '../../scripts/devnet/seeded-keys.ts';
-import { bringUp } from '../../scripts/devnet/commands/up.ts';
+import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
+import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 
 /** One person at two institutions, over four real nodes: what is asked travels between them, and nobody learns it. */
 const dataDir = mkdtempSync(join(tmpdir(), 'phr-e2e-identity-'));
@@ -22,10 +22,10 @@ const backend = await createNativeBackend();
 const PIA: Identity = { familyName: 'Müller', givenNames: 'Pia', birthDate: '1961-03-09' };
 
 let at: (home: string, root: Uint8Array) => PhrClient;
-const administrator = (home: string): PhrClient => at(home, personRootOf(plan.seed, `${home}-admin-1`));
+const administrator = (home: string): PhrClient => at(home, seededPersonRoot(plan.seed, `${home}-admin-1`));
 
 beforeAll(async () => {
-  await bringUp(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
+  await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
   const anybody = createClient({ baseUrl: 'http://127.0.0.1:1', genesis, nodeId: '00'.repeat(32), backend });
   at = (home, root) =>
@@ -39,7 +39,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   rmSync(dataDir, { recursive: true, force: true });
 });
 
@@ -97,8 +97,8 @@ it('finds a second registration over the nodes, names who is away, and counts th
   );
   expect(spent).toBe('limit-reached');
   await signalNode(dataDir, 'west', 'SIGKILL');
-  startNode(dataDir, 'south');
-  startNode(dataDir, 'west');
+  startDevnetNode(dataDir, 'south');
+  startDevnetNode(dataDir, 'west');
   const after = await poll(
     async () => {
       try {

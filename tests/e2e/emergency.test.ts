@@ -4,7 +4,7 @@ import { nodesOf, readEmergency, readRecord, readSharing, stateKeys } from '#con
 import { ClientError, conversionsSchema, decodeReleaseAnswer, verifyEmergencyReceipt } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { falseRelease } from '../unit/sdk/support/false-release.ts';
-import { FourNodes, until } from './support/four-nodes.ts';
+import { FourNodes, pollUntilDefined } from './support/four-nodes.ts';
 
 const HOUR_MS = 3_600_000;
 const CARD = ['penicillin: anaphylaxis', 'blood group 0 negative'];
@@ -130,7 +130,7 @@ describe('an emergency over four nodes', () => {
     await nodes.stop('south');
     expect(await attempt(must(bob), emergency)).not.toEqual(CARD.toSorted());
     await Promise.all([nodes.start('south'), nodes.start('west')]);
-    const again = until(async () => {
+    const again = pollUntilDefined(async () => {
       const came = await attempt(must(bob), emergency);
       return typeof came === 'string' ? undefined : came;
     }, 'opens with all back');
@@ -150,7 +150,10 @@ describe('an emergency over four nodes', () => {
     ]);
     nodes.pass(HOUR_MS);
     // Nodes make a block when the newest is old: nobody has to send anything.
-    await until(async () => (await attempt(must(bob), emergency)) === 'emergency-over' || undefined, 'over');
+    await pollUntilDefined(
+      async () => (await attempt(must(bob), emergency)) === 'emergency-over' || undefined,
+      'over',
+    );
     const [north] = nodes.administrators('north');
     expect((await north.emergencies.notices())[0]).toMatchObject({ duty: 'review' });
     await north.emergencies.review(emergency, 'justified');

@@ -4,14 +4,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CID, decodeRecordHeader, matchesLink, toHex, utf8 } from '#crypto';
 import { ClientError, emptyProfile } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { drawCanaries, needlesOf } from '../../scripts/devnet/canary/needles.ts';
+import { generateCanaries, encodedNeedles } from '../../scripts/devnet/canary/needles.ts';
 import type { Needle } from '../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory } from '../../scripts/devnet/canary/scan-files.ts';
-import { FourNodes, NODE_NAMES, until } from './support/four-nodes.ts';
+import { FourNodes, NODE_NAMES, pollUntilDefined } from './support/four-nodes.ts';
 import type { NodeName } from './support/four-nodes.ts';
 
 const SLICE_BYTES = 40;
-const canaries = drawCanaries('er');
+const canaries = generateCanaries('er');
 
 let nodes: FourNodes;
 let [maria, alice, bob]: PhrClient[] = [];
@@ -144,7 +144,7 @@ describe('erasure over four nodes', () => {
     const kept = new Set(blocksOn('north').filter((digest) => !digests.includes(digest)));
     await patient.erasure.erase(patient.keys.id, [long.recordId]);
     const running = NODE_NAMES.filter((name) => name !== 'west');
-    await until(
+    await pollUntilDefined(
       () => digests.every((digest) => holdersOf(digest, running).length === 0) || undefined,
       'gone',
     );
@@ -154,7 +154,10 @@ describe('erasure over four nodes', () => {
     expect(await codeOf(doctor.records.open(long))).toBe('not-found');
 
     await nodes.start('west');
-    await until(() => digests.every((digest) => holdersOf(digest).length === 0) || undefined, 'gone at west');
+    await pollUntilDefined(
+      () => digests.every((digest) => holdersOf(digest).length === 0) || undefined,
+      'gone at west',
+    );
     for (const name of NODE_NAMES) {
       const client = nodes.client(nodes.person('alice'), name);
       expect(await codeOf(client.get(long.header)), name).toBe('block-unavailable');
@@ -177,7 +180,10 @@ describe('erasure over four nodes', () => {
     for (const digest of boxes) expect(holdersOf(digest).length).toBeGreaterThan(1);
     await patient.emergencies.renew({ patient: id });
     await patient.submit('grant.revoke', { grant: must(grant).id });
-    await until(() => boxes.every((digest) => holdersOf(digest).length === 0) || undefined, 'shares gone');
+    await pollUntilDefined(
+      () => boxes.every((digest) => holdersOf(digest).length === 0) || undefined,
+      'shares gone',
+    );
   });
 
   it('leaves nothing of an erased person on any disk but pseudonyms, links and hashes', async () => {
@@ -189,12 +195,15 @@ describe('erasure over four nodes', () => {
     const control = await scan(slices);
     expect(new Set(control.hits.map(({ encoding }) => encoding))).toEqual(new Set(hers));
     // Nor was there ever a word of hers in the clear.
-    expect((await scan(needlesOf(canaries.stem))).hits).toEqual([]);
+    expect((await scan(encodedNeedles(canaries.stem))).hits).toEqual([]);
 
     await patient.erasure.erasePerson(patient.keys.id);
-    await until(() => hers.every((digest) => holdersOf(digest).length === 0) || undefined, 'all gone');
-    const after = await until(async () => {
-      const found = await scan([...slices, ...needlesOf(canaries.stem)]);
+    await pollUntilDefined(
+      () => hers.every((digest) => holdersOf(digest).length === 0) || undefined,
+      'all gone',
+    );
+    const after = await pollUntilDefined(async () => {
+      const found = await scan([...slices, ...encodedNeedles(canaries.stem)]);
       return found.hits.length === 0 ? found : undefined;
     }, 'nothing matches');
     expect(after.parts).toBeGreaterThan(20);
@@ -211,7 +220,7 @@ describe('erasure over four nodes', () => {
       await nodes.stop(name);
       await nodes.start(name);
     }
-    await until(async () => ((await must(bob).head()).height > 0 ? true : undefined), 'back');
+    await pollUntilDefined(async () => ((await must(bob).head()).height > 0 ? true : undefined), 'back');
     expect(digests.filter((digest) => !before.has(digest))).toEqual([]);
     expect([...new Set(NODE_NAMES.flatMap(blocksOn))].toSorted()).toEqual(digests.toSorted());
     failed = false;

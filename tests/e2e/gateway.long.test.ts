@@ -7,11 +7,11 @@ import { Aedes } from 'aedes';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runLoad, simulateSource } from '#client/gateway';
-import { signalNode, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { runGatewayLoad, simulateSource } from '#client/gateway';
+import { signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { readBack } from '../unit/gateway/gateway-fixture.ts';
-import { GatewayDevnet, PASSPHRASE } from './support/gateway-devnet.ts';
+import { GatewayDevnet, DEVNET_GATEWAY_PASSPHRASE } from './support/gateway-devnet.ts';
 import { runExample } from './support/run-example.ts';
 import { until } from '../until.ts';
 
@@ -45,7 +45,7 @@ describe('a gateway process on four node processes', () => {
     const secrets = await devnet.secrets();
     await startGateway();
     const startMs = Date.now();
-    const load = runLoad({
+    const load = runGatewayLoad({
       ...LOAD,
       url: devnet.url,
       secretOf: (source) => secrets.secretOf(source),
@@ -59,7 +59,7 @@ describe('a gateway process on four node processes', () => {
     await signalNode(devnet.dataDir, 'north', 'SIGKILL');
     await until(async () => expect((await devnet.status(secrets)).failure).not.toBeNull());
     await devnet.killGateway('SIGKILL');
-    startNode(devnet.dataDir, 'north');
+    startDevnetNode(devnet.dataDir, 'north');
     await delay(1_000);
     await startGateway();
     const report = await load;
@@ -114,7 +114,7 @@ describe('the examples', () => {
   };
   const node = (): string => devnet.plan.nodes[0]!.apiUrl;
   const withAccount = async (client: PhrClient, name: string): Promise<string> => {
-    await client.account.addPassphrase({ name, passphrase: PASSPHRASE });
+    await client.account.addPassphrase({ name, passphrase: DEVNET_GATEWAY_PASSPHRASE });
     return name;
   };
 

@@ -20,15 +20,15 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { installPackage } from './support/installed-package.ts';
-import { Machines } from './support/network-namespaces.ts';
+import { NetworkNamespaces } from './support/network-namespaces.ts';
 import {
   applyAsPatient,
-  arrive,
-  enterOnceApproved,
-  PASSPHRASE,
+  navigateAndWait,
+  waitForApproval,
+  JOURNEY_PASSPHRASE,
   press,
 } from './dashboard/support/journey-steps.ts';
-import { say } from './dashboard/support/ui-text.ts';
+import { uiText } from './dashboard/support/ui-text.ts';
 
 /** Runs docs/GENESIS.md: every command of it as it stands there, on the machine of the hospital that it names. */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -77,13 +77,13 @@ const said = {
   fingerprints: new Map<string, string[]>(),
   chains: new Set<string>(),
 };
-let machines: Machines;
+let machines: NetworkNamespaces;
 /** Nodes and whatever asks them run the package as it is installed; the other commands run here, from the sources. */
 let installed: string;
 let passed = 0;
 
 beforeAll(async () => {
-  machines = await Machines.open(HOSPITALS, scratch, 25_200);
+  machines = await NetworkNamespaces.open(HOSPITALS, scratch, 25_200);
   if (machines.why !== undefined) process.stderr.write(`one machine plays all hospitals: ${machines.why}\n`);
   installed = await installPackage();
 });
@@ -215,14 +215,14 @@ it(
     await office.goto('/');
     await follow(office, 'Recover access');
     await follow(office, 'I have my recovery code');
-    await office.getByLabel(say('public.sheet.title'), { exact: true }).fill(said.RECOVERY);
-    await press(office, say('public.recover.action'));
-    await office.getByLabel(say('public.sign-in.name')).fill('ada');
-    await office.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(PASSPHRASE);
-    await office.getByLabel(say('public.passphrase.again')).fill(PASSPHRASE);
-    await press(office, say('account.passphrase.title'));
-    await office.getByText(say('account.passphrase.changed')).waitFor();
-    await press(office, say('design.continue'));
+    await office.getByLabel(uiText('public.sheet.title'), { exact: true }).fill(said.RECOVERY);
+    await press(office, uiText('public.recover.action'));
+    await office.getByLabel(uiText('public.sign-in.name')).fill('ada');
+    await office.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(JOURNEY_PASSPHRASE);
+    await office.getByLabel(uiText('public.passphrase.again')).fill(JOURNEY_PASSPHRASE);
+    await press(office, uiText('account.passphrase.title'));
+    await office.getByText(uiText('account.passphrase.changed')).waitFor();
+    await press(office, uiText('design.continue'));
     await office.waitForURL('**/administrator');
 
     const patient = await window();
@@ -230,15 +230,15 @@ it(
     await follow(patient, 'Register as a patient');
     const { id } = await applyAsPatient(patient, { account: 'maria', family: 'Keller', given: 'Maria' });
     await follow(office, 'Applications');
-    await arrive(office, `/administrator/approvals/${id}`);
+    await navigateAndWait(office, `/administrator/approvals/${id}`);
     expect(TEXT).toContain('**Approve**');
-    await office.getByLabel(say('administrator.decide.approve'), { exact: true }).check();
-    await press(office, say('administrator.decide.submit'));
+    await office.getByLabel(uiText('administrator.decide.approve'), { exact: true }).check();
+    await press(office, uiText('administrator.decide.submit'));
     // No other institution's administrator has signed in yet.
-    await office.getByRole('link', { name: say('administrator.decide.unasked') }).waitFor();
-    await press(office, say('administrator.decide.submit'));
-    await office.getByText(say('design.commit.agreed')).waitFor();
-    await enterOnceApproved(patient, 'patient');
+    await office.getByRole('link', { name: uiText('administrator.decide.unasked') }).waitFor();
+    await press(office, uiText('administrator.decide.submit'));
+    await office.getByText(uiText('design.commit.agreed')).waitFor();
+    await waitForApproval(patient, 'patient');
     await browser.close();
     passed += 1;
   },
@@ -255,7 +255,7 @@ it('the package says the same with --help as the program, which it does not load
 it('a program that has only the package writes into the record of that patient, and reads it', async () => {
   // Nothing in it is typed, so it runs on the Node that the machine has, which may be 20.
   copyFileSync(join(installed, 'node_modules/phr-mesh/examples/records.ts'), join(installed, 'records.mjs'));
-  writeFileSync(join(scratch, 'passphrase'), PASSPHRASE);
+  writeFileSync(join(scratch, 'passphrase'), JOURNEY_PASSPHRASE);
   const node = machines.commandAt('north', 'http://127.0.0.1:7401');
   const words = [node, 'north/node/genesis.cbor', 'maria', 'passphrase'];
   const folders = (process.env['PATH'] ?? '').split(':').filter((folder) => !folder.includes('node_modules'));

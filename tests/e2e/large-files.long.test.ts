@@ -11,14 +11,14 @@ import { wrapRoot } from '#crypto';
 import { readNextSequence, stateKeys } from '#consensus/ledger';
 import { FILE_PART_BYTES } from '#client/sdk';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
-import { endNodes, signalNode, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
-import { bringUp } from '../../scripts/devnet/commands/up.ts';
+import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { admitPatients } from './support/transaction-sender.ts';
-import type { Sender } from './support/transaction-sender.ts';
+import type { TransactionSender } from './support/transaction-sender.ts';
 
 /** A file of PHR_FILE_MB megabytes; 500 takes some minutes on two cores. */
 const SIZE = Number(process.env['PHR_FILE_MB'] ?? 128) * 1_000_000;
@@ -34,7 +34,7 @@ const plan = planDevnet({ seed: 'files', nodes: 4, basePort: await findFreeBaseP
 const running: ChildProcess[] = [];
 let digest: string;
 let person: readonly string[];
-let patient: Sender;
+let patient: TransactionSender;
 
 interface Uploaded {
   file: string;
@@ -45,12 +45,12 @@ interface Uploaded {
 }
 
 beforeAll(async () => {
-  await bringUp(dataDir, plan, {
+  await startDevnet(dataDir, plan, {
     fresh: true,
     io: { out: () => undefined, signal: new AbortController().signal },
   });
   const genesis = genesisFile(dataDir);
-  [patient] = (await admitPatients(plan, new Uint8Array(readFileSync(genesis)), 1)) as [Sender];
+  [patient] = (await admitPatients(plan, new Uint8Array(readFileSync(genesis)), 1)) as [TransactionSender];
   writeFileSync(join(scratch, 'passphrase'), 'a passphrase of the test\n');
   const wrapped = await wrapRoot({ root: patient.keys.root, passphrase: 'a passphrase of the test' });
   writeFileSync(join(scratch, 'key'), wrapped);
@@ -67,7 +67,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   for (const child of running) child.kill('SIGKILL');
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   rmSync(scratch, { recursive: true, force: true });
 });
 
@@ -157,7 +157,7 @@ describe('a large file', () => {
       const second = phr('north', ['upload', file]);
       await reached('north', SIZE * 0.6);
       await signalNode(dataDir, 'north', 'SIGKILL');
-      startNode(dataDir, 'north');
+      startDevnetNode(dataDir, 'north');
       const { code, out, err } = await second.done;
       expect(err).toBe('');
       expect(code).toBe(0);

@@ -8,18 +8,18 @@ import { readRecoverySharing, readSharing, stateKeys } from '#consensus/ledger';
 import type { EmergencySharing, Grant } from '#consensus/ledger';
 import { createClient, ClientError, verifyAudit, verifyEmergencyReceipt, verifyReceipt } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { addNode, decide } from '../../scripts/devnet/commands/add-node.ts';
+import { addNode, voteUntilDecided } from '../../scripts/devnet/commands/add-node.ts';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
-import { endNodes, signalNode, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
-import { viewNodes } from '../../scripts/devnet/processes/readiness.ts';
-import { personRootOf } from '../../scripts/devnet/seeded-keys.ts';
-import { readState } from '../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../scripts/devnet/commands/up.ts';
-import { openRaceWorld, readings } from './support/revocation-race-fixture.ts';
-import type { RaceWorld } from './support/revocation-race-fixture.ts';
+import { inspectNodes } from '../../scripts/devnet/processes/readiness.ts';
+import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
+import { readDevnetState } from '../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../scripts/devnet/commands/up.ts';
+import { openRaceFixture, heartRateRecords } from './support/revocation-race-fixture.ts';
+import type { RaceFixture } from './support/revocation-race-fixture.ts';
 
 /** Real processes: a fifth institution joins a running network, a first one leaves, and work goes on. */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-members-'));
@@ -27,25 +27,25 @@ const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
 const plan = planDevnet({ seed: 'members', nodes: 4, basePort: await findFreeBasePort(5, 28_000) });
 const quiet = { out: () => undefined, signal };
-let world: RaceWorld;
+let world: RaceFixture;
 let passed = 0;
 /** Tina, of west, has made deposits, and her client is away from then on. Bob’s emergency runs the whole time. */
-const tina = derivePersonKeys(nobleBackend, personRootOf(plan.seed, 'tina'));
+const tina = derivePersonKeys(nobleBackend, seededPersonRoot(plan.seed, 'tina'));
 const CARD = 'penicillin: anaphylaxis';
 let emergency: Uint8Array = new Uint8Array();
 
 beforeAll(async () => {
-  await bringUp(dataDir, plan, { fresh: true, io: quiet });
-  world = await openRaceWorld(dataDir, plan);
+  await startDevnet(dataDir, plan, { fresh: true, io: quiet });
+  world = await openRaceFixture(dataDir, plan);
   await depositOfTina();
 });
 
 afterAll(async () => {
-  if (readState(dataDir) !== undefined) await endNodes(dataDir);
+  if (readDevnetState(dataDir) !== undefined) await stopNodes(dataDir);
   if (passed === 4) rmSync(scratch, { recursive: true, force: true });
 });
 
-const views = async () => (await viewNodes(dataDir)).flatMap((view) => (view.answers ? [view] : []));
+const views = async () => (await inspectNodes(dataDir)).flatMap((view) => (view.answers ? [view] : []));
 const wait = async (what: string, holds: () => Promise<boolean>): Promise<void> => {
   const held = await poll(async () => ((await holds()) ? true : undefined), { timeoutMs: 120_000, signal });
   if (held === undefined) throw new Error(`${what}: not within two minutes`);
@@ -73,7 +73,7 @@ async function clientAt(name: string, keys: PersonKeys, members?: string): Promi
 }
 
 const administrator = (name: string): PersonKeys =>
-  derivePersonKeys(world.backend, personRootOf(plan.seed, name));
+  derivePersonKeys(world.backend, seededPersonRoot(plan.seed, name));
 
 /** The grant as its shares are held now, as a node proves it. */
 async function held(name: string, id: Uint8Array): Promise<Grant> {
@@ -183,7 +183,7 @@ describe('institutions that join and leave a running network', () => {
     await signalNode(dataDir, 'south', 'SIGKILL');
     const { height } = await world.maria
       .at('east')
-      .records.upload({ patient: world.maria.keys.id, records: readings(4) })
+      .records.upload({ patient: world.maria.keys.id, records: heartRateRecords(4) })
       .then(() => world.maria.at('east').head());
     expect(height).toBeGreaterThanOrEqual(fromHeight);
     // and so is the threshold: the delegate opens with the fifth's conversions, under a grant older than the fifth
@@ -193,7 +193,7 @@ describe('institutions that join and leave a running network', () => {
     }
     // nor do those who are left release too little: four of five, the fifth among them
     expect(await readInEmergency()).toEqual({ texts: [CARD], nodes: 4, liars: 0 });
-    startNode(dataDir, 'south');
+    startDevnetNode(dataDir, 'south');
     await wait('south is back', async () => {
       const heights = (await views()).map(({ status }) => status.hash);
       return heights.length === 5 && new Set(heights).size === 1;
@@ -214,7 +214,7 @@ describe('institutions that join and leave a running network', () => {
     const receipts = await opened(bob.at('east'), grant);
     const { proxies } = verifyReceipt(nobleBackend, world.genesis, receipts[0]!);
     expect(proxies.length).toBe(4);
-    const keys = derivePersonKeys(world.backend, personRootOf(plan.seed, 'newcomer'));
+    const keys = derivePersonKeys(world.backend, seededPersonRoot(plan.seed, 'newcomer'));
     const fifth = (await views()).find(({ node }) => node.name === 'n5')!;
     const { fingerprint } = await maria.at('west').consortium.view();
     const newcomer = await clientAt('n5', keys, fingerprint);
@@ -243,7 +243,7 @@ describe('institutions that join and leave a running network', () => {
     const [first] = voices;
     const { height } = await first!.head();
     const { hash } = await first!.consortium.remove({ institution: north.id, fromHeight: height + 10 });
-    const fromHeight = await decide(voices, hash, signal);
+    const fromHeight = await voteUntilDecided(voices, hash, signal);
     await wait('the change is in force', async () =>
       (await views())
         .filter(({ node }) => node.name !== 'north')
@@ -254,7 +254,7 @@ describe('institutions that join and leave a running network', () => {
       return left !== undefined && left.status.validators.every(({ connected, self }) => self || !connected);
     });
     await signalNode(dataDir, 'north', 'SIGKILL');
-    await maria.at('east').records.upload({ patient: maria.keys.id, records: readings(4) });
+    await maria.at('east').records.upload({ patient: maria.keys.id, records: heartRateRecords(4) });
     // four hold the old grant, so that one of them may be away as well
     await wait('four hold the old grant', async () => (await held('east', grant)).epoch === 2);
     await wait('four hold the deposits', async () => (await deposits()).every(({ epoch }) => epoch === 2));
@@ -263,7 +263,7 @@ describe('institutions that join and leave a running network', () => {
     for (const receipt of receipts)
       expect(verifyReceipt(nobleBackend, world.genesis, receipt).proxies).toHaveLength(3);
     expect(await readInEmergency()).toEqual({ texts: [CARD], nodes: 3, liars: 0 });
-    startNode(dataDir, 'south');
+    startDevnetNode(dataDir, 'south');
     await wait('south is back', async () =>
       (await views()).some(({ node, status }) => node.name === 'south' && status.condition === 'working'),
     );
@@ -282,12 +282,12 @@ describe('institutions that join and leave a running network', () => {
     expect((await (await clientAt('west', maria.keys, fingerprint)).head()).height).toBeGreaterThan(0);
     for (const name of ['n5', 'east']) {
       await signalNode(dataDir, name, 'SIGKILL');
-      startNode(dataDir, name);
+      startDevnetNode(dataDir, name);
     }
     await wait('both are back', async () =>
       (await views()).some(({ node, status }) => node.name === 'n5' && status.condition === 'working'),
     );
-    await maria.at('south').records.upload({ patient: maria.keys.id, records: readings(4) });
+    await maria.at('south').records.upload({ patient: maria.keys.id, records: heartRateRecords(4) });
     const log = readFileSync(nodeFiles(dataDir, 'n5').log, 'utf8');
     expect(log).not.toContain('sync-refused');
     expect(toHex(maria.keys.id)).toHaveLength(64);

@@ -5,13 +5,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { wrapRoot } from '#crypto';
 import { DIST } from '../../dashboard/assets.ts';
 import { ensureBuilt } from '../../dashboard/build.ts';
-import { releaseOf } from '../../dashboard/build-manifest.ts';
-import { endNodes } from '../../scripts/devnet/processes/lifecycle.ts';
+import { createBuildManifest } from '../../dashboard/build-manifest.ts';
+import { stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
-import { personRootOf } from '../../scripts/devnet/seeded-keys.ts';
-import { bringUp } from '../../scripts/devnet/commands/up.ts';
+import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
+import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 
 /** Real processes: what a node serves, what its institution declared on the ledger, and what the command says of both. */
@@ -23,7 +23,7 @@ const [north] = plan.nodes;
 /** Of the release that is served. */
 const hash = (): string =>
   (JSON.parse(readFileSync(new URL('manifest.json', DIST), 'utf8')) as { hash: string }).hash;
-const other = releaseOf(new Map([['/', new Uint8Array([1])]]));
+const other = createBuildManifest(new Map([['/', new Uint8Array([1])]]));
 
 /** As the administrator of the node, or of another one. */
 async function dashboard(
@@ -43,15 +43,15 @@ async function dashboard(
 
 beforeAll(async () => {
   await ensureBuilt();
-  await bringUp(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
+  await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
   const passphrase = 'a key of this test';
-  const root = personRootOf(plan.seed, north?.administrators[0] ?? '');
+  const root = seededPersonRoot(plan.seed, north?.administrators[0] ?? '');
   writeFileSync(join(scratch, 'admin.keys'), await wrapRoot({ root, passphrase }), { mode: 0o600 });
   writeFileSync(join(scratch, 'passphrase'), passphrase, { mode: 0o600 });
   writeFileSync(join(scratch, 'other.json'), JSON.stringify(other));
 });
 afterAll(async () => {
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   rmSync(scratch, { recursive: true, force: true });
 });
 

@@ -5,8 +5,8 @@ import {
   expectFirstProgramOutput,
   expectPatientCanWrite,
   ReleasedNetwork,
-  runNode,
-  statusText,
+  runNodeProgram,
+  releasedStatusOutput,
   unpackFirstPhr,
 } from './support/released-network.ts';
 
@@ -27,7 +27,7 @@ describe('the network stored by release 0.1.0', () => {
   });
 
   it('is reported as working by phr status of that release', async () => {
-    expect(await statusText(unpackFirstPhr(network), network, 'north')).toContain('working');
+    expect(await releasedStatusOutput(unpackFirstPhr(network), network, 'north')).toContain('working');
   });
 });
 
@@ -40,7 +40,7 @@ describe('the network stored by release 7e0c392', () => {
   afterAll(() => network.stop());
 
   it('makes the program of that release print exactly what it printed then', async () => {
-    const stdout = await runNode(
+    const stdout = await runNodeProgram(
       `--import=${import.meta.resolve('./support/package-from-sources.ts')}`,
       network.file('program.mjs'),
       network.dataDir,

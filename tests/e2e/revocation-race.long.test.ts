@@ -5,14 +5,14 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nobleBackend, toHex } from '#crypto';
 import { ClientError, ledgerRefusalOf, verifyAudit, verifyReceipt } from '#client/sdk';
 import type { Hit, Submitted } from '#client/sdk';
-import { endNodes, signalNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
-import { readState } from '../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../scripts/devnet/commands/up.ts';
-import { openRaceWorld, Refused } from './support/revocation-race-fixture.ts';
-import type { RaceWorld } from './support/revocation-race-fixture.ts';
+import { readDevnetState } from '../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../scripts/devnet/commands/up.ts';
+import { openRaceFixture, ApiRefusedError } from './support/revocation-race-fixture.ts';
+import type { RaceFixture } from './support/revocation-race-fixture.ts';
 
 const READS = 200;
 /** Transactions of one sender that a node holds back are bounded by 64. */
@@ -30,20 +30,20 @@ type Outcome =
 
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-race-'));
 const dataDir = join(scratch, 'data');
-let world: RaceWorld;
+let world: RaceFixture;
 let passed = false;
 
 beforeAll(async () => {
   const plan = planDevnet({ seed: 'race', nodes: 4, basePort: await findFreeBasePort(4, 26_000) });
   const signal = new AbortController().signal;
-  await bringUp(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
-  world = await openRaceWorld(dataDir, plan);
+  await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
+  world = await openRaceFixture(dataDir, plan);
 });
 
 afterAll(async () => {
-  if (readState(dataDir) !== undefined) {
+  if (readDevnetState(dataDir) !== undefined) {
     await signalNode(dataDir, 'west', 'SIGCONT').catch(() => undefined);
-    await endNodes(dataDir);
+    await stopNodes(dataDir);
   }
   // What failed is left for whoever looks into it.
   if (passed) rmSync(scratch, { recursive: true, force: true });
@@ -190,7 +190,7 @@ async function claimAuditHolds(read: readonly { access: Submitted }[], revokedHe
 }
 
 function codeOf(error: unknown): string {
-  if (error instanceof Refused) return error.code;
+  if (error instanceof ApiRefusedError) return error.code;
   if (error instanceof ClientError) return ledgerRefusalOf(error) ?? error.api?.code ?? error.code;
   throw error;
 }

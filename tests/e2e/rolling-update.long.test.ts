@@ -1,17 +1,17 @@
 /** A network of release 0.1.0 keeps working while its nodes are updated one at a time. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
-import { END_GRACE_MS, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
-import { endProcesses } from '../../scripts/devnet/processes/process-table.ts';
-import { viewNodes, waitReady } from '../../scripts/devnet/processes/readiness.ts';
-import { personKeysOf } from '../../scripts/devnet/seeded-keys.ts';
-import { readState } from '../../scripts/devnet/state-file.ts';
+import { STOP_GRACE_MS, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { terminateProcesses } from '../../scripts/devnet/processes/process-table.ts';
+import { inspectNodes, waitReady } from '../../scripts/devnet/processes/readiness.ts';
+import { seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';
+import { readDevnetState } from '../../scripts/devnet/state-file.ts';
 import { until } from '../until.ts';
 import {
   expectFirstProgramOutput,
   expectPatientCanWrite,
   ReleasedNetwork,
-  statusText,
+  releasedStatusOutput,
   unpackFirstPhr,
 } from './support/released-network.ts';
 
@@ -32,17 +32,17 @@ async function update(
   [first, second]: readonly [string, string],
 ): Promise<void> {
   const ask = async (account: string): Promise<void> => {
-    const { id } = personKeysOf(doctor.backend, network.plan.seed, account);
+    const { id } = seededPersonKeys(doctor.backend, network.plan.seed, account);
     await doctor.sharing.requestAccess({ patient: id, to: id });
   };
-  const running = readState(dataDir)!.processes.get(name)!;
-  expect(await endProcesses([running], END_GRACE_MS)).toEqual([]);
+  const running = readDevnetState(dataDir)!.processes.get(name)!;
+  expect(await terminateProcesses([running], STOP_GRACE_MS)).toEqual([]);
   await ask(first);
-  startNode(dataDir, name);
+  startDevnetNode(dataDir, name);
   await waitReady(dataDir, [name], { timeoutMs: 300_000 });
   await ask(second);
   await until(async () => {
-    const views = await viewNodes(dataDir);
+    const views = await inspectNodes(dataDir);
     const blocks = views.map((view) =>
       view.answers ? `${view.status.height} ${view.status.hash}` : view.reason,
     );
@@ -52,7 +52,7 @@ async function update(
 
 /** Names of the nodes that run today's program. Nodes of 0.1.0 report no rules version. */
 const updated = async (): Promise<string[]> =>
-  (await viewNodes(dataDir)).flatMap((view) =>
+  (await inspectNodes(dataDir)).flatMap((view) =>
     view.answers && view.status.rules !== undefined ? [view.node.name] : [],
   );
 
@@ -78,5 +78,5 @@ it.each([
   ['west', 'has not been updated (control)'],
   ['north', 'has been updated'],
 ])('phr status of that release accepts %s, which %s', async (node) => {
-  expect(await statusText(firstPhr, network, node)).toContain('working');
+  expect(await releasedStatusOutput(firstPhr, network, node)).toContain('working');
 });

@@ -7,12 +7,12 @@ import { createClient } from '#client/sdk';
 import type { NodeStatus } from '#client/sdk';
 import { hasBlockFile, openBlockstore } from '#storage';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
-import { endNodes, signalNode, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
-import { viewNodes } from '../../scripts/devnet/processes/readiness.ts';
+import { inspectNodes } from '../../scripts/devnet/processes/readiness.ts';
 import { FIRST_HEADERS, prepareJoin } from '../bench/ledger/long-chain.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 
@@ -25,13 +25,13 @@ const plan = planDevnet({ seed: 'joining', nodes: 4, basePort: await findFreeBas
 const [late = '', absent = '', ...others] = plan.nodes.map(({ name }) => name);
 
 afterAll(async () => {
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   rmSync(scratch, { recursive: true, force: true });
 });
 
 async function until(name: string, isThere: (status: NodeStatus) => boolean): Promise<NodeStatus> {
   const ask = async (): Promise<NodeStatus | undefined> =>
-    (await viewNodes(dataDir)).flatMap((view) =>
+    (await inspectNodes(dataDir)).flatMap((view) =>
       view.answers && view.node.name === name && isThere(view.status) ? [view.status] : [],
     )[0];
   const status = await poll(ask, { timeoutMs: 120_000, signal });
@@ -49,9 +49,9 @@ it('an institution without a ledger, and one that was away for long, decide with
     FIRST_HEADERS.map((header) => hasBlockFile(blocks, linkOf('dag-cbor', header)));
   expect(onDisk()).toEqual([true, true]);
 
-  for (const name of others) startNode(dataDir, name);
+  for (const name of others) startDevnetNode(dataDir, name);
   for (const name of others) await until(name, ({ reachable }) => reachable === others.length);
-  for (const name of [late, absent]) startNode(dataDir, name);
+  for (const name of [late, absent]) startDevnetNode(dataDir, name);
   const decides = ({ height: at, phase }: NodeStatus): boolean => at >= height && phase !== 'not-voting';
   const { node } = await until(absent, decides);
   const client = createClient({
@@ -75,7 +75,7 @@ it('an institution without a ledger, and one that was away for long, decide with
       ({ joining, copies }) => joining === undefined && copies?.records === LEDGER.records - 1,
     );
   expect(onDisk()).toEqual([false, true]);
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   for (const name of [late, absent]) {
     const checked = await phr(['check', '--config', nodeFiles(dataDir, name).config], { cwd: scratch });
     expect(checked.out).toMatch(/ok +blocks +\d+ of \d+ checked: hash, parent, certificate\n/);

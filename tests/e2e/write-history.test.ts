@@ -8,10 +8,10 @@ import { ClientError, isLedgerRefusal } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { createBackup } from '../../cli/commands/backup/create.ts';
 import { restoreBackup } from '../../cli/commands/backup/verify-and-restore.ts';
-import { FourNodes, NODE_NAMES, PATIENT, until } from './support/four-nodes.ts';
+import { FourNodes, NODE_NAMES, LONG_RETRY, pollUntilDefined } from './support/four-nodes.ts';
 import type { NodeName } from './support/four-nodes.ts';
-import { History } from './support/history-checker.ts';
-import { Cuts } from './support/network-partition.ts';
+import { HistoryChecker } from './support/history-checker.ts';
+import { NetworkPartition } from './support/network-partition.ts';
 
 /** Minutes of further faults of all kinds, in an order that `HISTORY_SEED` draws. */
 const MINUTES = Number(process.env['HISTORY_MINUTES'] ?? 0);
@@ -26,9 +26,9 @@ const ERASED_EACH = 5;
 const PATIENCE_MS = 180_000;
 const TEST_MS = 600_000 + MINUTES * 60_000;
 
-const history = new History();
+const history = new HistoryChecker();
 let nodes: FourNodes;
-let cuts: Cuts;
+let cuts: NetworkPartition;
 let isOver = false;
 let backups = 0;
 /** What somebody was told last who has to try again. */
@@ -134,7 +134,7 @@ function fileOf(name: NodeName, cid: CID): string {
 async function repaired(): Promise<void> {
   const heights = NODE_NAMES.map((name) => nodes.status(name)?.height ?? 0);
   for (const name of NODE_NAMES) {
-    await until(
+    await pollUntilDefined(
       () => {
         const status = nodes.status(name);
         const copies = status?.copies;
@@ -177,7 +177,11 @@ const FAULTS = {
   },
   async partition(name: NodeName) {
     cuts.isolate(name, new Map(nodes.plan.nodes.map((node) => [node.peerPort, node.name])));
-    await until(() => nodes.status(name)?.reachable === 1 || undefined, `${name} is alone`, PATIENCE_MS);
+    await pollUntilDefined(
+      () => nodes.status(name)?.reachable === 1 || undefined,
+      `${name} is alone`,
+      PATIENCE_MS,
+    );
     await progress(10);
     cuts.heal();
   },
@@ -197,7 +201,7 @@ type Fault = keyof typeof FAULTS;
 async function progress(records: number): Promise<void> {
   const before = history.acknowledged;
   const hasGone = (): true | undefined => history.acknowledged >= before + records || undefined;
-  await until(hasGone, 'people go on writing', PATIENCE_MS).catch((cause: unknown) => {
+  await pollUntilDefined(hasGone, 'people go on writing', PATIENCE_MS).catch((cause: unknown) => {
     throw new Error(`nobody writes: ${trouble}`, { cause });
   });
 }
@@ -221,7 +225,7 @@ describe('a history of writes', () => {
   let failed = true;
 
   beforeAll(async () => {
-    cuts = new Cuts();
+    cuts = new NetworkPartition();
     nodes = await FourNodes.open(SEED, 22_300);
     for (const name of PATIENTS) await nodes.admit(name, 'patient', 'north');
     patients = PATIENTS.map((name) => new Patient(name));
@@ -273,7 +277,7 @@ describe('a history of writes', () => {
       const name = `${patient.name}-apart-${i}`;
       return { resource: history.begin(name, 400), category: 'vital-signs', month: '2026-11', keywords: [] };
     });
-    const anchored = await client.records.upload({ patient: client.keys.id, records }, PATIENT);
+    const anchored = await client.records.upload({ patient: client.keys.id, records }, LONG_RETRY);
     return await Promise.all(
       anchored.map(async ({ header, height }, i) => {
         history.written(`${patient.name}-apart-${i}`, height);
@@ -296,7 +300,7 @@ describe('a history of writes', () => {
     nodes.pass(11 * 60_000);
     const areElsewhere = (): boolean =>
       records.every(({ disks }) => disks().filter((name) => name !== away).length === 3);
-    await until(() => areElsewhere() || undefined, 'copies elsewhere', PATIENCE_MS);
+    await pollUntilDefined(() => areElsewhere() || undefined, 'copies elsewhere', PATIENCE_MS);
     await nodes.start(away);
     await repaired();
     await check('an institution that stayed away');
@@ -315,7 +319,7 @@ describe('a history of writes', () => {
 
 describe('its checker', () => {
   it('finds what is missing, altered, doubled, erased and made up', () => {
-    const known = new History();
+    const known = new HistoryChecker();
     const [a, b, c] = ['a-1', 'a-2', 'a-3'].map((name) => known.begin(name, 100)) as [
       Uint8Array,
       Uint8Array,

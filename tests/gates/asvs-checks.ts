@@ -1,6 +1,6 @@
 import type { AsvsRow } from '../../scripts/documents/asvs-tables.ts';
-import { claimFaults } from './document-checks.ts';
-import type { Disk } from './document-checks.ts';
+import { claimProblems } from './document-checks.ts';
+import type { RepositoryFiles } from './document-checks.ts';
 
 export const ASVS_STATUSES = ['met', 'partly', 'not met', 'not applicable'] as const;
 
@@ -114,7 +114,7 @@ const NUMBERS: Readonly<Record<string, readonly [readonly number[], readonly num
 };
 
 /** Every requirement of levels 1 and 2, `1.2.3`, with its level. */
-export const REQUIREMENTS: ReadonlyMap<string, number> = new Map(
+export const ASVS_REQUIREMENTS: ReadonlyMap<string, number> = new Map(
   Object.entries(NUMBERS).flatMap(([section, levels]) =>
     levels.flatMap((numbers, i) =>
       numbers.map((number): [string, number] => [`${section}.${number}`, i + 1]),
@@ -124,28 +124,28 @@ export const REQUIREMENTS: ReadonlyMap<string, number> = new Map(
 
 function requirementsOf(id: string): string[] {
   const part = id.replace(/^V/, '');
-  return [...REQUIREMENTS.keys()].filter((each) => each === part || each.startsWith(`${part}.`));
+  return [...ASVS_REQUIREMENTS.keys()].filter((each) => each === part || each.startsWith(`${part}.`));
 }
 
 /** What is wrong with the rows; empty when nothing is. */
-export function asvsFaults(rows: readonly AsvsRow[], disk: Disk): string[] {
+export function asvsProblems(rows: readonly AsvsRow[], disk: RepositoryFiles): string[] {
   const covered = rows.flatMap(({ id }) => requirementsOf(id));
   const twice = covered.filter((id, i) => covered.indexOf(id) !== i);
-  const missing = [...REQUIREMENTS.keys()].filter((id) => !covered.includes(id));
+  const missing = [...ASVS_REQUIREMENTS.keys()].filter((id) => !covered.includes(id));
   return [
-    ...rows.flatMap((row) => rowFaults(row, disk)),
+    ...rows.flatMap((row) => rowProblems(row, disk)),
     ...twice.map((id) => `${id}: twice`),
     ...missing.map((id) => `${id}: missing`),
   ];
 }
 
-function rowFaults({ id, status, note, code, tests }: AsvsRow, disk: Disk): string[] {
+function rowProblems({ id, status, note, code, tests }: AsvsRow, disk: RepositoryFiles): string[] {
   const faults: string[] = [];
   if (requirementsOf(id).length === 0) faults.push(`${id}: no requirement of level 1 or 2`);
   if (!(ASVS_STATUSES as readonly string[]).includes(status)) faults.push(`${id}: status ${status}`);
   if (note === '') faults.push(`${id}: says nothing`);
   faults.push(...code.filter((path) => !disk.exists(path)).map((path) => `${id}: no file ${path}`));
-  faults.push(...claimFaults(tests, disk).map((fault) => `${id}: ${fault}`));
+  faults.push(...claimProblems(tests, disk).map((fault) => `${id}: ${fault}`));
   if (status !== 'met' && status !== 'partly') return faults;
   if (code.length === 0) faults.push(`${id}: names no code`);
   if (tests.length === 0) faults.push(`${id}: names no test`);

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { readAsvsRows } from '../../scripts/documents/asvs-tables.ts';
 import type { AsvsRow } from '../../scripts/documents/asvs-tables.ts';
-import { asvsFaults, REQUIREMENTS } from './asvs-checks.ts';
-import { DISK } from './document-checks.ts';
+import { asvsProblems, ASVS_REQUIREMENTS } from './asvs-checks.ts';
+import { CHECKOUT_FILES } from './document-checks.ts';
 
 describe('tests/asvs.json', () => {
   it('has each requirement of levels 1 and 2 once, and names only files and tests that exist', () => {
-    expect(asvsFaults(readAsvsRows(), DISK)).toEqual([]);
+    expect(asvsProblems(readAsvsRows(), CHECKOUT_FILES)).toEqual([]);
   });
 
   it('is read against the whole list', () => {
-    const levels = [...REQUIREMENTS.values()];
+    const levels = [...ASVS_REQUIREMENTS.values()];
     expect([1, 2].map((level) => levels.filter((each) => each === level).length)).toEqual([70, 183]);
   });
 });
@@ -28,10 +28,10 @@ describe('the gate over it', () => {
   };
   /** A sound row for every requirement, with others in the place of one. */
   const changed = (...others: AsvsRow[]): AsvsRow[] =>
-    [...REQUIREMENTS.keys()].flatMap((id) => (id === SAMPLE ? others : [{ ...SOUND, id }]));
+    [...ASVS_REQUIREMENTS.keys()].flatMap((id) => (id === SAMPLE ? others : [{ ...SOUND, id }]));
 
   it('lets the same row pass when nothing is wrong with it', () => {
-    expect(asvsFaults(changed(SOUND), DISK)).toEqual([]);
+    expect(asvsProblems(changed(SOUND), CHECKOUT_FILES)).toEqual([]);
   });
 
   it.each<[string, AsvsRow[], string[]]>([
@@ -71,6 +71,6 @@ describe('the gate over it', () => {
       ['6.1.1: twice', '6.1.2: twice', '6.1.3: twice'],
     ],
   ])('reports %s, and nothing else', (_, others, faults) => {
-    expect(asvsFaults(changed(...others), DISK)).toEqual(faults);
+    expect(asvsProblems(changed(...others), CHECKOUT_FILES)).toEqual(faults);
   });
 });

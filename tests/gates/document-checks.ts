@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './planted-tree.ts';
 
-const ROOM = /^(?:crypto|consensus|storage|node|client|cli|dashboard|scripts|tests|docs|\.ci)\//;
+const SOURCE_FOLDER = /^(?:crypto|consensus|storage|node|client|cli|dashboard|scripts|tests|docs|\.ci)\//;
 const ROOT_FILE = /^[\w.-]+\.(?:md|json|ts|cjs)$|^LICENSE$/;
 
 /** Paths in code marks and link targets; a path may end in `/` or in `*`, which is taken off. */
@@ -11,24 +11,24 @@ export function namedPaths(markdown: string): string[] {
   const prose = markdown.replaceAll(/^```[\s\S]*?^```$/gm, '');
   const marked = [...prose.matchAll(/`([^`\n]+)`/g)].map(([, text]) => text ?? '');
   const linked = [...prose.matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)].map(([, target]) => target ?? '');
-  const paths = marked.filter((text) => ROOM.test(text) || ROOT_FILE.test(text));
+  const paths = marked.filter((text) => SOURCE_FOLDER.test(text) || ROOT_FILE.test(text));
   const local = linked.filter((target) => !/^[a-z]+:/.test(target));
   return [...new Set([...paths, ...local].map((path) => path.replace(/\*.*$/, '').replace(/\/$/, '')))];
 }
 
-export interface Disk {
+export interface RepositoryFiles {
   exists: (path: string) => boolean;
   read: (path: string) => string;
 }
 
 /** The checkout. */
-export const DISK: Disk = {
+export const CHECKOUT_FILES: RepositoryFiles = {
   exists: (path) => existsSync(join(ROOT, path)),
   read: (path) => readFileSync(join(ROOT, path), 'utf8'),
 };
 
 /** What is wrong with tests named as `file > title`, or as a whole file; empty when nothing is. */
-export function claimFaults(tests: readonly string[], { exists, read }: Disk): string[] {
+export function claimProblems(tests: readonly string[], { exists, read }: RepositoryFiles): string[] {
   return tests.flatMap((test) => {
     const [file = '', title] = test.split(/ > (.*)/s);
     if (!exists(file)) return [`no file ${file}`];
@@ -49,7 +49,7 @@ export function namedScripts(markdown: string): string[] {
 }
 
 /** Rows of every table of a document, as cells. */
-export function tableRows(markdown: string): string[][] {
+export function markdownTableRows(markdown: string): string[][] {
   const lines = markdown.split('\n').filter((line) => line.startsWith('|'));
   const rows = lines.map((line) =>
     line

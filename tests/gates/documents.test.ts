@@ -1,8 +1,14 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { DOCUMENTS_WITH_REFERENCES, withReferences } from '../../scripts/documents/generated-sections.ts';
-import { claimFaults, DISK, namedPaths, namedScripts, tableRows } from './document-checks.ts';
+import { GENERATED_DOCUMENTS, withGeneratedSections } from '../../scripts/documents/generated-sections.ts';
+import {
+  claimProblems,
+  CHECKOUT_FILES,
+  namedPaths,
+  namedScripts,
+  markdownTableRows,
+} from './document-checks.ts';
 import { ROOT } from './planted-tree.ts';
 
 const DOCUMENTS = ['.', 'docs', 'consensus', 'consensus/ledger', 'crypto', 'tests/vectors/crypto'].flatMap(
@@ -13,7 +19,7 @@ const DOCUMENTS = ['.', 'docs', 'consensus', 'consensus/ledger', 'crypto', 'test
 );
 /** What commands make, and no checkout has. */
 const MADE = /(?:^|\/)(?:node\.key|config\.json|institution\.json)$/;
-const { read, exists } = DISK;
+const { read, exists } = CHECKOUT_FILES;
 /** Tests by claim, by the document or subject that makes it. */
 const CLAIMS = JSON.parse(read('tests/claims.json')) as Record<string, Record<string, string[]>>;
 
@@ -32,31 +38,28 @@ describe.each(DOCUMENTS)('%s', (document) => {
 });
 
 describe('generated references', () => {
-  it.each(DOCUMENTS_WITH_REFERENCES)(
-    '%s says what the code says: else run "npm run documents"',
-    (document) => {
-      expect(read(document)).toBe(withReferences(document, read(document)));
-    },
-  );
+  it.each(GENERATED_DOCUMENTS)('%s says what the code says: else run "npm run documents"', (document) => {
+    expect(read(document)).toBe(withGeneratedSections(document, read(document)));
+  });
 });
 
 describe('tests/claims.json', () => {
   it.each(Object.keys(CLAIMS))('%s: names only tests that exist', (subject) => {
-    expect(claimFaults(Object.values(CLAIMS[subject] ?? {}).flat(), DISK)).toEqual([]);
+    expect(claimProblems(Object.values(CLAIMS[subject] ?? {}).flat(), CHECKOUT_FILES)).toEqual([]);
   });
 
   it.each(['THREAT-MODEL.md', 'crypto/SCHEME.md'])('has every claim of %s, and no other', (document) => {
     const tables = read(document)
       .split(/^\| claim +\|.*$/m)
       .slice(1);
-    const made = tables.flatMap((text) => tableRows(text.split('\n\n')[0] ?? ''));
+    const made = tables.flatMap((text) => markdownTableRows(text.split('\n\n')[0] ?? ''));
     expect(made.map(([claim]) => claim).toSorted()).toEqual(Object.keys(CLAIMS[document] ?? {}).toSorted());
     for (const [claim, ...cells] of made) for (const cell of cells) expect(cell, claim).not.toBe('');
   });
 
   it('would miss a test that is not there', () => {
     const file = 'tests/gates/lockfile.test.ts';
-    expect(claimFaults([file, `${file} > no such title`], DISK)).toEqual([
+    expect(claimProblems([file, `${file} > no such title`], CHECKOUT_FILES)).toEqual([
       `no test "no such title" in ${file}`,
     ]);
   });

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { importFaults, importsOf, reach } from './import-graph.ts';
+import { importViolations, parseImports, reachableModules } from './import-graph.ts';
 import { ROOT, plantedFiles } from './planted-tree.ts';
 
 const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
@@ -36,33 +36,33 @@ async function sourcesOf(room: string): Promise<string[]> {
 
 describe('where imports lead', () => {
   it.each(sources)('%s stays within what its room may enter', (path) => {
-    expect(importFaults(path, read(path))).toEqual([]);
+    expect(importViolations(path, read(path))).toEqual([]);
   });
 
   const planted = sourcesPlanted.filter(({ expected }) => expected.includes(RESTRICTED));
   it.each(planted)('finds the planted import of $path', ({ path }) => {
-    expect(importFaults(path, read(join('tests/gates/planted', path)))).not.toEqual([]);
+    expect(importViolations(path, read(join('tests/gates/planted', path)))).not.toEqual([]);
   });
 
   it('finds what a pattern on the text would miss', () => {
-    expect(importFaults('crypto/a/b.ts', "export * from '../../storage/journal.ts';")).toHaveLength(1);
-    expect(importFaults('crypto/b.ts', "const load = () => import('node:fs');")).toHaveLength(1);
-    expect(importFaults('crypto/b.ts', 'const load = (name: string) => import(name);')).toHaveLength(1);
-    expect(importFaults('client/sdk/b.ts', "const fs = require('fs');")).toHaveLength(1);
-    expect(importFaults('crypto/b.ts', "import {\n  a,\n  b,\n} from\n  '#consensus';")).toHaveLength(1);
+    expect(importViolations('crypto/a/b.ts', "export * from '../../storage/journal.ts';")).toHaveLength(1);
+    expect(importViolations('crypto/b.ts', "const load = () => import('node:fs');")).toHaveLength(1);
+    expect(importViolations('crypto/b.ts', 'const load = (name: string) => import(name);')).toHaveLength(1);
+    expect(importViolations('client/sdk/b.ts', "const fs = require('fs');")).toHaveLength(1);
+    expect(importViolations('crypto/b.ts', "import {\n  a,\n  b,\n} from\n  '#consensus';")).toHaveLength(1);
   });
 
   it('reads every form of import, and knows which are erased', () => {
     const text =
       "import 'a';\nimport b from 'b';\nimport type { c } from 'c';\nexport { d } from 'd';\nexport type { e } from 'e';\nimport { type f } from 'f';\nawait import('g');";
-    const kept = importsOf(text).filter(({ typeOnly }) => !typeOnly);
+    const kept = parseImports(text).filter(({ typeOnly }) => !typeOnly);
     expect(kept.map(({ specifier }) => specifier).toSorted()).toEqual(['a', 'b', 'd', 'f', 'g']);
   });
 });
 
 describe('what a browser would load', () => {
   it.each(BROWSER_ENTRIES)('%s reaches no builtin and no server package', (entry) => {
-    const { packages } = reach(entry, read);
+    const { packages } = reachableModules(entry, read);
     expect([...packages].filter((name) => isBuiltin(name) || !BROWSER_PACKAGES.test(name))).toEqual([]);
   });
 
@@ -72,6 +72,6 @@ describe('what a browser would load', () => {
       'crypto/b.ts': "export * from './c.ts';",
       'crypto/c.ts': "import { open } from 'node:fs';",
     };
-    expect([...reach('crypto/a.ts', (path) => files[path] ?? '').packages]).toEqual(['node:fs']);
+    expect([...reachableModules('crypto/a.ts', (path) => files[path] ?? '').packages]).toEqual(['node:fs']);
   });
 });

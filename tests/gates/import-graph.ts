@@ -25,7 +25,7 @@ const DAEMON = [
 const SDK = ['crypto', 'node/api', 'client/sdk', 'client/clinical'];
 
 /** Rooms, the narrower first, with the rooms that each may enter besides itself. */
-const ROOMS: { room: string; may: string[] }[] = [
+const PACKAGES: { room: string; may: string[] }[] = [
   { room: 'crypto/backend/native', may: ['crypto'] },
   { room: 'crypto/native.ts', may: ['crypto', 'crypto/backend/native'] },
   { room: 'crypto', may: [] },
@@ -48,7 +48,7 @@ const ROOMS: { room: string; may: string[] }[] = [
   { room: 'dashboard', may: ['crypto', 'node/api', 'node/services'] },
   { room: 'cli', may: [...DAEMON, ...SDK, 'client/gateway', 'client/fhir', 'dashboard'] },
 ];
-const BROWSER_ROOMS = [
+const BROWSER_SAFE_PACKAGES = [
   'crypto',
   'consensus/pbft',
   'consensus/ledger',
@@ -62,19 +62,19 @@ const BROWSER_ROOMS = [
 const SERVER_PACKAGES =
   /^(libp2p|helia|koa|pino|sodium-native|libsodium-wrappers-sumo|blockstore-core|datastore-core|@libp2p\/|@chainsafe\/|@helia\/|@koa\/)/;
 
-export const roomOf = (path: string): string =>
-  ROOMS.find(({ room }) => path === room || path.startsWith(`${room}/`))?.room ?? '';
+export const packageOf = (path: string): string =>
+  PACKAGES.find(({ room }) => path === room || path.startsWith(`${room}/`))?.room ?? '';
 
-export interface Import {
+export interface ImportStatement {
   specifier: string;
   /** Erased at run time: `import type`, `export type`. */
   typeOnly: boolean;
 }
 
 /** Every literal import, re-export and dynamic import of a source text; a computed one is reported as `(computed)`. */
-export function importsOf(text: string): Import[] {
+export function parseImports(text: string): ImportStatement[] {
   const code = text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/^\s*\/\/.*$/gm, '');
-  const found: Import[] = [];
+  const found: ImportStatement[] = [];
   const statements = /\b(?:import|export)\b(\s+type\b(?!\s*,))?[^'";()=]*?\bfrom\s*['"]([^'"]+)['"]/g;
   for (const [, type, specifier] of code.matchAll(statements)) {
     found.push({ specifier: specifier ?? '', typeOnly: type !== undefined });
@@ -92,7 +92,7 @@ export function importsOf(text: string): Import[] {
 }
 
 /** The file of the project that a specifier leads to, relative to the root; undefined for a package or builtin. */
-export function targetOf(from: string, specifier: string): string | undefined {
+export function resolveImport(from: string, specifier: string): string | undefined {
   if (/^#node\/.*\.ts$/.test(specifier)) return normalize(specifier.slice(1));
   if (specifier.startsWith('#')) return normalize(ALIASES[specifier] ?? `unknown${specifier}`);
   // A query tells the bundler how to load it; the file is the same.
@@ -100,29 +100,29 @@ export function targetOf(from: string, specifier: string): string | undefined {
   return undefined;
 }
 
-function mayEnter(from: string, target: string): boolean {
-  const [here, there] = [roomOf(from), roomOf(target)];
+function mayImport(from: string, target: string): boolean {
+  const [here, there] = [packageOf(from), packageOf(target)];
   if (here === there) return true;
-  const may = ROOMS.find(({ room }) => room === here)?.may ?? [];
+  const may = PACKAGES.find(({ room }) => room === here)?.may ?? [];
   return may.includes(there);
 }
 
 /** What is wrong with the imports of one file of a room. */
-export function importFaults(path: string, text: string): string[] {
-  const browser = BROWSER_ROOMS.includes(roomOf(path));
-  return importsOf(text).flatMap(({ specifier }) => {
+export function importViolations(path: string, text: string): string[] {
+  const browser = BROWSER_SAFE_PACKAGES.includes(packageOf(path));
+  return parseImports(text).flatMap(({ specifier }) => {
     if (specifier === '(computed)') return ['a computed import'];
-    const target = targetOf(path, specifier);
+    const target = resolveImport(path, specifier);
     if (target !== undefined) {
       const byPath = specifier.startsWith('.') && target.split('/')[0] !== path.split('/')[0];
-      return mayEnter(path, target) && !byPath ? [] : [`${specifier} leads to ${target}`];
+      return mayImport(path, target) && !byPath ? [] : [`${specifier} leads to ${target}`];
     }
     return browser && (isBuiltin(specifier) || SERVER_PACKAGES.test(specifier)) ? [specifier] : [];
   });
 }
 
 /** Everything that running `entry` loads: files of the project, and packages or builtins by name. */
-export function reach(
+export function reachableModules(
   entry: string,
   read: (path: string) => string,
 ): { files: Set<string>; packages: Set<string> } {
@@ -132,9 +132,9 @@ export function reach(
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
     if (files.has(path)) continue;
     files.add(path);
-    for (const { specifier, typeOnly } of importsOf(read(path))) {
+    for (const { specifier, typeOnly } of parseImports(read(path))) {
       if (typeOnly) continue;
-      const target = targetOf(path, specifier);
+      const target = resolveImport(path, specifier);
       if (target === undefined) packages.add(specifier);
       else waiting.push(target);
     }

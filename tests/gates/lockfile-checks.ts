@@ -52,10 +52,10 @@ export function licenseAllowed(expression: string): boolean {
 }
 
 /** Folder of the manifest that makes a checkout install what the built package has inside. */
-export const SOURCES = 'scripts/package/sources';
+export const SOURCES_WORKSPACE = 'scripts/package/sources';
 
 /** What is wrong with a package-lock.json; empty when nothing is. */
-export function lockFaults(lock: unknown): string[] {
+export function lockfileProblems(lock: unknown): string[] {
   const faults: string[] = [];
   const { packages } = Lock.parse(lock);
   const locked = new Set(Object.keys(packages).map((path) => path.replace(/^.*node_modules\//, '')));
@@ -65,7 +65,7 @@ export function lockFaults(lock: unknown): string[] {
       if (!locked.has(name)) faults.push(`${path}: names ${name}, which is not locked`);
     }
     // The project itself, and the list of what its sources need (SOURCES).
-    if (path === '' || path === SOURCES || entry.resolved === SOURCES) continue;
+    if (path === '' || path === SOURCES_WORKSPACE || entry.resolved === SOURCES_WORKSPACE) continue;
     if (entry.link === true || entry.version === undefined) faults.push(`${path}: not a published version`);
     if (entry.inBundle !== true && entry.integrity?.startsWith('sha512-') !== true)
       faults.push(`${path}: no sha512 integrity`);
@@ -77,7 +77,7 @@ export function lockFaults(lock: unknown): string[] {
 }
 
 /** Dependencies of a package.json that are not pinned to one version. */
-export function unpinned(manifest: unknown): string[] {
+export function unpinnedDependencies(manifest: unknown): string[] {
   const groups = Object.values(Manifest.parse(manifest));
   return groups.flatMap((group) =>
     Object.entries(group).flatMap(([name, range]) => (EXACT.test(range) ? [] : [`${name}@${range}`])),

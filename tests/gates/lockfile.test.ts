@@ -1,7 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { licenseAllowed, lockFaults, SOURCES, unpinned } from './lockfile-checks.ts';
+import {
+  licenseAllowed,
+  lockfileProblems,
+  SOURCES_WORKSPACE,
+  unpinnedDependencies,
+} from './lockfile-checks.ts';
 import { ROOT } from './planted-tree.ts';
 
 const json = (path: string): unknown => JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
@@ -13,11 +18,11 @@ const sound = { version: '1.0.0', integrity: 'sha512-AAAA', license: 'MIT' };
 
 describe('what npm ci installs', () => {
   it('is pinned to exact versions', () => {
-    expect(unpinned(json('package.json'))).toEqual([]);
+    expect(unpinnedDependencies(json('package.json'))).toEqual([]);
   });
 
   it('has integrity, allowed licences, and no script that runs at installation', () => {
-    expect(lockFaults(json('package-lock.json'))).toEqual([]);
+    expect(lockfileProblems(json('package-lock.json'))).toEqual([]);
   });
 
   it('is the same set in package.json and in the lock', () => {
@@ -30,7 +35,9 @@ describe('what npm ci installs', () => {
 
   it('brings what the sources need without development packages too, in the same versions', () => {
     const { devDependencies } = json('package.json') as { devDependencies: Record<string, string> };
-    const { dependencies } = json(`${SOURCES}/package.json`) as { dependencies: Record<string, string> };
+    const { dependencies } = json(`${SOURCES_WORKSPACE}/package.json`) as {
+      dependencies: Record<string, string>;
+    };
     expect(devDependencies).toMatchObject(dependencies);
   });
 
@@ -46,7 +53,7 @@ describe('what npm ci installs', () => {
       optionalDependencies: {},
       overrides: {},
     };
-    expect(unpinned(manifest)).toHaveLength(1);
+    expect(unpinnedDependencies(manifest)).toHaveLength(1);
   });
 
   it.each([
@@ -62,11 +69,11 @@ describe('what npm ci installs', () => {
     ['LGPL', { ...sound, license: 'LGPL-2.1' }],
     ['GPL beside MIT', { ...sound, license: 'MIT AND GPL-2.0' }],
   ])('would be refused for %s', (_, entry) => {
-    expect(lockFaults(lockOf(entry))).toHaveLength(1);
+    expect(lockfileProblems(lockOf(entry))).toHaveLength(1);
   });
 
   it('accepts a sound entry, and a choice that leaves GPL aside', () => {
-    expect(lockFaults(lockOf(sound))).toEqual([]);
+    expect(lockfileProblems(lockOf(sound))).toEqual([]);
     expect(licenseAllowed('(BSD-3-Clause OR GPL-2.0)')).toBe(true);
     expect(licenseAllowed('GPL-2.0 OR LGPL-3.0')).toBe(false);
   });

@@ -5,9 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findBrowser } from '../../scripts/browser.ts';
-import { daysAhead, environmentOn, takeDate } from '../../scripts/test-dates.ts';
-import { addTallies, closingLine, NOTHING, slowestLines, tallyOf } from '../../scripts/test-report.ts';
-import { filesOfTier, takeTier } from '../../scripts/test-tiers.ts';
+import { futureTestDays, environmentForDate, parseDateArgument } from '../../scripts/test-dates.ts';
+import {
+  addTallies,
+  summaryLine,
+  EMPTY_TALLY,
+  slowestFilesReport,
+  tallyFromReport,
+} from '../../scripts/test-report.ts';
+import { filesOfTier, parseTierArgument } from '../../scripts/test-tiers.ts';
 import { ROOT } from './planted-tree.ts';
 
 const file = (status: string, tests: string[]): object => ({
@@ -29,8 +35,8 @@ describe('the count of npm test', () => {
       file('failed', ['passed', 'failed', 'skipped', 'todo']),
       file('passed', ['passed']),
     );
-    expect(tallyOf(mixed, 1)).toMatchObject({ passed: 2, failed: 1, skipped: 2 });
-    expect(tallyOf(report(true, file('passed', ['passed'])), 0)).toEqual({
+    expect(tallyFromReport(mixed, 1)).toMatchObject({ passed: 2, failed: 1, skipped: 2 });
+    expect(tallyFromReport(report(true, file('passed', ['passed'])), 0)).toEqual({
       faults: [],
       files: [],
       passed: 1,
@@ -52,7 +58,7 @@ describe('the count of npm test', () => {
       name: join(process.cwd(), 'b.test.ts'),
       message: 'no such module',
     };
-    expect(tallyOf(report(false, failed, before), 1).faults).toEqual([
+    expect(tallyFromReport(report(false, failed, before), 1).faults).toEqual([
       'tests/a.test.ts, a node starts: Error: no',
       'b.test.ts, before its first test: no such module',
     ]);
@@ -60,12 +66,12 @@ describe('the count of npm test', () => {
 
   it('counts a file that broke before its first test as a failure', () => {
     const broken = report(false, file('failed', []), file('passed', ['passed']));
-    expect(tallyOf(broken, 1)).toMatchObject({ passed: 1, failed: 1, skipped: 0 });
+    expect(tallyFromReport(broken, 1)).toMatchObject({ passed: 1, failed: 1, skipped: 0 });
   });
 
   it('counts a run that ended badly though every test passed as a failure', () => {
-    expect(tallyOf(report(true, file('passed', ['passed'])), 1).failed).toBe(1);
-    expect(tallyOf(report(false, file('passed', ['passed'])), 0).failed).toBe(1);
+    expect(tallyFromReport(report(true, file('passed', ['passed'])), 1).failed).toBe(1);
+    expect(tallyFromReport(report(false, file('passed', ['passed'])), 0).failed).toBe(1);
   });
 
   it.each([
@@ -74,17 +80,17 @@ describe('the count of npm test', () => {
     ['no report', null],
     ['a report of another shape', { tests: 7 }],
   ])('counts %s as a failure', (_, value) => {
-    expect(tallyOf(value, 0)).toMatchObject({ passed: 0, failed: 1 });
+    expect(tallyFromReport(value, 0)).toMatchObject({ passed: 0, failed: 1 });
   });
 
   it('ends with a line that says how many passed and failed', () => {
     const tally = addTallies(
-      { ...NOTHING, passed: 4 },
-      { ...NOTHING, passed: 10, failed: 1, faults: ['a: b'] },
+      { ...EMPTY_TALLY, passed: 4 },
+      { ...EMPTY_TALLY, passed: 10, failed: 1, faults: ['a: b'] },
     );
-    expect(closingLine(tally)).toBe('14 passed, 1 failed');
+    expect(summaryLine(tally)).toBe('14 passed, 1 failed');
     expect(tally.faults).toEqual(['a: b']);
-    expect(closingLine({ passed: 1, failed: 0, skipped: 2 })).toBe('1 passed, 0 failed, 2 skipped');
+    expect(summaryLine({ passed: 1, failed: 0, skipped: 2 })).toBe('1 passed, 0 failed, 2 skipped');
   });
 });
 
@@ -100,14 +106,14 @@ describe('the tiers', () => {
   });
 
   it('are taken out of what vitest is told', () => {
-    expect(takeTier(['--long', 'history'])).toEqual({ tier: 'long', rest: ['history'] });
-    expect(takeTier(['--quick'])).toEqual({ tier: 'quick', rest: [] });
-    expect(takeTier([])).toEqual({ tier: 'standard', rest: [] });
+    expect(parseTierArgument(['--long', 'history'])).toEqual({ tier: 'long', rest: ['history'] });
+    expect(parseTierArgument(['--quick'])).toEqual({ tier: 'quick', rest: [] });
+    expect(parseTierArgument([])).toEqual({ tier: 'standard', rest: [] });
   });
 
   it('end with the twenty slowest files, slowest first', () => {
     const files = Array.from({ length: 30 }, (_, i) => ({ name: `${i}.test.ts`, ms: i * 1500 }));
-    const lines = slowestLines({ files });
+    const lines = slowestFilesReport({ files });
     expect([lines.length, lines[1], lines[20]]).toEqual([
       21,
       '   43.5 s  29.test.ts',
@@ -132,16 +138,16 @@ describe('the day of the tests', () => {
     ['2028-02-29', '2028-03-31', '2029-03-01', '2032-02-29'],
     ['2097-03-01', '2097-04-30', '2098-03-01', '2104-02-29'],
   ])('on %s is the end of the next month, a year later, and the next leap day', (today, ...days) => {
-    expect(daysAhead(Date.parse(`${today}T23:59:00Z`)).map(({ day }) => day)).toEqual(days);
+    expect(futureTestDays(Date.parse(`${today}T23:59:00Z`)).map(({ day }) => day)).toEqual(days);
   });
 
   it('is taken out of what vitest is told, and is a day of the calendar', () => {
     const args = ['--project', 'unit', '--date', '2028-02-29', 'tests/unit/cli'];
     const rest = ['--project', 'unit', 'tests/unit/cli'];
-    expect(takeDate(args)).toEqual({ asked: true, date: '2028-02-29', rest });
-    expect(takeDate(rest)).toEqual({ asked: false, date: undefined, rest });
+    expect(parseDateArgument(args)).toEqual({ asked: true, date: '2028-02-29', rest });
+    expect(parseDateArgument(rest)).toEqual({ asked: false, date: undefined, rest });
     for (const wrong of [['2027-02-29'], ['tomorrow'], ['2028-2-29'], []])
-      expect(takeDate(['--date', ...wrong])).toMatchObject({ asked: true, date: undefined });
+      expect(parseDateArgument(['--date', ...wrong])).toMatchObject({ asked: true, date: undefined });
   });
 
   it('is what every process and thread reads, by every way to ask', () => {
@@ -152,7 +158,7 @@ describe('the day of the tests', () => {
     `;
     const run = (env: NodeJS.ProcessEnv) =>
       execFileSync(process.execPath, ['-e', program], { env, encoding: 'utf8' });
-    const moved = environmentOn('2028-02-29', process.env, Date.now());
+    const moved = environmentForDate('2028-02-29', process.env, Date.now());
     const day = '2028-02-29 2028-02-29 2028-02-29';
     expect(run(moved)).toBe(`${day} 0 true true\n${day}\n`);
     expect(run(process.env)).not.toContain('2028-02-29');

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { CID } from '#crypto';
 import { BLOCK_PROTOCOL } from '#node/network';
-import { failureOf, Mesh, randomBlock, text, until } from './mesh.ts';
+import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
 
 describe('blocks over the net', () => {
   let mesh: Mesh;
@@ -97,10 +97,10 @@ describe('blocks over the net', () => {
     await mesh.node(1).network.blocks.put(cid, bytes);
     for (const reason of [toHex(mesh.node(0).id), 'throw']) {
       refusedTo.add(reason);
-      expect(await failureOf(mesh.node(0).network.blocks.get(cid))).toMatchObject({
+      expect(await captureRejection(mesh.node(0).network.blocks.get(cid))).toMatchObject({
         code: 'block-unavailable',
       });
-      const direct = await failureOf(
+      const direct = await captureRejection(
         mesh.node(0).network.request(mesh.node(1).id, BLOCK_PROTOCOL, cid.bytes, { bytesMax: 3 << 20 }),
       );
       expect(direct).toMatchObject({ code: 'remote-failed', remoteCode: 'refused' });
@@ -111,7 +111,7 @@ describe('blocks over the net', () => {
 
   it('that nobody has are unavailable, in bounded time', async () => {
     const { cid } = randomBlock();
-    const failure = await failureOf(mesh.node(0).network.blocks.get(cid));
+    const failure = await captureRejection(mesh.node(0).network.blocks.get(cid));
     expect(failure).toMatchObject({ name: 'NetworkError', code: 'block-unavailable' });
     expect(await mesh.node(0).network.blocks.has(cid)).toBe(false);
   });
@@ -120,7 +120,7 @@ describe('blocks over the net', () => {
     const { cid } = randomBlock();
     stuck = true;
     const giveUp = new AbortController();
-    const getting = failureOf(
+    const getting = captureRejection(
       mesh.node(0).network.blocks.get(cid, { signal: giveUp.signal, holders: [mesh.node(3).id] }),
     );
     await until(() => asked.includes(`3:${cid.toString()}`));
@@ -135,7 +135,7 @@ describe('blocks over the net', () => {
     await mesh.node(0).network.blocks.put(cid, bytes);
     stuck = true;
     const giveUp = new AbortController();
-    const hanging = failureOf(
+    const hanging = captureRejection(
       mesh.node(0).network.blocks.get(missing.cid, { signal: giveUp.signal, holders: [mesh.node(3).id] }),
     );
     await mesh.node(0).network.blocks.delete(cid);
@@ -147,7 +147,7 @@ describe('blocks over the net', () => {
 
   it('are not served to requests that are no CID', async () => {
     for (const junk of [text(''), text('junk'), new Uint8Array(64).fill(255)]) {
-      const failure = await failureOf(
+      const failure = await captureRejection(
         mesh.node(0).network.request(mesh.node(1).id, BLOCK_PROTOCOL, junk, { bytesMax: 100 }),
       );
       expect(failure).toMatchObject({ code: 'remote-failed', remoteCode: 'malformed' });

@@ -1,6 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Mesh, text, textOf, turn, until } from './mesh.ts';
+import { Mesh, text, textOf, nextTimerTurn, until } from './mesh.ts';
 
 const FRAMES_MAX = 50;
 const BYTES_MAX = 4 << 20;
@@ -77,7 +77,7 @@ describe('direct messages', () => {
       network.direct.send(slow, new Uint8Array(200_000).fill(index & 255));
       const { bytes, frames } = network.direct.backlog(slow);
       most = { frames: Math.max(most.frames, frames), bytes: Math.max(most.bytes, bytes) };
-      if (index % 20 === 0) await turn();
+      if (index % 20 === 0) await nextTimerTurn();
     }
     expect(most.frames).toBeLessThanOrEqual(FRAMES_MAX);
     expect(most.bytes).toBeLessThanOrEqual(BYTES_MAX);

@@ -6,9 +6,9 @@ import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 import type { Libp2p } from 'libp2p';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { onData } from '../../node/network/fast-path.ts';
+import { onStreamData } from '../../node/network/fast-path.ts';
 import type { TcpLink } from '../../node/network/fast-path.ts';
-import { corkedLinks, seldomUpdated } from '../../node/network/libp2p-patches.ts';
+import { withCorkedWrites, withBatchedWindowUpdates } from '../../node/network/libp2p-patches.ts';
 import { fc } from '../seeded.ts';
 import { until } from './mesh.ts';
 
@@ -24,14 +24,14 @@ async function start(kind: 'ours' | 'plain') {
   const [links, streams]: [TcpLink[], Stream[]] = [[], []];
   const protect = (link: MessageStream): Promise<MessageStream> => {
     links.push(link as TcpLink);
-    return kind === 'ours' ? corkedLinks().protect(link) : Promise.resolve(link);
+    return kind === 'ours' ? withCorkedWrites().protect(link) : Promise.resolve(link);
   };
   const node = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
     connectionProtector: () => ({ protect }),
-    streamMuxers: [kind === 'ours' ? seldomUpdated(yamux()) : yamux()],
+    streamMuxers: [kind === 'ours' ? withBatchedWindowUpdates(yamux()) : yamux()],
   });
   running.push(node);
   await node.handle(PROTOCOL, (stream) => void streams.push(stream));
@@ -47,7 +47,7 @@ async function open(from: Host, to: Host) {
   const far = to.streams[count]!;
   const [sent, received] = [createHash('sha256'), createHash('sha256')];
   let missing = 0;
-  onData(far, (data) => {
+  onStreamData(far, (data) => {
     received.update(data.subarray());
     missing -= data.byteLength;
   });

@@ -11,8 +11,8 @@ import { encodeFrames, FrameBuffer } from '../../node/network/frame-buffer.ts';
 import { FrameQueue } from '../../node/network/frame-queue.ts';
 import { FrameStream } from '../../node/network/frame-stream.ts';
 import { noiseCrypto } from '../../node/network/noise-cipher.ts';
-import { corkedLinks, seldomUpdated } from '../../node/network/libp2p-patches.ts';
-import { failureOf, Mesh, text, until } from './mesh.ts';
+import { withCorkedWrites, withBatchedWindowUpdates } from '../../node/network/libp2p-patches.ts';
+import { captureRejection, Mesh, text, until } from './mesh.ts';
 
 const never = new AbortController().signal;
 const MIB = 1 << 20;
@@ -62,7 +62,7 @@ describe('a stream', () => {
       },
     });
     const frames = new FrameStream(stream as unknown as Stream, 0);
-    const written = failureOf(frames.write(new Uint8Array(100), never));
+    const written = captureRejection(frames.write(new Uint8Array(100), never));
     stream.status = 'closed';
     stream.dispatchEvent(new Event('close'));
     expect(await written).toMatchObject({ code: 'stream-closed' });
@@ -175,8 +175,8 @@ describe('frame stream between two hosts', () => {
     const { near, far } = await dial();
     const reader = new FrameStream(far, 1000);
     near.send(new Uint8Array([0xff, 0xff, 0xff, 0xff, 1, 2, 3]));
-    expect(await failureOf(reader.read(never))).toMatchObject({ code: 'frame-too-large' });
-    expect(await failureOf(reader.read(never))).toMatchObject({ code: 'frame-too-large' });
+    expect(await captureRejection(reader.read(never))).toMatchObject({ code: 'frame-too-large' });
+    expect(await captureRejection(reader.read(never))).toMatchObject({ code: 'frame-too-large' });
     await until(() => near.status !== 'open');
   });
 
@@ -191,7 +191,7 @@ describe('frame stream between two hosts', () => {
     const other = new FrameStream(cut.far, 1000);
     cut.near.send(encodeFrames([text('last')]).subarray(0, 6));
     await cut.near.close();
-    expect(await failureOf(other.read(never))).toMatchObject({ code: 'stream-closed' });
+    expect(await captureRejection(other.read(never))).toMatchObject({ code: 'stream-closed' });
   });
 
   it('gives frames that came before a reset, then says that the stream is gone', async () => {
@@ -200,9 +200,11 @@ describe('frame stream between two hosts', () => {
     near.send(encodeFrames([text('one')]));
     expect(await reader.read(never)).toEqual(text('one'));
     near.abort(new Error('gone'));
-    expect(await failureOf(reader.read(never))).toMatchObject({ code: 'stream-closed' });
-    expect(await failureOf(new FrameStream(near, 10).read(never))).toMatchObject({ code: 'stream-closed' });
-    expect(await failureOf(new FrameStream(near, 10).write(text('x'), never))).toMatchObject({
+    expect(await captureRejection(reader.read(never))).toMatchObject({ code: 'stream-closed' });
+    expect(await captureRejection(new FrameStream(near, 10).read(never))).toMatchObject({
+      code: 'stream-closed',
+    });
+    expect(await captureRejection(new FrameStream(near, 10).write(text('x'), never))).toMatchObject({
       code: 'stream-closed',
     });
   });
@@ -210,10 +212,10 @@ describe('frame stream between two hosts', () => {
   it('stops waiting to read or to write when the signal fires', async () => {
     const { near, far } = await dial();
     const [sender, reader] = [new FrameStream(near, 10), new FrameStream(far, 16 * MIB)];
-    expect(await failureOf(sender.read(AbortSignal.timeout(20)))).toMatchObject({ code: 'timeout' });
+    expect(await captureRejection(sender.read(AbortSignal.timeout(20)))).toMatchObject({ code: 'timeout' });
     const giveUp = new AbortController();
     far.pause();
-    const writing = failureOf(sender.write(new Uint8Array(16 * MIB), giveUp.signal));
+    const writing = captureRejection(sender.write(new Uint8Array(16 * MIB), giveUp.signal));
     await until(() => near.writeBufferLength > 0);
     giveUp.abort();
     expect(await writing).toMatchObject({ code: 'aborted' });
@@ -248,8 +250,8 @@ describe('thrifty links', () => {
         addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
         transports: [tcp()],
         connectionEncrypters: [noise()],
-        connectionProtector: corkedLinks,
-        streamMuxers: [seldomUpdated(yamux())],
+        connectionProtector: withCorkedWrites,
+        streamMuxers: [withBatchedWindowUpdates(yamux())],
       });
     const [left, right] = [await start(), await start()];
     try {

@@ -1,7 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { GossipVerdict } from '#node/network';
-import { failureOf, Mesh, text, textOf, TOPIC, turn, until } from './mesh.ts';
+import { captureRejection, Mesh, text, textOf, TOPIC, nextTimerTurn, until } from './mesh.ts';
 
 interface Seen {
   readonly at: number;
@@ -10,7 +10,7 @@ interface Seen {
 }
 
 const quiet = async (): Promise<void> => {
-  for (let wait = 0; wait < 60; wait += 1) await turn();
+  for (let wait = 0; wait < 60; wait += 1) await nextTimerTurn();
 };
 
 /** Publishes from each node until every other has heard it: then the subscriptions have spread. */
@@ -22,7 +22,7 @@ async function subscriptionsSpread(mesh: Mesh, seen: () => Seen[]): Promise<void
       attempt += 1;
       const value = `hello ${attempt} ${network.peerId}`.slice(0, 40);
       await network.gossip.publish(TOPIC, text(value));
-      for (let wait = 0; wait < 10; wait += 1) await turn();
+      for (let wait = 0; wait < 10; wait += 1) await nextTimerTurn();
       return (
         new Set(
           seen()
@@ -61,11 +61,11 @@ describe('gossip among all', () => {
   it('takes nothing from a stranger, which finds no way in', async () => {
     const stranger = await mesh.stranger();
     const { network } = mesh.node(0);
-    await failureOf(stranger.dial(multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`)));
+    await captureRejection(stranger.dial(multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`)));
     stranger.services.pubsub.subscribe(TOPIC);
     for (let index = 0; index < 20; index += 1) {
-      await failureOf(stranger.services.pubsub.publish(TOPIC, text(`stranger ${index}`)));
-      await turn();
+      await captureRejection(stranger.services.pubsub.publish(TOPIC, text(`stranger ${index}`)));
+      await nextTimerTurn();
     }
     await mesh.node(1).network.gossip.publish(TOPIC, text('after the stranger'));
     await until(() => seen.filter(({ value }) => value === 'after the stranger').length === 3);
@@ -75,14 +75,16 @@ describe('gossip among all', () => {
 
   it('refuses topics that the net does not speak, a second judge, and what is too large', async () => {
     const { gossip } = mesh.node(0).network;
-    expect(await failureOf(gossip.publish('phr/other', text('x')))).toMatchObject({ code: 'topic-unknown' });
+    expect(await captureRejection(gossip.publish('phr/other', text('x')))).toMatchObject({
+      code: 'topic-unknown',
+    });
     expect(() => gossip.subscribe('phr/other', () => 'accept')).toThrow(
       expect.objectContaining({ code: 'topic-unknown' }),
     );
     expect(() => gossip.subscribe(TOPIC, () => 'accept')).toThrow(
       expect.objectContaining({ code: 'protocol-taken' }),
     );
-    expect(await failureOf(gossip.publish(TOPIC, new Uint8Array((1 << 20) + 1)))).toMatchObject({
+    expect(await captureRejection(gossip.publish(TOPIC, new Uint8Array((1 << 20) + 1)))).toMatchObject({
       code: 'frame-too-large',
     });
   });
@@ -107,7 +109,7 @@ describe('gossip along a line of three', () => {
       network.gossip.subscribe(TOPIC, async (from, bytes) => {
         const value = textOf(bytes.subarray(0, 40));
         seen.push({ at: index, value, from });
-        await turn();
+        await nextTimerTurn();
         // Only the one in the middle judges: were the junk forwarded, the end would show it.
         return index === 1 ? judge(value) : 'accept';
       });
@@ -133,7 +135,7 @@ describe('gossip along a line of three', () => {
     await until(() => seen.filter(({ at, value }) => at === 1 && value.startsWith(kind)).length === 10);
     // Lost gossip is offered again at each heartbeat, so a good message that passes meanwhile is no proof: wait for
     // one heartbeat (1 s) too.
-    for (let wait = 0; wait < 240; wait += 1) await turn();
+    for (let wait = 0; wait < 240; wait += 1) await nextTimerTurn();
     await mesh.node(0).network.gossip.publish(TOPIC, text(`good after ${kind}`));
     await until(() => seen.some(({ at, value }) => at === 2 && value === `good after ${kind}`));
     expect(seen.filter(({ at }) => at === 2).map(({ value }) => value)).toEqual([`good after ${kind}`]);

@@ -1,7 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { BLOCK_PROTOCOL, DIRECT_PROTOCOL } from '#node/network';
-import { failureOf, Mesh, randomBlock, text, textOf, until } from './mesh.ts';
+import { captureRejection, Mesh, randomBlock, text, textOf, until } from './mesh.ts';
 
 describe('members only', () => {
   let mesh: Mesh;
@@ -26,7 +26,7 @@ describe('members only', () => {
     await blockstore.put(cid, bytes);
     const address = multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`);
     for (const protocol of [BLOCK_PROTOCOL, DIRECT_PROTOCOL, '/meshsub/1.2.0', '/ipfs/id/1.0.0']) {
-      const failure = await failureOf(
+      const failure = await captureRejection(
         (async () => {
           const stream = await stranger.dialProtocol(address, protocol, {
             signal: AbortSignal.timeout(5_000),
@@ -48,7 +48,7 @@ describe('members only', () => {
   });
 
   it('does not dial anybody who is not a member', async () => {
-    const failure = await failureOf(
+    const failure = await captureRejection(
       mesh.node(0).network.request(new Uint8Array(32), '/phr/any/1.0.0', text('x'), { bytesMax: 10 }),
     );
     expect(failure).toMatchObject({ code: 'unknown-peer' });
@@ -87,7 +87,7 @@ describe('members only', () => {
       .catch((error: unknown) => error as Error);
     if (stranger instanceof Error) throw stranger;
     const address = multiaddr(`${remaining.network.addresses()[0]}/p2p/${remaining.network.peerId}`);
-    const failure = await failureOf(
+    const failure = await captureRejection(
       stranger
         .dialProtocol(address, DIRECT_PROTOCOL, { signal: AbortSignal.timeout(5_000) })
         .then(async (stream) => {

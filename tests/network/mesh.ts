@@ -14,8 +14,8 @@ import { createLibp2p } from 'libp2p';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import { linkOf } from '#crypto';
 import type { CID } from '#crypto';
-import { createNetwork, peerIdOf } from '#node/network';
-import type { Member, Network, NetworkInit, NetworkLogger } from '#node/network';
+import { createNetwork, peerIdFromSeed } from '#node/network';
+import type { NetworkMember, Network, NetworkInit, NetworkLogger } from '#node/network';
 import { openBlockstore } from '#storage';
 import type { DurableBlockstore } from '#storage';
 
@@ -47,7 +47,7 @@ export interface MeshNode {
 /** Members on loopback ports that the system chooses, all in this process. */
 export class Mesh {
   readonly nodes: MeshNode[] = [];
-  members: Member[] = [];
+  members: NetworkMember[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), 'phr-mesh-'));
   readonly #extra: Libp2p[] = [];
 
@@ -66,7 +66,8 @@ export class Mesh {
   /** Members in a row, each knowing only its neighbours: what reaches the end was forwarded. */
   static async line(size: number, prepare: (network: Network, index: number) => void): Promise<Mesh> {
     const mesh = new Mesh();
-    const neighbours = (index: number): Member[] => mesh.members.filter((_, at) => Math.abs(at - index) <= 1);
+    const neighbours = (index: number): NetworkMember[] =>
+      mesh.members.filter((_, at) => Math.abs(at - index) <= 1);
     await mesh.#startNodes(size, (index) => ({ members: () => neighbours(index) }), prepare);
     const degree = (index: number): number => (index === 0 || index === size - 1 ? 1 : 2);
     await until(() => mesh.nodes.every(({ network }, index) => network.connected().length === degree(index)));
@@ -83,7 +84,7 @@ export class Mesh {
       const id = new Uint8Array(randomBytes(32));
       const blockDirectory = join(this.#directory, `blocks-${index}`);
       const blockstore = await openBlockstore(blockDirectory);
-      this.members = [...this.members, { id, peerId: await peerIdOf(peerSeed), addresses: [] }];
+      this.members = [...this.members, { id, peerId: await peerIdFromSeed(peerSeed), addresses: [] }];
       const log: LogLine[] = [];
       const network = await this.#create({ peerSeed, id, blockstore, log }, configure(index));
       const node = { id, peerSeed, blockstore, blockDirectory, log, network };
@@ -168,11 +169,11 @@ export class Mesh {
 
 /** Waits for a condition; the test's own time limit is the bound. */
 export async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await condition())) await turn();
+  while (!(await condition())) await nextTimerTurn();
 }
 
 /** One turn of the timers. */
-export async function turn(): Promise<void> {
+export async function nextTimerTurn(): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   setTimeout(resolve, 5);
   await promise;
@@ -191,7 +192,7 @@ export function textOf(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
 }
 
-export async function failureOf(work: Promise<unknown>): Promise<unknown> {
+export async function captureRejection(work: Promise<unknown>): Promise<unknown> {
   return work.then(
     () => undefined,
     (error: unknown) => error,

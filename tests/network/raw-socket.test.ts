@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { readFirst, writeAtOnce } from '../../node/network/raw-socket.ts';
+import { interceptReads, writeDirect } from '../../node/network/raw-socket.ts';
 import { fc } from '../seeded.ts';
 import { until } from './mesh.ts';
 
@@ -30,7 +30,7 @@ async function link(share: (length: number) => number) {
     count.all += bytes.length;
   };
   far.on('data', note);
-  readFirst(far, (bytes, length) => {
+  interceptReads(far, (bytes, length) => {
     const taken = share(length);
     count.first += taken;
     note(bytes.slice(0, taken));
@@ -42,7 +42,7 @@ async function link(share: (length: number) => number) {
 describe.skipIf(process.platform === 'win32')('a bare socket', () => {
   it('shows what comes before its listeners, and tells them of the end', async () => {
     const { near, far, got, count } = await link((length) => length);
-    writeAtOnce(near, Buffer.from('a vote'));
+    writeDirect(near, Buffer.from('a vote'));
     expect(near.bytesWritten).toBe(0);
     near.end();
     await once(far, 'end');
@@ -61,7 +61,7 @@ describe.skipIf(process.platform === 'win32')('a bare socket', () => {
         const { near, far } = links[which]!;
         if (what === 'wait') await new Promise((resolve) => setImmediate(resolve));
         else if (typeof what !== 'number') far[what]();
-        else writeAtOnce(near, sent[which]![sent[which]!.push(randomBytes(what)) - 1]!);
+        else writeDirect(near, sent[which]![sent[which]!.push(randomBytes(what)) - 1]!);
       }
       for (const [which, { far, got, count }] of links.entries()) {
         const whole = Buffer.concat(sent[which]!);

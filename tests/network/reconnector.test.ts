@@ -1,10 +1,10 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import type { MemberDirect } from '../../node/network/direct-messaging.ts';
+import type { DirectMessaging } from '../../node/network/direct-messaging.ts';
 import type { KnownMember } from '../../node/network/membership.ts';
 import { NETWORK_LIMITS as limits } from '../../node/network/network-limits.ts';
-import { PeerKeeper } from '../../node/network/reconnector.ts';
-import type { PeerKeeperInit } from '../../node/network/reconnector.ts';
+import { Reconnector } from '../../node/network/reconnector.ts';
+import type { ReconnectorInit } from '../../node/network/reconnector.ts';
 import { Mesh, recordingLogger, text } from './mesh.ts';
 
 afterEach(() => void vi.useRealTimers());
@@ -21,13 +21,13 @@ async function kept(connections: number, hasSpoken: readonly boolean[]) {
     getConnections: () => Array.from({ length: connections }, () => ({ abort: () => (seen.aborted += 1) })),
     services: { ping: { ping: () => Promise.reject(new Error(`ping ${(seen.pings += 1)}`)) } },
   };
-  const keeper = new PeerKeeper({
+  const keeper = new Reconnector({
     libp2p,
     membership: { others: () => [{ key: 'member' }] },
     limits,
     logger: recordingLogger([]),
     hasSpoken: () => answers.shift(),
-  } as unknown as PeerKeeperInit);
+  } as unknown as ReconnectorInit);
   keeper.start();
   await vi.advanceTimersByTimeAsync(hasSpoken.length * limits.heartbeatMs);
   keeper.stop();
@@ -51,7 +51,7 @@ it('a message counts as speaking for one heartbeat, and for its sender alone', a
   // No heartbeat asks before the test does.
   const mesh = await Mesh.start(3, () => ({ limits: { heartbeatMs: 3_600_000 } }));
   onTestFinished(() => mesh.stop());
-  const direct = mesh.node(0).network.direct as MemberDirect;
+  const direct = mesh.node(0).network.direct as DirectMessaging;
   const spoken = () => [1, 2].map((at) => direct.hasSpoken({ key: toHex(mesh.node(at).id) } as KnownMember));
   const heard = new Promise((resolve) => direct.onMessage(resolve));
   mesh.node(1).network.direct.send(mesh.node(0).id, text('here'));

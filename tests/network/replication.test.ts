@@ -16,9 +16,9 @@ import {
 import type { CID } from '#crypto';
 import { storedHashOf } from '#consensus/ledger';
 import { createReplication, receiptsNeeded, replicaCount, REPLICA_PROTOCOL } from '#node/network';
-import type { Receipt, RecordOf, Replication } from '#node/network';
+import type { ReplicaReceipt, RecordHeaderParser, Replication } from '#node/network';
 import { placement } from '#storage';
-import { failureOf, Mesh, randomBlock, text, until } from './mesh.ts';
+import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
 
 const chainId = new Uint8Array(32).fill(1);
 const patient = new Uint8Array(32).fill(2);
@@ -26,7 +26,7 @@ const somebodyElse = new Uint8Array(32).fill(3);
 const signal = new AbortController().signal;
 
 /** Headers of the test: [patient, body]; the record that one names is the hash of its body's link. */
-const recordOf: RecordOf = (header, of) => {
+const recordOf: RecordHeaderParser = (header, of) => {
   const [named, body] = decode(header, 1000) as [Uint8Array, CID];
   if (Buffer.compare(named, of) !== 0) throw new Error('of another patient');
   return { recordId: sha256(body.bytes), links: [body] };
@@ -113,7 +113,7 @@ describe('replication', () => {
       mesh.members.map(({ id }) => id),
       99,
     ).map(indexOf);
-  const signers = (receipts: Receipt[]): number[] =>
+  const signers = (receipts: ReplicaReceipt[]): number[] =>
     receipts.map(({ node }) => indexOf(node)).toSorted((a, b) => a - b);
   const ask = async (to: number, value: unknown, from = 0): Promise<unknown> =>
     decode(
@@ -207,7 +207,9 @@ describe('replication', () => {
     const receipts = await replications[0]!.collectReceipts({ patient, headers }, { signal });
     expect(signers(receipts)).toEqual([0, 1]);
     await mesh.node(1).network.stop();
-    const failure = await failureOf(replications[0]!.collectReceipts({ patient, headers }, { signal }));
+    const failure = await captureRejection(
+      replications[0]!.collectReceipts({ patient, headers }, { signal }),
+    );
     expect(failure).toMatchObject({ code: 'not-enough-holders', facts: { given: 1, needed: 2 } });
   });
 
@@ -254,7 +256,7 @@ describe('replication', () => {
     expect(receipts).toHaveLength(3);
     const lost = sealed(2);
     await mesh.node(0).network.blocks.put(lost.header, lost.blocks[0]!.bytes);
-    const failure = await failureOf(
+    const failure = await captureRejection(
       replications[0]!.collectReceipts({ patient, headers: [lost.header] }, { signal }),
     );
     expect(failure).toMatchObject({ code: 'block-unavailable' });
@@ -267,11 +269,13 @@ describe('replication', () => {
     for (const { cid, bytes } of [...record.blocks, junk]) await mesh.node(1).blockstore.put(cid, bytes);
     const receipt = { kind: 'receipt', chainId, patient: somebodyElse, headers: [record.header] };
     expect(await ask(1, receipt)).toMatchObject({ kind: 'receipt' });
-    expect(await failureOf(ask(1, { ...receipt, chainId: new Uint8Array(32) }))).toMatchObject({
+    expect(await captureRejection(ask(1, { ...receipt, chainId: new Uint8Array(32) }))).toMatchObject({
       remoteCode: 'refused',
     });
-    expect(await failureOf(ask(1, { ...receipt, patient }))).toMatchObject({ remoteCode: 'malformed' });
-    expect(await failureOf(ask(1, { ...receipt, headers: [junk.cid] }))).toMatchObject({
+    expect(await captureRejection(ask(1, { ...receipt, patient }))).toMatchObject({
+      remoteCode: 'malformed',
+    });
+    expect(await captureRejection(ask(1, { ...receipt, headers: [junk.cid] }))).toMatchObject({
       remoteCode: 'malformed',
     });
   });
@@ -280,7 +284,7 @@ describe('replication', () => {
     await start(2);
     const { cid, bytes } = randomBlock();
     const forged = { kind: 'store', blocks: [{ cid, bytes: Uint8Array.from(bytes, (byte) => byte ^ 1) }] };
-    expect(await failureOf(ask(1, forged))).toMatchObject({ remoteCode: 'block-mismatch' });
+    expect(await captureRejection(ask(1, forged))).toMatchObject({ remoteCode: 'block-mismatch' });
     expect(await mesh.node(1).blockstore.has(cid)).toBe(false);
     const malformed: unknown[] = [
       {},
@@ -293,8 +297,8 @@ describe('replication', () => {
       { kind: 'receipt', chainId, patient, headers: Array.from({ length: 65 }, () => cid) },
     ];
     for (const value of malformed)
-      expect(await failureOf(ask(1, value))).toMatchObject({ remoteCode: 'malformed' });
-    const cut = await failureOf(
+      expect(await captureRejection(ask(1, value))).toMatchObject({ remoteCode: 'malformed' });
+    const cut = await captureRejection(
       mesh.node(0).network.request(mesh.node(1).id, REPLICA_PROTOCOL, text('\u00ff'), { bytesMax: 100 }),
     );
     expect(cut).toMatchObject({ remoteCode: 'malformed' });
@@ -329,13 +333,13 @@ describe('replication', () => {
     const many = Array.from({ length: 65 }, () => randomBlock(1).cid);
     for (const headers of [[], many]) {
       expect(
-        await failureOf(replications[0]!.collectReceipts({ patient, headers }, { signal })),
+        await captureRejection(replications[0]!.collectReceipts({ patient, headers }, { signal })),
       ).toMatchObject({ code: 'malformed' });
     }
     const headers = await upload(0, sealed(1));
     const gone = AbortSignal.abort();
     expect(
-      await failureOf(replications[0]!.collectReceipts({ patient, headers }, { signal: gone })),
+      await captureRejection(replications[0]!.collectReceipts({ patient, headers }, { signal: gone })),
     ).toMatchObject({ code: 'aborted' });
   });
 
@@ -360,11 +364,11 @@ describe('replication', () => {
     await mesh.node(0).network.blocks.put(box.cid, box.bytes);
     for (const index of [1, 2, 3]) await mesh.node(index).network.stop();
     await until(() => mesh.node(0).network.connected().length === 0);
-    expect(await failureOf(replications[0]!.spread([box.cid], { signal }))).toMatchObject({
+    expect(await captureRejection(replications[0]!.spread([box.cid], { signal }))).toMatchObject({
       code: 'not-enough-holders',
     });
     const nowhere = randomBlock(100);
-    expect(await failureOf(replications[0]!.spread([nowhere.cid], { signal }))).toMatchObject({
+    expect(await captureRejection(replications[0]!.spread([nowhere.cid], { signal }))).toMatchObject({
       code: 'block-unavailable',
     });
   });

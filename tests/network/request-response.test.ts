@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NetworkError } from '#node/network';
-import { failureOf, Mesh, text, textOf, until } from './mesh.ts';
+import { captureRejection, Mesh, text, textOf, until } from './mesh.ts';
 
 class Refused extends Error {
   readonly code: string;
@@ -89,48 +89,50 @@ describe('requests', () => {
   });
 
   it('passes on the code of a failed handler and nothing of its text', async () => {
-    const failure = await failureOf(ask('/phr/fail/1.0.0', text('grant-revoked')));
+    const failure = await captureRejection(ask('/phr/fail/1.0.0', text('grant-revoked')));
     expect(failure).toMatchObject({ code: 'remote-failed', remoteCode: 'grant-revoked' });
-    const odd = (await failureOf(ask('/phr/fail/1.0.0', text('Not A Code!')))) as NetworkError;
+    const odd = (await captureRejection(ask('/phr/fail/1.0.0', text('Not A Code!')))) as NetworkError;
     expect(odd.remoteCode).toBe('internal');
     expect(JSON.stringify([failure, odd, mesh.node(0).log, mesh.node(1).log])).not.toContain('Lopez');
   });
 
   it('refuses a request above the limit before taking it in', async () => {
-    const failure = await failureOf(ask('/phr/echo/1.0.0', new Uint8Array(100_001)));
+    const failure = await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(100_001)));
     expect(failure).toMatchObject({ code: 'stream-closed' });
     expect(await ask('/phr/echo/1.0.0', text('still there'))).toEqual(text('still there'));
   });
 
   it('refuses an answer above what the asker accepts, and one above what the handler may give', async () => {
-    expect(await failureOf(ask('/phr/echo/1.0.0', new Uint8Array(5000), { bytesMax: 4999 }))).toMatchObject({
+    expect(
+      await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(5000), { bytesMax: 4999 })),
+    ).toMatchObject({
       code: 'frame-too-large',
     });
-    expect(await failureOf(ask('/phr/large/1.0.0', text('')))).toMatchObject({
+    expect(await captureRejection(ask('/phr/large/1.0.0', text('')))).toMatchObject({
       code: 'remote-failed',
       remoteCode: 'answer-too-large',
     });
   });
 
   it('refuses a protocol that nobody answers', async () => {
-    expect(await failureOf(ask('/phr/unknown/1.0.0', text('')))).toMatchObject({ code: 'refused' });
+    expect(await captureRejection(ask('/phr/unknown/1.0.0', text('')))).toMatchObject({ code: 'refused' });
   });
 
   it('gives up when its time is over, whichever side notices first', async () => {
-    expect(await failureOf(ask('/phr/late/1.0.0', text(''), { timeoutMs: 30 }))).toMatchObject({
+    expect(await captureRejection(ask('/phr/late/1.0.0', text(''), { timeoutMs: 30 }))).toMatchObject({
       code: 'timeout',
     });
-    expect(await failureOf(ask('/phr/late/1.0.0', text('')))).toBeInstanceOf(NetworkError);
+    expect(await captureRejection(ask('/phr/late/1.0.0', text('')))).toBeInstanceOf(NetworkError);
   });
 
   it('serves no peer more than half of the places and nobody more than all; the rest are told busy at once', async () => {
     gate = Promise.withResolvers<void>();
     const first = [1, 2].map(() => ask('/phr/slow/1.0.0', text('a')));
     await until(() => working === 2);
-    expect(await failureOf(ask('/phr/slow/1.0.0', text('b')))).toMatchObject({ code: 'busy' });
+    expect(await captureRejection(ask('/phr/slow/1.0.0', text('b')))).toMatchObject({ code: 'busy' });
     const second = [1, 2].map(() => ask('/phr/slow/1.0.0', text('c'), {}, 2));
     await until(() => working === 4);
-    expect(await failureOf(ask('/phr/slow/1.0.0', text('d'), {}, 2))).toMatchObject({ code: 'busy' });
+    expect(await captureRejection(ask('/phr/slow/1.0.0', text('d'), {}, 2))).toMatchObject({ code: 'busy' });
     gate.resolve();
     await Promise.all([...first, ...second]);
     expect(workingMax).toBe(4);
@@ -141,23 +143,25 @@ describe('requests', () => {
     gate = Promise.withResolvers<void>();
     aborted = 0;
     const giveUp = new AbortController();
-    const asked = [1, 2].map(() => failureOf(ask('/phr/slow/1.0.0', text('a'), { signal: giveUp.signal })));
+    const asked = [1, 2].map(() =>
+      captureRejection(ask('/phr/slow/1.0.0', text('a'), { signal: giveUp.signal })),
+    );
     await until(() => working === 2);
     giveUp.abort();
     for (const failure of await Promise.all(asked)) expect(failure).toMatchObject({ code: 'aborted' });
     await until(() => aborted === 2);
-    expect(await failureOf(ask('/phr/slow/1.0.0', text('b')))).toMatchObject({ code: 'busy' });
+    expect(await captureRejection(ask('/phr/slow/1.0.0', text('b')))).toMatchObject({ code: 'busy' });
     gate.resolve();
     await until(() => working === 0);
     expect(await ask('/phr/slow/1.0.0', text('c'))).toEqual(text('c'));
   });
 
   it('does nothing for a signal that is aborted already', async () => {
-    expect(await failureOf(ask('/phr/echo/1.0.0', text('x'), { signal: AbortSignal.abort() }))).toMatchObject(
-      {
-        code: 'aborted',
-      },
-    );
+    expect(
+      await captureRejection(ask('/phr/echo/1.0.0', text('x'), { signal: AbortSignal.abort() })),
+    ).toMatchObject({
+      code: 'aborted',
+    });
   });
 
   it('refuses a second handler of one protocol', () => {
@@ -172,12 +176,12 @@ describe('requests', () => {
   it('says so when the peer is down', async () => {
     await mesh.node(2).network.stop();
     await until(() => mesh.node(1).network.connected().length === 1);
-    const failure = await failureOf(
+    const failure = await captureRejection(
       mesh.node(1).network.request(mesh.node(2).id, '/phr/echo/1.0.0', text('x'), { bytesMax: 10 }),
     );
     expect(failure).toMatchObject({ code: 'not-connected' });
     expect(
-      await failureOf(
+      await captureRejection(
         mesh.node(2).network.request(mesh.node(1).id, '/phr/echo/1.0.0', text('x'), { bytesMax: 10 }),
       ),
     ).toMatchObject({ code: 'not-started' });

@@ -2,7 +2,7 @@ import { createServer, connect } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-export interface LineQuality {
+export interface LinkQuality {
   /** Until a byte is at the other end. */
   readonly delayMs?: number;
   readonly bytesPerSecond?: number;
@@ -14,22 +14,22 @@ const PIECE_BYTES = 1_400;
 const SENT_AGAIN_MS = 250;
 
 /** A line to a host, as bad as hospitals have them: both hosts see TCP connections, and what a kernel makes of such a line. */
-export class Line {
+export class SimulatedLink {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   readonly #unheard = new WeakSet<Socket>();
-  readonly #quality: LineQuality;
+  readonly #quality: LinkQuality;
   #pieces = 0;
 
-  private constructor(server: Server, quality: LineQuality) {
+  private constructor(server: Server, quality: LinkQuality) {
     this.#server = server;
     this.#quality = quality;
   }
 
   /** `port`: of the host behind it, asked when somebody connects; undefined for a line on which nothing ever comes back. */
-  static async to(port: () => number | undefined, quality: LineQuality = {}): Promise<Line> {
+  static async to(port: () => number | undefined, quality: LinkQuality = {}): Promise<SimulatedLink> {
     const server = createServer({ allowHalfOpen: true });
-    const line = new Line(server, quality);
+    const line = new SimulatedLink(server, quality);
     server.on('connection', (near) => {
       line.#watch(near);
       const behind = port();

@@ -2,17 +2,17 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { createNetwork, peerIdOf } from '#node/network';
-import type { Member, Network, NetworkLimits } from '#node/network';
+import { createNetwork, peerIdFromSeed } from '#node/network';
+import type { NetworkMember, Network, NetworkLimits } from '#node/network';
 import { openBlockstore } from '#storage';
-import { Line } from './simulated-link.ts';
-import type { LineQuality } from './simulated-link.ts';
-import { recordingLogger, text, textOf, turn, until } from './mesh.ts';
+import { SimulatedLink } from './simulated-link.ts';
+import type { LinkQuality } from './simulated-link.ts';
+import { recordingLogger, text, textOf, nextTimerTurn, until } from './mesh.ts';
 
 const PROTOCOL = '/phr/test/1.0.0';
 let scratch = '';
 let networks: Network[] = [];
-let lines: Line[] = [];
+let lines: SimulatedLink[] = [];
 afterEach(async () => {
   await Promise.all(networks.map((network) => network.stop()));
   for (const line of lines) line.close();
@@ -27,11 +27,11 @@ const portOf = (network: Network): number | undefined =>
 
 /** Two members, each reached over a line of its own; `also` are addresses that the ledger names before that. */
 async function pair(
-  quality: LineQuality,
+  quality: LinkQuality,
   { also = [], limits = {} }: { also?: string[]; limits?: Partial<NetworkLimits> } = {},
 ): Promise<[Network, Network]> {
   scratch = mkdtempSync(join(tmpdir(), 'phr-lines-'));
-  let members: Member[] = [];
+  let members: NetworkMember[] = [];
   for (const n of [0, 1]) {
     const network = await createNetwork({
       peerSeed: new Uint8Array(32).fill(10 + n),
@@ -45,7 +45,7 @@ async function pair(
       limits: { keepIntervalMs: 50, keepBackoffMsMax: 400, ...limits },
     });
     networks.push(network);
-    lines.push(await Line.to(() => portOf(network), quality));
+    lines.push(await SimulatedLink.to(() => portOf(network), quality));
   }
   const [one, two] = networks as [Network, Network];
   two.handle(PROTOCOL, async (_from, bytes) => Promise.resolve(Uint8Array.of(bytes.length & 255)), {
@@ -56,7 +56,7 @@ async function pair(
   members = await Promise.all(
     lines.map(async ({ address }, n) => ({
       id: idOf(n),
-      peerId: await peerIdOf(new Uint8Array(32).fill(10 + n)),
+      peerId: await peerIdFromSeed(new Uint8Array(32).fill(10 + n)),
       addresses: [...also, address],
     })),
   );
@@ -66,7 +66,7 @@ async function pair(
 }
 
 it('a member is found by its other address when the first swallows everything, and again after an outage', async () => {
-  const hole = await Line.to(() => undefined);
+  const hole = await SimulatedLink.to(() => undefined);
   const [one, two] = await pair({}, { also: [hole.address], limits: { dialTimeoutMs: 700 } });
   lines.push(hole);
   let downs = 0;
@@ -97,7 +97,7 @@ it('a line that breaks while a large message is under way does not hold up the n
   two.direct.onMessage((_from, bytes) => void heard.push(bytes.length));
   one.direct.send(idOf(1), new Uint8Array(4 << 20));
   await until(() => one.direct.backlog(idOf(1)).frames === 0);
-  for (let i = 0; i < 20; i += 1) await turn();
+  for (let i = 0; i < 20; i += 1) await nextTimerTurn();
   for (const line of lines) line.cut();
   const cutMs = performance.now();
   one.direct.send(idOf(1), text('next'));

@@ -7,15 +7,15 @@ import { afterAll, describe, expect, it } from 'vitest';
 import * as crypto from '#crypto';
 import * as native from '#crypto/native';
 import { encodeGenesis } from '#consensus/ledger';
-import { createMonitor } from '#dashboard';
+import { createMetricsServer } from '#dashboard';
 import { phrCommandLine } from '#cli';
 import type { Command } from '#cli';
 import * as client from '#node/client';
-import { configSchema, settingsOf } from '#node/config';
+import { configSchema, listSettings } from '#node/config';
 import * as records from '#node/records';
-import { MailNotices } from '../../client/sdk/account/email-notifications.ts';
+import { EmailSubscriptions } from '../../client/sdk/account/email-notifications.ts';
 import { Files } from '../../client/sdk/files/files.ts';
-import { Advice } from '../../client/sdk/sharing/consults.ts';
+import { Consults } from '../../client/sdk/sharing/consults.ts';
 import * as sdk from '../../client/index.ts';
 import { DEVNET_COMMANDS } from '../../scripts/devnet/commands/index.ts';
 import { FakeServices } from './dashboard/fake-services.ts';
@@ -41,7 +41,7 @@ const MODULES = new Map<string, object>([
 /** The classes behind `client.records` and the like. A part that loads lazily is a proxy, which claims every name. */
 const CLIENT_PARTS = {
   account: client.Account,
-  advice: Advice,
+  advice: Consults,
   audit: client.Audit,
   care: client.Care,
   chain: client.Chain,
@@ -51,7 +51,7 @@ const CLIENT_PARTS = {
   files: Files,
   guardians: client.Guardians,
   identities: client.Identities,
-  mail: MailNotices,
+  mail: EmailSubscriptions,
   people: client.People,
   profiles: client.Profiles,
   records: client.Records,
@@ -60,7 +60,7 @@ const CLIENT_PARTS = {
   sharing: client.Sharing,
 };
 const { commands } = phrCommandLine(() => Promise.reject(new Error('no command runs in this test')));
-const settings = settingsOf(configSchema);
+const settings = listSettings(configSchema);
 // The client sends no request in this test.
 const phrClient = client.createClient({
   baseUrl: 'http://127.0.0.1',
@@ -68,7 +68,7 @@ const phrClient = client.createClient({
   nodeId: crypto.toHex(node('north').id),
   backend,
 });
-const monitor = createMonitor({
+const monitor = createMetricsServer({
   services: new FakeServices(),
   host: '127.0.0.1',
   port: 0,

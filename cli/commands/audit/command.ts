@@ -12,15 +12,15 @@ import {
   verifyTwoCertificates,
 } from '#client/sdk';
 import { compareAudit, exportAudit } from './export.ts';
-import { countAudit, openSource } from './render.ts';
+import { countAudit, openFileSource } from './render.ts';
 import type { AuditFile } from './render.ts';
 import { saveAudit } from './save.ts';
 import { EXIT, flagOption, requiredOption, UsageError } from '../../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
 import { PERSON_OPTIONS } from '../../connect.ts';
-import { showing } from '../../terminal/progress.ts';
-import type { LongWork } from '../../terminal/progress.ts';
+import { withProgress } from '../../terminal/progress.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
 
 export const auditCommand: Command = {
   name: 'audit',
@@ -66,7 +66,7 @@ save     fetches the audit of a patient, by default your own, into a file. You s
     if (verb === 'verify') return await verifyFiles(backend, genesis, files, args);
     const [name = '', exported = ''] = files;
     if ((verb === 'export' && files.length === 1) || (verb === 'compare' && files.length === 2)) {
-      using source = openSource(resolve(args.io.cwd, name));
+      using source = openFileSource(resolve(args.io.cwd, name));
       const file = { backend, genesis, source };
       return await (verb === 'export' ? exportAudit(file, args) : compareAudit(file, exported, args));
     }
@@ -75,7 +75,7 @@ save     fetches the audit of a patient, by default your own, into a file. You s
   },
 };
 
-type Proven = Readonly<Record<string, string | number | readonly string[]>>;
+type VerifiedFile = Readonly<Record<string, string | number | readonly string[]>>;
 
 async function verifyFiles(
   backend: Backend,
@@ -86,12 +86,12 @@ async function verifyFiles(
   let exit: ExitCode = EXIT.ok;
   for (const name of files) {
     try {
-      using source = openSource(resolve(io.cwd, name));
-      const proven = await showing(io, flagOption(values, 'json'), (work) =>
-        provenBy({ backend, genesis, source }, work),
+      using source = openFileSource(resolve(io.cwd, name));
+      const proven = await withProgress(io, flagOption(values, 'json'), (work) =>
+        verifyEvidenceFile({ backend, genesis, source }, work),
       );
       if (flagOption(values, 'json')) io.out(`${JSON.stringify({ file: name, ok: true, ...proven })}\n`);
-      else io.out(`${name}: holds\n${rowsOf(proven)}`);
+      else io.out(`${name}: holds\n${resultRows(proven)}`);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       exit = EXIT.error;
@@ -105,7 +105,7 @@ async function verifyFiles(
 }
 
 /** What a file of any kind proves. @throws ClientError */
-async function provenBy(given: AuditFile, work: LongWork): Promise<Proven> {
+async function verifyEvidenceFile(given: AuditFile, work: ProgressContext): Promise<VerifiedFile> {
   const { backend, genesis, source } = given;
   // A proof file is JSON and begins with a brace; an audit is a CBOR map and never does.
   if (source.read(0, 1)[0] !== 0x7b) {
@@ -155,7 +155,7 @@ async function provenBy(given: AuditFile, work: LongWork): Promise<Proven> {
   }
 }
 
-function rowsOf(proven: Proven): string {
+function resultRows(proven: VerifiedFile): string {
   const rows = Object.entries(proven).flatMap(([label, value]) =>
     [value].flat().map((one, i) => `  ${(i === 0 ? label : '').padEnd(10)} ${one}\n`),
   );

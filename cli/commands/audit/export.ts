@@ -1,12 +1,12 @@
 import { basename, resolve } from 'node:path';
 import { existsSync } from 'node:fs';
-import { AUDIT_FORMATS, countAudit, openSource, renderAudit } from './render.ts';
+import { AUDIT_FORMATS, countAudit, openFileSource, renderAudit } from './render.ts';
 import type { AuditFile, CountedAudit } from './render.ts';
 import { EXIT, numberOption, textOption, UsageError } from '../../command.ts';
 import type { CommandArgs, ExitCode } from '../../command.ts';
-import { writeWhole } from '../export/run.ts';
-import { showing } from '../../terminal/progress.ts';
-import type { LongWork } from '../../terminal/progress.ts';
+import { writeFileAtomically } from '../export/run.ts';
+import { withProgress } from '../../terminal/progress.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
 
 const HEIGHT_OPTION = { min: 0, max: 999_999_999 };
 const NEWLINE = 0x0a;
@@ -24,8 +24,8 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
     return EXIT.ok;
   }
   try {
-    await showing(io, false, (work) =>
-      writeWhole(resolve(io.cwd, out), async (write) => {
+    await withProgress(io, false, (work) =>
+      writeFileAtomically(resolve(io.cwd, out), async (write) => {
         for await (const piece of pieces(work)) write(piece);
       }),
     );
@@ -40,10 +40,10 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
 /** Whether an exported file is, byte for byte, what the audit proves. */
 export async function compareAudit(file: AuditFile, exported: string, args: CommandArgs): Promise<ExitCode> {
   const { io } = args;
-  using given = openSource(resolve(io.cwd, exported));
+  using given = openFileSource(resolve(io.cwd, exported));
   const { audit, pieces } = await rendering(file, args);
   let [at, line] = [0, 1];
-  const isSame = await showing(io, false, async (work) => {
+  const isSame = await withProgress(io, false, async (work) => {
     for await (const piece of pieces(work)) {
       const found = given.read(at, piece.length);
       for (let i = 0; i < piece.length; i += 1) {
@@ -69,8 +69,8 @@ async function rendering(file: AuditFile, { values, io }: CommandArgs) {
   const from = numberOption(values, 'from', HEIGHT_OPTION);
   const to = numberOption(values, 'to', HEIGHT_OPTION);
   const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
-  const audit = await showing(io, false, (work) => countAudit(file, range, work));
-  return { audit, pieces: (work: LongWork) => renderAudit(file, audit, format, work) };
+  const audit = await withProgress(io, false, (work) => countAudit(file, range, work));
+  return { audit, pieces: (work: ProgressContext) => renderAudit(file, audit, format, work) };
 }
 
 const wholeText = ({ count, total, from, to }: CountedAudit): string =>

@@ -4,12 +4,19 @@ import { toHex, utf8 } from '#crypto';
 import type { Backend } from '#crypto';
 import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import type { Grant } from '#consensus/ledger';
-import { auditStretches, auditTable, ClientError, heightsIn, linesIn, recordedBy } from '#client/sdk';
-import type { AuditFacts, AuditStretch, ByteSource, HeightRange } from '#client/sdk';
+import {
+  verifyAuditSegments,
+  auditTable,
+  ClientError,
+  resolveHeightRange,
+  auditLinesInRange,
+  recordedBy,
+} from '#client/sdk';
+import type { AuditFileSummary, AuditFileSegment, AuditByteSource, HeightRange } from '#client/sdk';
 import { auditEventsOf, bundleOf, consentOf, encodeResource } from '#client/clinical';
 import type { ExportEntry } from '#client/clinical';
-import { progressLine } from '../../terminal/progress.ts';
-import type { LongWork } from '../../terminal/progress.ts';
+import { formatProgressLine } from '../../terminal/progress.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
 
 export const AUDIT_FORMATS = ['ndjson', 'csv', 'fhir'] as const;
 export type AuditFormat = (typeof AUDIT_FORMATS)[number];
@@ -18,16 +25,16 @@ export type AuditFormat = (typeof AUDIT_FORMATS)[number];
 export interface AuditFile {
   readonly backend: Backend;
   readonly genesis: Uint8Array;
-  readonly source: ByteSource;
+  readonly source: AuditByteSource;
 }
 
 /** What a whole file proves, and how many of its lines are in a range of blocks. */
-export interface CountedAudit extends AuditFacts, HeightRange {
+export interface CountedAudit extends AuditFileSummary, HeightRange {
   readonly count: number;
 }
 
 /** A file that is read where it lies. */
-export function openSource(file: string): ByteSource & Disposable {
+export function openFileSource(file: string): AuditByteSource & Disposable {
   const handle = openSync(file, 'r');
   return {
     size: fstatSync(handle).size,
@@ -43,14 +50,14 @@ export function openSource(file: string): ByteSource & Disposable {
 export async function countAudit(
   file: AuditFile,
   range: Partial<HeightRange>,
-  work: LongWork = {},
+  work: ProgressContext = {},
 ): Promise<CountedAudit> {
-  const stretches = stretchesOf(file, work, 'verified');
+  const stretches = verifiedRanges(file, work, 'verified');
   const wanted = { from: range.from ?? 0, to: range.to ?? Number.POSITIVE_INFINITY };
   for (let count = 0; ;) {
     const step = await stretches.next();
-    if (step.done === true) return { ...step.value, ...heightsIn(step.value, range), count };
-    count += linesIn(step.value, wanted).length;
+    if (step.done === true) return { ...step.value, ...resolveHeightRange(step.value, range), count };
+    count += auditLinesInRange(step.value, wanted).length;
   }
 }
 
@@ -62,35 +69,38 @@ export async function* renderAudit(
   file: AuditFile,
   audit: CountedAudit,
   format: AuditFormat,
-  work: LongWork = {},
+  work: ProgressContext = {},
 ): AsyncGenerator<Uint8Array> {
-  async function* stretches(): AsyncGenerator<AuditStretch> {
-    const { patient, height } = yield* stretchesOf(file, work, 'written');
+  async function* stretches(): AsyncGenerator<AuditFileSegment> {
+    const { patient, height } = yield* verifiedRanges(file, work, 'written');
     if (height !== audit.height || toHex(patient) !== toHex(audit.patient))
       throw new ClientError('file-changed');
   }
   if (format === 'fhir') {
     const chainId = toHex(chainIdOf(decodeGenesis(file.genesis)));
-    yield* bundleOf(entriesOf(stretches(), audit, chainId), { timeMs: audit.timeMs, repeats: 'adjacent' });
+    yield* bundleOf(auditBundleEntries(stretches(), audit, chainId), {
+      timeMs: audit.timeMs,
+      repeats: 'adjacent',
+    });
     return;
   }
   const table = auditTable(format);
   yield utf8(table.head(audit));
-  for await (const stretch of stretches()) yield utf8(table.rows(linesIn(stretch, audit)));
+  for await (const stretch of stretches()) yield utf8(table.rows(auditLinesInRange(stretch, audit)));
 }
 
-async function* stretchesOf(
+async function* verifiedRanges(
   { backend, genesis, source }: AuditFile,
-  { signal, show }: LongWork,
+  { signal, show }: ProgressContext,
   what: string,
-): AsyncGenerator<AuditStretch, AuditFacts> {
-  const stretches = auditStretches(backend, genesis, source);
+): AsyncGenerator<AuditFileSegment, AuditFileSummary> {
+  const stretches = verifyAuditSegments(backend, genesis, source);
   for (let lines = 0; ;) {
     const step = stretches.next();
     if (step.done === true) return step.value;
     yield step.value;
     lines += step.value.lines.length;
-    show?.(() => progressLine(step.value.bytes, source.size, `${lines} lines ${what}`));
+    show?.(() => formatProgressLine(step.value.bytes, source.size, `${lines} lines ${what}`));
     await setImmediate();
     signal?.throwIfAborted();
   }
@@ -100,15 +110,15 @@ async function* stretchesOf(
  * An AuditEvent (IHE BALP) for every line of the range, and a Consent for every grant that one of them names, as it stood at the
  * end of what the file proves.
  */
-async function* entriesOf(
-  stretches: AsyncIterable<AuditStretch>,
+async function* auditBundleEntries(
+  stretches: AsyncIterable<AuditFileSegment>,
   audit: CountedAudit,
   chainId: string,
 ): AsyncGenerator<ExportEntry> {
   const patient = toHex(audit.patient);
   const named = new Set<string>();
   for await (const stretch of stretches) {
-    for (const line of linesIn(stretch, audit)) {
+    for (const line of auditLinesInRange(stretch, audit)) {
       if (line.grant !== null) named.add(toHex(line.grant));
       for (const event of auditEventsOf({ ...line, recordedBy: recordedBy(line.kind) }, { patient, chainId }))
         yield { bytes: encodeResource(event) };

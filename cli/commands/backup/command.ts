@@ -1,23 +1,23 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { decodeGenesis } from '#consensus/ledger';
-import { noteBackup } from '#node/runtime';
+import { recordBackup } from '#node/runtime';
 import { lockDirectory } from '#storage';
 import { restoreBackup, verifyBackup } from './verify-and-restore.ts';
-import type { Trial } from './verify-and-restore.ts';
-import { bytesOf, createBackup, partOf, readBackupList } from './create.ts';
-import type { BackupList } from './create.ts';
+import type { BackupVerification } from './verify-and-restore.ts';
+import { backupSize, createBackup, partialBackupPath, readBackupManifest } from './create.ts';
+import type { BackupManifest } from './create.ts';
 import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../../command.ts';
-import { showing } from '../../terminal/progress.ts';
-import { readNodeParts } from '../start.ts';
-import { runVerb, wordsOf } from '../../subcommands.ts';
-import type { Verbs } from '../../subcommands.ts';
+import { withProgress } from '../../terminal/progress.ts';
+import { readNodeStartInputs } from '../start.ts';
+import { runSubcommand, subcommandNames } from '../../subcommands.ts';
+import type { Subcommands } from '../../subcommands.ts';
 
 const backupOf = ({ values, io }: CommandArgs): string => resolve(io.cwd, requiredOption(values, 'backup'));
 
 function placeOf({ values, io }: CommandArgs) {
-  const { config, genesis } = readNodeParts(resolve(io.cwd, requiredOption(values, 'config')));
+  const { config, genesis } = readNodeStartInputs(resolve(io.cwd, requiredOption(values, 'config')));
   return { config, genesis: decodeGenesis(genesis) };
 }
 
@@ -27,22 +27,22 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   const { dataDir, name } = config;
   const directory = backupOf(args);
   const earlier = values['since'];
-  if (typeof earlier === 'string') readBackupList(resolve(io.cwd, earlier));
+  if (typeof earlier === 'string') readBackupManifest(resolve(io.cwd, earlier));
   const init = { dataDir, directory, name, genesis, nowMs: Date.now() };
   const since = typeof earlier === 'string' ? { earlier: resolve(io.cwd, earlier) } : {};
-  const list = await showing(io, flagOption(values, 'json'), (work) =>
+  const list = await withProgress(io, flagOption(values, 'json'), (work) =>
     createBackup({ ...init, ...since }, work),
   ).catch((error: unknown) => {
-    if (existsSync(partOf(directory)))
+    if (existsSync(partialBackupPath(directory)))
       io.err(
-        `not whole: what was copied lies in ${partOf(directory)}, and the same command goes on with it\n`,
+        `not whole: what was copied lies in ${partialBackupPath(directory)}, and the same command goes on with it\n`,
       );
     throw error;
   });
-  noteBackup(dataDir, lineOf(list, null));
+  recordBackup(dataDir, formatFinding(list, null));
   if (flagOption(values, 'json')) io.out(`${JSON.stringify(summaryOf(list))}\n`);
   else {
-    io.out(`backup of ${list.name} at height ${list.height}: ${bytesOf(list)} bytes\n`);
+    io.out(`backup of ${list.name} at height ${list.height}: ${backupSize(list)} bytes\n`);
     if (list.createdAtMs !== init.nowMs)
       io.out(`its ledger is that of ${new Date(list.createdAtMs).toISOString()}, when it was begun\n`);
     io.out(`${list.blocks.count} encrypted blocks; not the journal, and not the node's key\n`);
@@ -53,14 +53,14 @@ async function create(args: CommandArgs): Promise<ExitCode> {
 async function verify(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
   const { config } = placeOf(args);
-  const [trial, named] = [await trialOf(args), textOption(values, 'scratch')];
+  const [trial, named] = [await verificationFromArgs(args), textOption(values, 'scratch')];
   const scratch = named === undefined ? undefined : resolve(io.cwd, named);
-  const findings = await showing(io, flagOption(values, 'json'), (work) =>
+  const findings = await withProgress(io, flagOption(values, 'json'), (work) =>
     verifyBackup(trial, scratch, work),
   );
   const { list } = trial;
   const isWhole = findings.every(({ state }) => state === 'ok');
-  noteBackup(config.dataDir, { ...lineOf(list, Date.now()), isWhole });
+  recordBackup(config.dataDir, { ...formatFinding(list, Date.now()), isWhole });
   if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), isWhole, findings })}\n`);
   else for (const { part, state, text } of findings) io.out(`${state.padEnd(8)} ${part.padEnd(8)} ${text}\n`);
   return isWhole ? EXIT.ok : EXIT.error;
@@ -73,9 +73,9 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
   const { config } = placeOf(args);
   const release = lockDirectory(config.dataDir);
   try {
-    const trial = await trialOf(args);
+    const trial = await verificationFromArgs(args);
     const { list } = trial;
-    const { findings, aside } = await showing(io, flagOption(values, 'json'), (work) =>
+    const { findings, aside } = await withProgress(io, flagOption(values, 'json'), (work) =>
       restoreBackup(trial, config.dataDir, work),
     );
     const bad = findings.find(({ state }) => state === 'failed');
@@ -94,36 +94,36 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
   }
 }
 
-async function trialOf(args: CommandArgs): Promise<Trial> {
+async function verificationFromArgs(args: CommandArgs): Promise<BackupVerification> {
   const { genesis } = placeOf(args);
   const directory = backupOf(args);
   const { createNativeBackend } = await import('#crypto/native');
-  return { directory, list: readBackupList(directory), genesis, backend: await createNativeBackend() };
+  return { directory, list: readBackupManifest(directory), genesis, backend: await createNativeBackend() };
 }
 
-const lineOf = (list: BackupList, verifiedAtMs: number | null) => ({
+const formatFinding = (list: BackupManifest, verifiedAtMs: number | null) => ({
   createdAtMs: list.createdAtMs,
   height: list.height,
-  bytes: bytesOf(list),
+  bytes: backupSize(list),
   verifiedAtMs,
   isWhole: null,
 });
 
-const summaryOf = (list: BackupList) => ({
+const summaryOf = (list: BackupManifest) => ({
   name: list.name,
   createdAtMs: list.createdAtMs,
   height: list.height,
   stateRoot: list.stateRoot,
-  bytes: bytesOf(list),
+  bytes: backupSize(list),
   blocks: list.blocks.count,
 });
 
-const VERBS: Verbs = { create, verify, restore };
+const SUBCOMMANDS: Subcommands = { create, verify, restore };
 
 export const backupCommand: Command = {
   name: 'backup',
   summary: 'copy what a node has, prove that the copy is whole, and put it back',
-  usage: `<${wordsOf(VERBS)}> --config <file> --backup <directory> [--since <backup>] [--scratch <directory>] [--yes] [--json]`,
+  usage: `<${subcommandNames(SUBCOMMANDS)}> --config <file> --backup <directory> [--since <backup>] [--scratch <directory>] [--yes] [--json]`,
   help: `
 A backup holds ledger, accounts (the wrapped keys of the people who sign in here, which nobody else has) and encrypted
 blocks. It does not hold the journal: votes must never be put back, and a node without its journal keeps silent until the
@@ -152,5 +152,5 @@ command; create keeps the moment of the ledger at which it began, for a day.
     json: { type: 'boolean' },
   },
   positionals: { min: 1, max: 1 },
-  run: (args) => runVerb(VERBS, args),
+  run: (args) => runSubcommand(SUBCOMMANDS, args),
 };

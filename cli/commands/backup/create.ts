@@ -9,31 +9,34 @@ import {
   copyBlocks,
   copyDatabase,
   copyLedger,
-  digestOf,
+  hashFile,
   dropErased,
-  isWholeCopy,
+  isCopyComplete,
   readLedgerHead,
   syncDirectoryNow,
 } from '#storage';
 import type { CopyOptions } from '#storage';
 import { dataLayout } from '#node/config';
 import { UsageError } from '../../command.ts';
-import { progressLine } from '../../terminal/progress.ts';
-import type { LongWork } from '../../terminal/progress.ts';
+import { formatProgressLine } from '../../terminal/progress.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
 
 const FORMAT = 'phr-mesh-backup';
-const LIST = 'backup.json';
-const LIST_BYTES_MAX = 64 * 1024;
+const MANIFEST_FILE = 'backup.json';
+const MANIFEST_BYTES_MAX = 64 * 1024;
 /** In a backup that is not whole yet: of which ledger, and since when. */
-const BEGUN = 'begun.json';
+const RESUME_FILE = 'begun.json';
 /** Who comes back later than this expects a backup of today. */
-const MOMENT_MS_MAX = 24 * 3_600_000;
-export const DATABASES = { ledger: 'ledger/ledger.sqlite', accounts: 'accounts/accounts.sqlite' } as const;
-export const BLOCKS = 'blocks';
+const RESUME_AGE_MS_MAX = 24 * 3_600_000;
+export const BACKUP_DATABASES = {
+  ledger: 'ledger/ledger.sqlite',
+  accounts: 'accounts/accounts.sqlite',
+} as const;
+export const BACKUP_BLOCKS_DIRECTORY = 'blocks';
 
 const hex32 = z.string().check(z.regex(/^[0-9a-f]{64}$/));
 const fileSchema = z.strictObject({ bytes: z.int(), sha256: hex32 });
-const listSchema = z.strictObject({
+const manifestSchema = z.strictObject({
   format: z.literal(FORMAT),
   version: z.literal(1),
   network: z.string(),
@@ -48,22 +51,22 @@ const listSchema = z.strictObject({
   accounts: z.nullable(fileSchema),
   blocks: z.strictObject({ count: z.int(), bytes: z.int() }),
 });
-const begunSchema = z.object({ ledger: z.string(), atMs: z.int() });
+const resumeSchema = z.object({ ledger: z.string(), atMs: z.int() });
 /** What a backup holds, as it says of itself. */
-export type BackupList = z.infer<typeof listSchema>;
+export type BackupManifest = z.infer<typeof manifestSchema>;
 
 /** Bytes of everything in it. */
-export const bytesOf = ({ ledger, accounts, blocks }: BackupList): number =>
+export const backupSize = ({ ledger, accounts, blocks }: BackupManifest): number =>
   ledger.bytes + (accounts?.bytes ?? 0) + blocks.bytes;
 
 /** For who goes through encrypted blocks, of so many bytes if that is known. */
-export const blockOptions = ({ signal, show }: LongWork, total?: number): CopyOptions => ({
+export const blockCopyOptions = ({ signal, show }: ProgressContext, total?: number): CopyOptions => ({
   signal,
-  onBlock: ({ count, bytes }) => show?.(() => progressLine(bytes, total, `${count} encrypted blocks`)),
+  onBlock: ({ count, bytes }) => show?.(() => formatProgressLine(bytes, total, `${count} encrypted blocks`)),
 });
 
 /** Where a backup lies until it is whole. */
-export const partOf = (directory: string): string => `${directory}.part`;
+export const partialBackupPath = (directory: string): string => `${directory}.part`;
 
 /**
  * Writes a backup of a node that runs or is stopped into a directory that is not there yet: ledger, accounts, blocks. Not
@@ -83,34 +86,34 @@ export async function createBackup(
     /** Of the ledger, that become durable at a time. */
     stepBytes?: number;
   },
-  work: LongWork = {},
-): Promise<BackupList> {
+  work: ProgressContext = {},
+): Promise<BackupManifest> {
   const { directory, genesis } = init;
   const layout = dataLayout(init.dataDir);
   if (existsSync(directory))
     throw new UsageError(`${directory} is there already: a backup is written into a new directory`);
   if (!existsSync(join(layout.ledger, 'ledger.sqlite'))) throw new UsageError('the node has no ledger yet');
-  const part = partOf(directory);
+  const part = partialBackupPath(directory);
   mkdirSync(part, { recursive: true, mode: 0o700 });
-  const ledger = join(part, DATABASES.ledger);
-  const createdAtMs = momentOf(part, layout.ledger, init.nowMs);
+  const ledger = join(part, BACKUP_DATABASES.ledger);
+  const createdAtMs = snapshotTime(part, layout.ledger, init.nowMs);
   const { signal, show } = work;
   await copyLedger(join(layout.ledger, 'ledger.sqlite'), ledger, {
     signal,
     stepBytes: init.stepBytes,
-    onRows: ({ bytes, total }) => show?.(() => progressLine(bytes, total, 'rows of the ledger')),
+    onRows: ({ bytes, total }) => show?.(() => formatProgressLine(bytes, total, 'rows of the ledger')),
     onHeight: (height, last) => show?.(() => `ledger: block ${height} of ${last}`),
   });
-  rmSync(dirname(join(part, DATABASES.accounts)), { recursive: true, force: true });
+  rmSync(dirname(join(part, BACKUP_DATABASES.accounts)), { recursive: true, force: true });
   const hasAccounts = existsSync(layout.accounts);
-  if (hasAccounts) await copyDatabase(layout.accounts, join(part, DATABASES.accounts));
+  if (hasAccounts) await copyDatabase(layout.accounts, join(part, BACKUP_DATABASES.accounts));
   // After the ledger, so that what it names is among the blocks.
-  await dropErased(layout.blocks, join(part, BLOCKS));
-  const blocks = await copyBlocks(layout.blocks, join(part, BLOCKS), {
-    ...blockOptions(work),
-    ...(init.earlier === undefined ? {} : { earlier: join(init.earlier, BLOCKS) }),
+  await dropErased(layout.blocks, join(part, BACKUP_BLOCKS_DIRECTORY));
+  const blocks = await copyBlocks(layout.blocks, join(part, BACKUP_BLOCKS_DIRECTORY), {
+    ...blockCopyOptions(work),
+    ...(init.earlier === undefined ? {} : { earlier: join(init.earlier, BACKUP_BLOCKS_DIRECTORY) }),
   });
-  const list: BackupList = {
+  const list: BackupManifest = {
     format: FORMAT,
     version: 1,
     network: genesis.name,
@@ -118,17 +121,17 @@ export async function createBackup(
     name: init.name,
     createdAtMs,
     ...headOf(ledger),
-    ledger: await digestOf(ledger, {
+    ledger: await hashFile(ledger, {
       signal,
-      onBytes: (bytes) => show?.(() => progressLine(bytes, statSync(ledger).size, 'ledger')),
+      onBytes: (bytes) => show?.(() => formatProgressLine(bytes, statSync(ledger).size, 'ledger')),
     }),
-    accounts: hasAccounts ? await digestOf(join(part, DATABASES.accounts)) : null,
+    accounts: hasAccounts ? await hashFile(join(part, BACKUP_DATABASES.accounts)) : null,
     blocks,
   };
   // Last, and on the disk: what has its name is whole.
   const text = `${JSON.stringify(list, undefined, 2)}\n`;
-  writeFileSync(join(part, LIST), text, { mode: 0o600, flush: true });
-  rmSync(join(part, BEGUN));
+  writeFileSync(join(part, MANIFEST_FILE), text, { mode: 0o600, flush: true });
+  rmSync(join(part, RESUME_FILE));
   syncDirectoryNow(part);
   renameSync(part, directory);
   syncDirectoryNow(dirname(directory));
@@ -136,17 +139,17 @@ export async function createBackup(
 }
 
 /** When the ledger in `part` was read, or will be. What a run left of another ledger, or long ago, is dropped. */
-function momentOf(part: string, source: string, nowMs: number): number {
-  const [note, copy] = [join(part, BEGUN), join(part, DATABASES.ledger)];
+function snapshotTime(part: string, source: string, nowMs: number): number {
+  const [note, copy] = [join(part, RESUME_FILE), join(part, BACKUP_DATABASES.ledger)];
   // A restore puts another directory there, with another file of blocks.
   const { ino, birthtimeMs } = statSync(source);
   const ledger = `${source} ${ino} ${birthtimeMs}`;
   try {
-    const begun = begunSchema.parse(JSON.parse(readFileSync(note, 'utf8')));
+    const begun = resumeSchema.parse(JSON.parse(readFileSync(note, 'utf8')));
     if (begun.ledger !== ledger) throw new Error('of another ledger');
-    if (isWholeCopy(copy) && Math.abs(nowMs - begun.atMs) <= MOMENT_MS_MAX) return begun.atMs;
+    if (isCopyComplete(copy) && Math.abs(nowMs - begun.atMs) <= RESUME_AGE_MS_MAX) return begun.atMs;
     // Among its rows, a copy goes on only if they are those of now.
-    if (isWholeCopy(copy)) throw new Error('too old');
+    if (isCopyComplete(copy)) throw new Error('too old');
   } catch {
     rmSync(dirname(copy), { recursive: true, force: true });
   }
@@ -162,16 +165,16 @@ function headOf(ledger: string): { height: number; hash: string; stateRoot: stri
 }
 
 /** @throws UsageError for what is no backup */
-export function readBackupList(directory: string): BackupList {
-  const file = join(directory, LIST);
+export function readBackupManifest(directory: string): BackupManifest {
+  const file = join(directory, MANIFEST_FILE);
   let value: unknown;
   try {
-    if (statSync(file).size > LIST_BYTES_MAX) throw new RangeError('too long');
+    if (statSync(file).size > MANIFEST_BYTES_MAX) throw new RangeError('too long');
     value = JSON.parse(readFileSync(file, 'utf8'));
   } catch {
     throw new UsageError(`${directory} is no backup`);
   }
-  const parsed = listSchema.safeParse(value);
+  const parsed = manifestSchema.safeParse(value);
   if (!parsed.success) throw new UsageError(`${file} is not the list of a backup`);
   return parsed.data;
 }

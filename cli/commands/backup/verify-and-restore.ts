@@ -9,26 +9,26 @@ import type { Genesis } from '#consensus/ledger';
 import {
   copyBlocks,
   countBlocks,
-  digestOf,
+  hashFile,
   lockDirectory,
   openLedgerStore,
   syncDirectoryNow,
 } from '#storage';
 import type { BlockCount } from '#storage';
-import { blockOptions, BLOCKS, DATABASES } from './create.ts';
-import type { BackupList } from './create.ts';
+import { blockCopyOptions, BACKUP_BLOCKS_DIRECTORY, BACKUP_DATABASES } from './create.ts';
+import type { BackupManifest } from './create.ts';
 import { checkChain } from '../check/chain.ts';
-import { progressLine } from '../../terminal/progress.ts';
-import type { LongWork } from '../../terminal/progress.ts';
+import { formatProgressLine } from '../../terminal/progress.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
 
 const RESTORE = 'restore-';
 /** As in a data directory. The ledger moves last: a node that has it has the rest. */
-const PARTS = [BLOCKS, dirname(DATABASES.accounts), dirname(DATABASES.ledger)];
+const PARTS = [BACKUP_BLOCKS_DIRECTORY, dirname(BACKUP_DATABASES.accounts), dirname(BACKUP_DATABASES.ledger)];
 
 /** A backup, and what it is judged by. */
-export interface Trial {
+export interface BackupVerification {
   readonly directory: string;
-  readonly list: BackupList;
+  readonly list: BackupManifest;
   readonly genesis: Genesis;
   readonly backend: Backend;
 }
@@ -45,18 +45,21 @@ export interface BackupFinding {
  * @param scratch where that directory is made; by default beside the backup, since temporary files often lie in memory
  */
 export async function verifyBackup(
-  trial: Trial,
+  trial: BackupVerification,
   scratch: string | undefined,
-  work: LongWork = {},
+  work: ProgressContext = {},
 ): Promise<BackupFinding[]> {
   const { directory, list } = trial;
-  const name = `phr-verify-${nameOf(list)}`;
-  const place = scratch === undefined ? besideOrTemporary(directory, name) : join(scratch, name);
+  const name = `phr-verify-${workDirectoryName(list)}`;
+  const place = scratch === undefined ? createWorkDirectory(directory, name) : join(scratch, name);
   mkdirSync(place, { recursive: true, mode: 0o700 });
   const release = lockDirectory(place);
   try {
-    const findings = await tryDatabases(trial, place, work);
-    const found = await countBlocks(join(directory, BLOCKS), blockOptions(work, list.blocks.bytes));
+    const findings = await verifyDatabases(trial, place, work);
+    const found = await countBlocks(
+      join(directory, BACKUP_BLOCKS_DIRECTORY),
+      blockCopyOptions(work, list.blocks.bytes),
+    );
     return [...findings, blocksFinding(list, found, found.damaged)];
   } finally {
     release();
@@ -71,25 +74,32 @@ export async function verifyBackup(
  * journal stays, so that no vote is forgotten.
  */
 export async function restoreBackup(
-  trial: Trial,
+  trial: BackupVerification,
   dataDir: string,
-  work: LongWork = {},
+  work: ProgressContext = {},
 ): Promise<{ findings: BackupFinding[]; aside: string | null }> {
   const { directory, list } = trial;
-  const name = `${RESTORE}${nameOf(list)}`;
+  const name = `${RESTORE}${workDirectoryName(list)}`;
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   for (const other of readdirSync(dataDir))
     if (/^restore-[0-9a-f]{16}$/.test(other) && other !== name)
       rmSync(join(dataDir, other), { recursive: true });
   const place = join(dataDir, name);
-  const findings = await tryDatabases(trial, place, work);
+  const findings = await verifyDatabases(trial, place, work);
   if (isGood(findings)) {
-    const options = blockOptions(work, list.blocks.bytes);
+    const options = blockCopyOptions(work, list.blocks.bytes);
     findings.push(
-      blocksFinding(list, await copyBlocks(join(directory, BLOCKS), join(place, BLOCKS), options)),
+      blocksFinding(
+        list,
+        await copyBlocks(
+          join(directory, BACKUP_BLOCKS_DIRECTORY),
+          join(place, BACKUP_BLOCKS_DIRECTORY),
+          options,
+        ),
+      ),
     );
   }
-  const aside = isGood(findings) ? exchange(place, dataDir) : null;
+  const aside = isGood(findings) ? swapIntoPlace(place, dataDir) : null;
   rmSync(place, { recursive: true, force: true });
   return { findings, aside };
 }
@@ -97,10 +107,10 @@ export async function restoreBackup(
 const isGood = (findings: readonly BackupFinding[]): boolean => findings.every(({ state }) => state === 'ok');
 
 /** What was broken off is found again by it, and never taken for another backup. */
-const nameOf = ({ ledger, accounts }: BackupList): string =>
+const workDirectoryName = ({ ledger, accounts }: BackupManifest): string =>
   `${ledger.sha256.slice(0, 8)}${(accounts ?? ledger).sha256.slice(-8)}`;
 
-function besideOrTemporary(directory: string, name: string): string {
+function createWorkDirectory(directory: string, name: string): string {
   const place = join(dirname(directory), name);
   try {
     mkdirSync(place, { recursive: true, mode: 0o700 });
@@ -112,7 +122,7 @@ function besideOrTemporary(directory: string, name: string): string {
 }
 
 /** Gives where that lies which was there. */
-function exchange(place: string, dataDir: string): string | null {
+function swapIntoPlace(place: string, dataDir: string): string | null {
   const there = PARTS.filter((part) => existsSync(join(dataDir, part))).toReversed();
   const aside = there.length === 0 ? null : join(dataDir, `before-restore-${Date.now()}`);
   if (aside !== null) {
@@ -126,7 +136,11 @@ function exchange(place: string, dataDir: string): string | null {
   return aside;
 }
 
-async function tryDatabases(trial: Trial, place: string, work: LongWork): Promise<BackupFinding[]> {
+async function verifyDatabases(
+  trial: BackupVerification,
+  place: string,
+  work: ProgressContext,
+): Promise<BackupFinding[]> {
   const { list, genesis } = trial;
   const isChain = list.chainId === toHex(chainIdOf(genesis));
   const findings: BackupFinding[] = [
@@ -137,20 +151,24 @@ async function tryDatabases(trial: Trial, place: string, work: LongWork): Promis
       text: isChain ? genesis.name : 'the backup is of another network',
     },
   ];
-  return isGood(findings) ? [...findings, ...(await tryLedger(trial, place, work))] : findings;
+  return isGood(findings) ? [...findings, ...(await verifyLedger(trial, place, work))] : findings;
 }
 
-async function copyFiles({ directory, list }: Trial, place: string, work: LongWork): Promise<BackupFinding> {
+async function copyFiles(
+  { directory, list }: BackupVerification,
+  place: string,
+  work: ProgressContext,
+): Promise<BackupFinding> {
   const { signal, show } = work;
   for (const name of ['ledger', 'accounts'] as const) {
-    const [wanted, path] = [list[name], DATABASES[name]];
+    const [wanted, path] = [list[name], BACKUP_DATABASES[name]];
     if (wanted === null) continue;
     const [from, copy] = [join(directory, path), join(place, path)];
     mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
     // A copy has its name once it is whole.
     const to = existsSync(copy) ? undefined : `${copy}.part`;
-    const onBytes = (bytes: number): void => show?.(() => progressLine(bytes, wanted.bytes, name));
-    const found = existsSync(from) ? await digestOf(from, { signal, onBytes, to }) : undefined;
+    const onBytes = (bytes: number): void => show?.(() => formatProgressLine(bytes, wanted.bytes, name));
+    const found = existsSync(from) ? await hashFile(from, { signal, onBytes, to }) : undefined;
     if (found?.sha256 !== wanted.sha256)
       return { part: 'files', state: 'failed', text: `${path} is not what was written` };
     if (to !== undefined) renameSync(to, copy);
@@ -159,9 +177,13 @@ async function copyFiles({ directory, list }: Trial, place: string, work: LongWo
   return { part: 'files', state: 'ok', text: 'as they were written' };
 }
 
-async function tryLedger(trial: Trial, place: string, work: LongWork): Promise<BackupFinding[]> {
+async function verifyLedger(
+  trial: BackupVerification,
+  place: string,
+  work: ProgressContext,
+): Promise<BackupFinding[]> {
   const { list } = trial;
-  const store = openLedgerStore(dirname(join(place, DATABASES.ledger)));
+  const store = openLedgerStore(dirname(join(place, BACKUP_DATABASES.ledger)));
   try {
     const head = store.head();
     const header = head && decodeBlock(head.block).header;
@@ -178,7 +200,7 @@ async function tryLedger(trial: Trial, place: string, work: LongWork): Promise<B
 }
 
 /** Damaged ones are not copied, so in a copy they are missing. */
-function blocksFinding({ blocks }: BackupList, { count, bytes }: BlockCount, damaged = 0): BackupFinding {
+function blocksFinding({ blocks }: BackupManifest, { count, bytes }: BlockCount, damaged = 0): BackupFinding {
   if (damaged === 0 && count === blocks.count && bytes === blocks.bytes)
     return { part: 'records', state: 'ok', text: `${count} encrypted blocks, ${bytes} bytes` };
   const text = `${count - damaged} of ${blocks.count} encrypted blocks are whole`;

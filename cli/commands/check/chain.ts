@@ -3,10 +3,16 @@ import { ValidatorHistory } from '#consensus/ledger';
 import type { Genesis, LedgerState } from '#consensus/ledger';
 import { equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
-import { inSlices, readPast, setChanges, StateKeeper, systemClock } from '#node/runtime';
+import {
+  createTimeSlicer,
+  readBackfillProgress,
+  readValidatorSetChanges,
+  StateStore,
+  systemClock,
+} from '#node/runtime';
 import type { LedgerStore, StatePages, StoredBlock } from '#storage';
-import type { Finding } from './command.ts';
-import type { LongWork } from '../../terminal/progress.ts';
+import type { CheckFinding } from './command.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
 
 /** How many blocks are checked: the first, the last and others evenly between. */
 export const BLOCKS_SAMPLED_MAX = 64;
@@ -27,10 +33,10 @@ interface ChainCheck {
  */
 export async function checkChain(
   { backend, genesis, store, head, pages }: ChainCheck,
-  { signal, show }: LongWork,
-): Promise<Finding[]> {
-  const keeper = new StateKeeper({ store, pages, limits: { heldBytesMax: 0 } });
-  const pause = inSlices(systemClock);
+  { signal, show }: ProgressContext,
+): Promise<CheckFinding[]> {
+  const keeper = new StateStore({ store, pages, limits: { heldBytesMax: 0 } });
+  const pause = createTimeSlicer(systemClock);
   let keys = 0;
   for (const { height, rows } of keeper.storeAll()) {
     keys += rows;
@@ -48,20 +54,20 @@ function checkBlocks(
   genesis: Genesis,
   height: number,
   state: LedgerState,
-): Finding {
-  const past = readPast(store);
+): CheckFinding {
+  const past = readBackfillProgress(store);
   const isComing = (at: number): boolean => past !== undefined && at > past.done && at < past.all;
   const heights = sampleHeights(height).filter((at) => !isComing(at));
   const history = new ValidatorHistory(backend, genesis);
   try {
-    const changes = setChanges(store, (key) => state.get(key), height);
+    const changes = readValidatorSetChanges(store, (key) => state.get(key), height);
     for (const change of changes) history.follow(change);
   } catch {
     return { part: 'blocks', state: 'failed', text: 'a change of the members is not certified' };
   }
   for (const at of heights) {
     const fault =
-      faultAt(backend, store, history, at) ?? (isComing(at - 1) ? undefined : parentFault(store, at));
+      blockProblem(backend, store, history, at) ?? (isComing(at - 1) ? undefined : parentProblem(store, at));
     if (fault !== undefined) return { part: 'blocks', state: 'failed', text: `height ${at}: ${fault}` };
   }
   return {
@@ -71,7 +77,7 @@ function checkBlocks(
   };
 }
 
-function checkState({ root }: LedgerState, head: StoredBlock): Finding {
+function checkState({ root }: LedgerState, head: StoredBlock): CheckFinding {
   const expected = decodeBlock(head.block).header.stateRoot;
   return equalBytes(expected, root)
     ? { part: 'state', state: 'ok', text: `root ${toHex(root)}` }
@@ -86,7 +92,7 @@ export function sampleHeights(height: number): number[] {
   return [...new Set(picked)];
 }
 
-function faultAt(
+function blockProblem(
   backend: Backend,
   store: LedgerStore,
   history: ValidatorHistory,
@@ -112,7 +118,7 @@ function faultAt(
   return undefined;
 }
 
-function parentFault(store: LedgerStore, height: number): string | undefined {
+function parentProblem(store: LedgerStore, height: number): string | undefined {
   const [stored, parent] = [store.blockAt(height), store.blockAt(height - 1)];
   if (height === 1 || stored === undefined) return undefined;
   if (parent === undefined) return 'the parent is missing';

@@ -5,7 +5,7 @@ import type { Backend } from '#crypto';
 import { chainIdOf, decodeGenesis, verifyGenesis } from '#consensus/ledger';
 import type { Genesis, Institution } from '#consensus/ledger';
 import {
-  damageOf,
+  checkDatabaseIntegrity,
   lockDirectory,
   openJournal,
   openLedgerStore,
@@ -15,21 +15,21 @@ import {
 import type { LedgerStore, StoredBlock } from '#storage';
 import { dataLayout } from '#node/config';
 import type { Config } from '#node/config';
-import { lostParts, lostShareOfBlocks } from '#node/startup/data-loss-check.ts';
+import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
 import { checkChain } from './chain.ts';
 import { EXIT, flagOption, requiredOption } from '../../command.ts';
 import type { Command, ExitCode } from '../../command.ts';
-import { examineCertificate } from '../doctor/certificate.ts';
-import { LOST_TEXT, lostBlocksText } from './data-loss-messages.ts';
-import { showing } from '../../terminal/progress.ts';
-import type { LongWork } from '../../terminal/progress.ts';
-import { readNodeParts } from '../start.ts';
+import { diagnoseCertificate } from '../doctor/certificate.ts';
+import { DATA_LOSS_MESSAGES, lostBlocksMessage } from './data-loss-messages.ts';
+import { withProgress } from '../../terminal/progress.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
+import { readNodeStartInputs } from '../start.ts';
 
 /** Of the sealed blocks: fewer can have been on their way when the node stopped. */
-const LOST_SHARE_MAX = 0.05;
+const MISSING_FRACTION_MAX = 0.05;
 const CHECK_PAGES = /^check-\d+\.pages$/;
 
-export interface Finding {
+export interface CheckFinding {
   part:
     | 'config'
     | 'genesis'
@@ -68,15 +68,17 @@ the certificate needs a look.
   async run({ values, io }) {
     const { createNativeBackend } = await import('#crypto/native');
     const [file, backend] = [resolve(io.cwd, requiredOption(values, 'config')), await createNativeBackend()];
-    const findings = await showing(io, flagOption(values, 'json'), (work) => checkNode(file, backend, work));
+    const findings = await withProgress(io, flagOption(values, 'json'), (work) =>
+      checkNode(file, backend, work),
+    );
     if (flagOption(values, 'json')) io.out(`${JSON.stringify(findings)}\n`);
     else
       for (const { part, state, text } of findings) io.out(`${state.padEnd(8)} ${part.padEnd(8)} ${text}\n`);
-    return verdictOf(findings);
+    return exitCodeForFindings(findings);
   },
 };
 
-export function verdictOf(findings: readonly Finding[]): ExitCode {
+export function exitCodeForFindings(findings: readonly CheckFinding[]): ExitCode {
   // A node runs without browsers too, and it takes a renewed certificate while it runs.
   if (findings.some(({ part, state }) => state === 'failed' && part !== 'tls')) return EXIT.error;
   return findings.some(({ state }) => state !== 'ok') ? EXIT.degraded : EXIT.ok;
@@ -86,16 +88,16 @@ export function verdictOf(findings: readonly Finding[]): ExitCode {
 export async function checkNode(
   configFile: string,
   backend: Backend,
-  work: LongWork = {},
-): Promise<Finding[]> {
-  const { config, genesis: genesisBytes, nodeRoot } = readNodeParts(configFile);
+  work: ProgressContext = {},
+): Promise<CheckFinding[]> {
+  const { config, genesis: genesisBytes, nodeRoot } = readNodeStartInputs(configFile);
   const genesis = decodeGenesis(genesisBytes);
   verifyGenesis(backend, genesis);
-  const findings: Finding[] = [
+  const findings: CheckFinding[] = [
     { part: 'config', state: 'ok', text: configFile },
     { part: 'genesis', state: 'ok', text: `${genesis.name}, chain ${toHex(chainIdOf(genesis))}` },
-    await checkKey(backend, config, genesis, nodeRoot),
-    ...examineCertificate(config).map(({ state, text, mend }): Finding => {
+    await checkNodeKey(backend, config, genesis, nodeRoot),
+    ...diagnoseCertificate(config).map(({ state, text, mend }): CheckFinding => {
       return { part: 'tls', state, text: mend === undefined ? text : `${text}. ${mend}` };
     }),
   ];
@@ -128,29 +130,29 @@ async function checkFiles(
   backend: Backend,
   dataDir: string,
   genesis: Genesis,
-  work: LongWork,
-): Promise<Finding[]> {
+  work: ProgressContext,
+): Promise<CheckFinding[]> {
   const layout = dataLayout(dataDir);
   const ledger = existsSync(join(layout.ledger, 'ledger.sqlite'))
     ? await checkLedger(backend, layout.ledger, genesis, work)
     : [{ part: 'ledger', state: 'ok', text: 'empty' } as const];
   const isReadable = ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
-  const lost = isReadable ? lostParts(dataDir) : [];
-  const gone = lost.map((part): Finding => {
-    return { part: part === 'blocks' ? 'records' : part, state: 'failed', text: LOST_TEXT[part] };
+  const lost = isReadable ? detectDataLoss(dataDir) : [];
+  const gone = lost.map((part): CheckFinding => {
+    return { part: part === 'blocks' ? 'records' : part, state: 'failed', text: DATA_LOSS_MESSAGES[part] };
   });
-  const share = isReadable && !lost.includes('blocks') ? lostShareOfBlocks(dataDir) : 0;
-  if (share > LOST_SHARE_MAX) {
-    const text = lostBlocksText(`some ${Math.ceil(share * 100)} % of the sealed records`);
+  const share = isReadable && !lost.includes('blocks') ? estimateLostBlockFraction(dataDir) : 0;
+  if (share > MISSING_FRACTION_MAX) {
+    const text = lostBlocksMessage(`some ${Math.ceil(share * 100)} % of the sealed records`);
     gone.push({ part: 'records', state: 'failed', text });
   }
   const found = [await checkJournal(layout.journal), ...ledger, checkAccounts(layout.accounts)];
   return [...found.filter(({ part }) => !gone.some((one) => one.part === part)), ...gone];
 }
 
-function checkAccounts(file: string): Finding {
+function checkAccounts(file: string): CheckFinding {
   if (!existsSync(file)) return { part: 'accounts', state: 'ok', text: 'none yet' };
-  const damage = damageOf(file);
+  const damage = checkDatabaseIntegrity(file);
   return damage === undefined
     ? { part: 'accounts', state: 'ok', text: 'whole' }
     : {
@@ -163,12 +165,12 @@ function checkAccounts(file: string): Finding {
 }
 
 /** Whether the key is that of an institution of the genesis, under the configured name. */
-export async function checkKey(
+export async function checkNodeKey(
   backend: Backend,
   config: Config,
   genesis: Genesis,
   root: Uint8Array,
-): Promise<Finding> {
+): Promise<CheckFinding> {
   const keys = deriveNodeKeys(backend, root);
   const self = genesis.institutions.find((institution) => equalBytes(institution.id, keys.id));
   if (self === undefined) {
@@ -177,14 +179,14 @@ export async function checkKey(
       ? { part: 'key', state: 'ok', text: `node ${toHex(keys.id)}, which joins a running network` }
       : { part: 'key', state: 'failed', text: 'the genesis has no institution with this key' };
   }
-  const { peerIdOf } = await import('#node/network');
-  if ((await peerIdOf(keys.peerSeed)) !== self.peerId) {
+  const { peerIdFromSeed } = await import('#node/network');
+  if ((await peerIdFromSeed(keys.peerSeed)) !== self.peerId) {
     return { part: 'key', state: 'failed', text: `the genesis gives ${self.name} another peer id` };
   }
   return nameFinding(config, self);
 }
 
-function nameFinding(config: Config, self: Institution): Finding {
+function nameFinding(config: Config, self: Institution): CheckFinding {
   return self.name === config.name
     ? { part: 'key', state: 'ok', text: `${self.name}, node ${toHex(self.id)}` }
     : {
@@ -194,7 +196,7 @@ function nameFinding(config: Config, self: Institution): Finding {
       };
 }
 
-async function checkJournal(directory: string): Promise<Finding> {
+async function checkJournal(directory: string): Promise<CheckFinding> {
   if (!existsSync(directory)) return { part: 'journal', state: 'ok', text: 'empty' };
   try {
     const journal = openJournal(directory);
@@ -215,8 +217,8 @@ async function checkLedger(
   backend: Backend,
   directory: string,
   genesis: Genesis,
-  work: LongWork,
-): Promise<Finding[]> {
+  work: ProgressContext,
+): Promise<CheckFinding[]> {
   if (!existsSync(directory)) return [{ part: 'ledger', state: 'ok', text: 'empty' }];
   try {
     const store = openLedgerStore(directory);
@@ -240,8 +242,8 @@ async function checkLedger(
 async function checkBeside(
   directory: string,
   init: { backend: Backend; genesis: Genesis; store: LedgerStore; head: StoredBlock },
-  work: LongWork,
-): Promise<Finding[]> {
+  work: ProgressContext,
+): Promise<CheckFinding[]> {
   const name = `check-${init.head.height}.pages`;
   // A node that has run since is checked from its beginning.
   for (const other of readdirSync(directory))

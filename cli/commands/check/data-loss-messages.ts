@@ -1,7 +1,7 @@
 import type { LostPart } from '#client/sdk';
 
 /** What is gone, what is safe, and what to do: for who checks a node that stands, or asks one that runs. */
-export const LOST_TEXT: Readonly<Record<LostPart, string>> = {
+export const DATA_LOSS_MESSAGES: Readonly<Record<LostPart, string>> = {
   ledger:
     'the ledger is gone: the journal shows that there was one. The others have it, and the node fetches it when it runs. ' +
     'Leave the journal where it is.',
@@ -11,10 +11,10 @@ export const LOST_TEXT: Readonly<Record<LostPart, string>> = {
   accounts:
     'the accounts are gone, with which people sign in by passphrase or passkey. Records and recovery codes are safe. The ' +
     'others keep sealed copies, and the node puts them back when it runs; what is missing then is in a backup.',
-  blocks: lostBlocksText('the sealed records'),
+  blocks: lostBlocksMessage('the sealed records'),
 };
 
-export function lostBlocksText(which: string): string {
+export function lostBlocksMessage(which: string): string {
   return (
     `${which} are gone that lay here. The others have them and bring them back while the node runs. Let no other disk fail ` +
     'before "phr status" says that the copies are complete.'

@@ -1,14 +1,18 @@
-import { readCertificate, validityOf } from '#node/services/tls-certificate.ts';
+import { readCertificate, certificateValidity } from '#node/services/tls-certificate.ts';
 import type { Config } from '#node/config';
-import { fine, symptomOf } from './diagnostic.ts';
-import type { Symptom } from './diagnostic.ts';
+import { okDiagnostic, diagnosticFromError } from './diagnostic.ts';
+import type { Diagnostic } from './diagnostic.ts';
 
 const DAY_MS = 86_400_000;
 
 /** How long a certificate is still good, and what to do when that is not long enough. */
-export function certificateText(expiresAtMs: number): { isGood: boolean; text: string; mend: string } {
+export function describeCertificateExpiry(expiresAtMs: number): {
+  isGood: boolean;
+  text: string;
+  mend: string;
+} {
   const days = Math.floor((expiresAtMs - Date.now()) / DAY_MS);
-  switch (validityOf(expiresAtMs, Date.now())) {
+  switch (certificateValidity(expiresAtMs, Date.now())) {
     case 'good':
       return { isGood: true, text: `good for ${days} days`, mend: '' };
     case 'ending':
@@ -27,21 +31,21 @@ export function certificateText(expiresAtMs: number): { isGood: boolean; text: s
 }
 
 /** The certificate that the node itself serves, if it does. */
-export function examineCertificate({ api }: Config): Symptom[] {
+export function diagnoseCertificate({ api }: Config): Diagnostic[] {
   if (api.tls === undefined) return [];
   const host = new URL(api.publicOrigin ?? '').hostname;
   try {
     const { expiresAtMs, covers } = readCertificate(api.tls);
     if (!covers(host))
       return [failed(`is for another name than ${host}`, 'Get one for the name in api.publicOrigin.')];
-    const { isGood, text, mend } = certificateText(expiresAtMs);
-    return [isGood ? fine('tls', `certificate for ${host}, ${text}`) : failed(text, mend)];
+    const { isGood, text, mend } = describeCertificateExpiry(expiresAtMs);
+    return [isGood ? okDiagnostic('tls', `certificate for ${host}, ${text}`) : failed(text, mend)];
   } catch (error) {
-    return [{ safe: 'Nothing is lost.', ...symptomOf('tls', error) }];
+    return [{ safe: 'Nothing is lost.', ...diagnosticFromError('tls', error) }];
   }
 }
 
-const failed = (text: string, mend: string): Symptom => ({
+const failed = (text: string, mend: string): Diagnostic => ({
   part: 'tls',
   state: 'failed',
   text: `the certificate ${text}`,

@@ -2,14 +2,14 @@ import { resolve } from 'node:path';
 import type { Backend } from '#crypto';
 import { EXIT, flagOption, requiredOption } from '../../command.ts';
 import type { Command, ExitCode } from '../../command.ts';
-import { examineCertificate } from './certificate.ts';
-import { examineFiles } from './files.ts';
-import { examineMembers } from './peers.ts';
-import { examineRunning } from './running-node.ts';
-import type { Symptom } from './diagnostic.ts';
+import { diagnoseCertificate } from './certificate.ts';
+import { diagnoseFiles } from './files.ts';
+import { diagnosePeers } from './peers.ts';
+import { diagnoseRunningNode } from './running-node.ts';
+import type { Diagnostic } from './diagnostic.ts';
 
 /** Without these no node starts. */
-const NEEDED: ReadonlySet<Symptom['part']> = new Set(['config', 'genesis', 'key']);
+const REQUIRED_PARTS: ReadonlySet<Diagnostic['part']> = new Set(['config', 'genesis', 'key']);
 
 export const doctorCommand: Command = {
   name: 'doctor',
@@ -29,36 +29,38 @@ Exit codes: 0 all is well, 1 the node cannot start like this, 3 something else i
   async run({ values, io }) {
     const { createNativeBackend } = await import('#crypto/native');
     const configFile = resolve(io.cwd, requiredOption(values, 'config'));
-    const symptoms = await examineNode(configFile, await createNativeBackend());
-    io.out(flagOption(values, 'json') ? `${JSON.stringify(symptoms)}\n` : symptoms.map(lineOf).join(''));
-    return verdictOf(symptoms);
+    const symptoms = await diagnoseNode(configFile, await createNativeBackend());
+    io.out(
+      flagOption(values, 'json') ? `${JSON.stringify(symptoms)}\n` : symptoms.map(formatDiagnostic).join(''),
+    );
+    return exitCodeForDiagnostics(symptoms);
   },
 };
 
-async function examineNode(configFile: string, backend: Backend): Promise<Symptom[]> {
-  const { symptoms, config, genesis, self } = await examineFiles(configFile, backend);
+async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagnostic[]> {
+  const { symptoms, config, genesis, self } = await diagnoseFiles(configFile, backend);
   if (config === undefined) return symptoms;
   // Node's part for HTTP takes a third of the time in which every other command has begun.
-  const { examineApi, examinePages, examinePorts } = await import('./endpoints.ts');
-  const { symptom, status } = await examineApi(config, self);
+  const { diagnoseApi, diagnoseDashboard, diagnosePorts } = await import('./endpoints.ts');
+  const { symptom, status } = await diagnoseApi(config, self);
   const around = await Promise.all([
-    examinePorts(config, status !== undefined),
-    status === undefined ? [] : examinePages(config, status.node),
-    examineMembers(config, genesis, self, status),
-    status === undefined ? [] : examineRunning(status),
+    diagnosePorts(config, status !== undefined),
+    status === undefined ? [] : diagnoseDashboard(config, status.node),
+    diagnosePeers(config, genesis, self, status),
+    status === undefined ? [] : diagnoseRunningNode(status),
   ]);
-  return [...symptoms, symptom, ...examineCertificate(config), ...around.flat()];
+  return [...symptoms, symptom, ...diagnoseCertificate(config), ...around.flat()];
 }
 
-function lineOf({ part, state, text, safe, mend }: Symptom): string {
+function formatDiagnostic({ part, state, text, safe, mend }: Diagnostic): string {
   const more = [safe, mend].filter((sentence) => sentence !== undefined);
   const end = more.length === 0 ? '' : `. ${more.join(' ')}`;
   return `${state.padEnd(8)} ${part.padEnd(8)} ${text}${end}\n`;
 }
 
-function verdictOf(symptoms: readonly Symptom[]): ExitCode {
+function exitCodeForDiagnostics(symptoms: readonly Diagnostic[]): ExitCode {
   const failed = symptoms.filter(({ state }) => state === 'failed').map(({ part }) => part);
-  if (failed.some((part) => NEEDED.has(part))) return EXIT.error;
+  if (failed.some((part) => REQUIRED_PARTS.has(part))) return EXIT.error;
   if (failed.includes('api')) return EXIT.unavailable;
   return failed.length > 0 ? EXIT.degraded : EXIT.ok;
 }

@@ -1,7 +1,7 @@
-import { explanationOf } from '../../errors/guide.ts';
+import { explainErrorCode } from '../../errors/guide.ts';
 
 /** One point of `phr doctor`. Where something is wrong, `safe` says what it does not touch, `mend` what to do. */
-export interface Symptom {
+export interface Diagnostic {
   part:
     | 'config'
     | 'genesis'
@@ -23,12 +23,16 @@ export interface Symptom {
   mend?: string;
 }
 
-export const fine = (part: Symptom['part'], text: string): Symptom => ({ part, state: 'ok', text });
+export const okDiagnostic = (part: Diagnostic['part'], text: string): Diagnostic => ({
+  part,
+  state: 'ok',
+  text,
+});
 
 /** What was thrown, in the words of the error guide. */
-export function symptomOf(part: Symptom['part'], error: unknown): Symptom {
+export function diagnosticFromError(part: Diagnostic['part'], error: unknown): Diagnostic {
   if (!(error instanceof Error)) return { part, state: 'failed', text: 'an unknown failure' };
-  const known = 'code' in error && typeof error.code === 'string' ? explanationOf(error.code) : undefined;
+  const known = 'code' in error && typeof error.code === 'string' ? explainErrorCode(error.code) : undefined;
   return {
     part,
     state: 'failed',

@@ -3,25 +3,25 @@ import { request as httpsRequest } from 'node:https';
 import { createServer } from 'node:net';
 import { API_PREFIX } from '#client/sdk';
 import type { NodeStatus } from '#client/sdk';
-import { holderOf } from '#storage';
+import { lockHolderPid } from '#storage';
 import { parseListenAddress } from '#node/config';
 import type { Config } from '#node/config';
-import { apiUrlOf, readStatus } from '../../fetch-status.ts';
-import { fine } from './diagnostic.ts';
-import type { Symptom } from './diagnostic.ts';
+import { localApiUrl, fetchNodeStatus } from '../../fetch-status.ts';
+import { okDiagnostic } from './diagnostic.ts';
+import type { Diagnostic } from './diagnostic.ts';
 
-const ANSWER_TIMEOUT_MS = 5_000;
-const ANSWER_BYTES_MAX = 64 * 1024;
+const RESPONSE_TIMEOUT_MS = 5_000;
+const RESPONSE_BYTES_MAX = 64 * 1024;
 const NOTHING_LOST = 'Nothing is lost.';
 
 /** The status of the node, if what answers on the API's port is the one of this key. */
-export async function examineApi(
+export async function diagnoseApi(
   config: Config,
   self: string | undefined,
-): Promise<{ symptom: Symptom; status?: NodeStatus }> {
+): Promise<{ symptom: Diagnostic; status?: NodeStatus }> {
   const { port } = config.api;
-  const answer = await readStatus(apiUrlOf(config), ANSWER_TIMEOUT_MS);
-  const holder = holderOf(config.dataDir);
+  const answer = await fetchNodeStatus(localApiUrl(config), RESPONSE_TIMEOUT_MS);
+  const holder = lockHolderPid(config.dataDir);
   if (!answer.ok && holder !== undefined)
     return {
       symptom: {
@@ -43,7 +43,8 @@ export async function examineApi(
       },
     };
   const { status } = answer;
-  if (status.node === self) return { symptom: fine('api', `the node answers on port ${port}`), status };
+  if (status.node === self)
+    return { symptom: okDiagnostic('api', `the node answers on port ${port}`), status };
   return {
     symptom: {
       part: 'api',
@@ -56,20 +57,21 @@ export async function examineApi(
 }
 
 /** Each port that the node needs: its own already, or free. */
-export async function examinePorts(config: Config, isRunning: boolean): Promise<Symptom[]> {
+export async function diagnosePorts(config: Config, isRunning: boolean): Promise<Diagnostic[]> {
   const wanted = [
     ...config.listen.map(parseListenAddress).filter((address) => address !== undefined),
     config.api,
     ...(config.monitor === undefined ? [] : [config.monitor]),
     ...(config.api.tls === undefined ? [] : [config.api.tls]),
   ];
-  if (isRunning) return [fine('ports', `${wanted.map(({ port }) => port).join(', ')} held by this node`)];
-  if (holderOf(config.dataDir) !== undefined)
+  if (isRunning)
+    return [okDiagnostic('ports', `${wanted.map(({ port }) => port).join(', ')} held by this node`)];
+  if (lockHolderPid(config.dataDir) !== undefined)
     return [{ part: 'ports', state: 'skipped', text: 'a node runs already, and has its ports' }];
   return Promise.all(
-    wanted.map(async ({ host, port }): Promise<Symptom> => {
+    wanted.map(async ({ host, port }): Promise<Diagnostic> => {
       const code = await bindFault(host, port);
-      if (code === undefined) return fine('ports', `${port} is free`);
+      if (code === undefined) return okDiagnostic('ports', `${port} is free`);
       const [text, mend] = PORT_FAULTS[code] ?? [
         `cannot be listened on (${code})`,
         'Choose another port or address.',
@@ -106,13 +108,17 @@ function bindFault(host: string, port: number): Promise<string | undefined> {
 }
 
 /** Whether people reach this very node under the names that they type. */
-export async function examinePages(config: Config, self: string): Promise<Symptom[]> {
+export async function diagnoseDashboard(config: Config, self: string): Promise<Diagnostic[]> {
   const { port, publicOrigin, behindProxy } = config.api;
   const own = `${config.name}.localhost:${port}`;
-  const local = namedSymptom(`http://${own}`, await nodeUnder(new URL(apiUrlOf(config)), own), self);
+  const local = hostNameDiagnostic(
+    `http://${own}`,
+    await fetchNodeId(new URL(localApiUrl(config)), own),
+    self,
+  );
   if (publicOrigin !== undefined) {
     const origin = new URL(publicOrigin);
-    return [local, namedSymptom(publicOrigin, await nodeUnder(origin, origin.host), self)];
+    return [local, hostNameDiagnostic(publicOrigin, await fetchNodeId(origin, origin.host), self)];
   }
   if (!behindProxy) return [local];
   return [
@@ -127,8 +133,8 @@ export async function examinePages(config: Config, self: string): Promise<Sympto
   ];
 }
 
-function namedSymptom(name: string, found: string, self: string): Symptom {
-  if (found === self) return fine('pages', `${name} leads to this node`);
+function hostNameDiagnostic(name: string, found: string, self: string): Diagnostic {
+  if (found === self) return okDiagnostic('pages', `${name} leads to this node`);
   const [text, mend] = /^[0-9a-f]{64}$/.test(found)
     ? ['leads to another node', 'Let the proxy pass requests on to the port of this one.']
     : (PAGE_FAULTS[found] ?? [`does not lead to this node (${found})`, 'Look at the proxy and its log.']);
@@ -159,10 +165,10 @@ const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]
 };
 
 /** Id of the node that answers for a name, else the status or the code of what went wrong. */
-function nodeUnder(origin: URL, host: string): Promise<string> {
+function fetchNodeId(origin: URL, host: string): Promise<string> {
   const request = origin.protocol === 'https:' ? httpsRequest : httpRequest;
   return new Promise((done) => {
-    const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+    const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
     const asked = request(
       new URL(`${API_PREFIX}/status`, origin),
       { headers: { host }, signal },
@@ -171,10 +177,12 @@ function nodeUnder(origin: URL, host: string): Promise<string> {
         answer.setEncoding('utf8');
         answer.on('data', (part: string) => {
           text += part;
-          if (text.length > ANSWER_BYTES_MAX) asked.destroy(new Error('too long'));
+          if (text.length > RESPONSE_BYTES_MAX) asked.destroy(new Error('too long'));
         });
         answer.once('error', () => done('no whole answer'));
-        answer.once('end', () => done(answer.statusCode === 200 ? nodeIn(text) : String(answer.statusCode)));
+        answer.once('end', () =>
+          done(answer.statusCode === 200 ? parseNodeId(text) : String(answer.statusCode)),
+        );
       },
     );
     asked.once('error', (error: NodeJS.ErrnoException) =>
@@ -184,7 +192,7 @@ function nodeUnder(origin: URL, host: string): Promise<string> {
   });
 }
 
-function nodeIn(text: string): string {
+function parseNodeId(text: string): string {
   const id = /"node":"([0-9a-f]{64})"/.exec(text)?.[1];
   return id ?? 'something else answers';
 }

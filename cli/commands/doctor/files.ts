@@ -8,38 +8,38 @@ import { deriveNodeKeys, toHex } from '#crypto';
 import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
 import { loadConfig, requireSameNetworkKind } from '#node/config';
 import type { Config } from '#node/config';
-import { checkKey } from '../check/command.ts';
+import { checkNodeKey } from '../check/command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../../membership/genesis-file.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
-import { fine, symptomOf } from './diagnostic.ts';
-import type { Symptom } from './diagnostic.ts';
+import { okDiagnostic, diagnosticFromError } from './diagnostic.ts';
+import type { Diagnostic } from './diagnostic.ts';
 
 /** What the files of a node say; a part that cannot be read is left out. */
-interface FileExam {
-  symptoms: Symptom[];
+interface FileDiagnostics {
+  symptoms: Diagnostic[];
   config?: Config;
   genesis?: Genesis;
   /** Id of the node, in hex. */
   self?: string;
 }
 
-export async function examineFiles(configFile: string, backend: Backend): Promise<FileExam> {
-  const symptoms: Symptom[] = [];
-  const attempt = <T>(part: Symptom['part'], read: () => T): T | undefined => {
+export async function diagnoseFiles(configFile: string, backend: Backend): Promise<FileDiagnostics> {
+  const symptoms: Diagnostic[] = [];
+  const attempt = <T>(part: Diagnostic['part'], read: () => T): T | undefined => {
     try {
       return read();
     } catch (error) {
-      symptoms.push(symptomOf(part, error));
+      symptoms.push(diagnosticFromError(part, error));
       return undefined;
     }
   };
   const config = attempt('config', () => loadConfig(configFile));
   if (config === undefined) return { symptoms };
-  symptoms.push(fine('config', configFile));
+  symptoms.push(okDiagnostic('config', configFile));
   const genesis = attempt('genesis', () => {
     const decoded = decodeGenesis(readGenesisFile(config.genesisFile));
     verifyGenesis(backend, decoded);
-    symptoms.push(fine('genesis', `${decoded.name}, chain ${toHex(chainIdOf(decoded))}`));
+    symptoms.push(okDiagnostic('genesis', `${decoded.name}, chain ${toHex(chainIdOf(decoded))}`));
     return decoded;
   });
   const key = attempt('key', () => readNodeKeyFile(config.nodeKeyFile));
@@ -48,10 +48,11 @@ export async function examineFiles(configFile: string, backend: Backend): Promis
       requireSameNetworkKind(config, { genesis: isDevnetGenesis(genesis), nodeKey: key.devnet });
       return true;
     });
-    if (isSameKind) symptoms.push(await keySymptom(backend, config, genesis, key.root));
+    if (isSameKind) symptoms.push(await keyDiagnostic(backend, config, genesis, key.root));
   }
-  if (key !== undefined && genesis === undefined) symptoms.push(fine('key', 'readable by its owner only'));
-  symptoms.push(rightsSymptom(configFile, config), await diskSymptom(config));
+  if (key !== undefined && genesis === undefined)
+    symptoms.push(okDiagnostic('key', 'readable by its owner only'));
+  symptoms.push(permissionsDiagnostic(configFile, config), await diskDiagnostic(config));
   return {
     symptoms,
     config,
@@ -60,14 +61,14 @@ export async function examineFiles(configFile: string, backend: Backend): Promis
   };
 }
 
-async function keySymptom(
+async function keyDiagnostic(
   backend: Backend,
   config: Config,
   genesis: Genesis,
   root: Uint8Array,
-): Promise<Symptom> {
-  const { state, text } = await checkKey(backend, config, genesis, root);
-  if (state !== 'failed') return fine('key', text);
+): Promise<Diagnostic> {
+  const { state, text } = await checkNodeKey(backend, config, genesis, root);
+  if (state !== 'failed') return okDiagnostic('key', text);
   return {
     part: 'key',
     state,
@@ -83,7 +84,7 @@ async function keySymptom(
  * A node that was once started as root leaves files that its own user cannot write, and whoever can write the
  * configuration decides where the node looks for its key.
  */
-function rightsSymptom(configFile: string, config: Config): Symptom {
+function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
   if (process.platform === 'win32')
     return { part: 'rights', state: 'skipped', text: 'not looked at on Windows' };
   const owner = statSync(existsSync(config.nodeKeyFile) ? config.nodeKeyFile : configFile).uid;
@@ -107,7 +108,7 @@ function rightsSymptom(configFile: string, config: Config): Symptom {
       safe: 'The key is readable by its owner only.',
       mend: `See that it is as you wrote it, then "chmod o-w ${open}".`,
     };
-  return fine('rights', 'the files belong to one user, and nobody else can change them');
+  return okDiagnostic('rights', 'the files belong to one user, and nobody else can change them');
 }
 
 /** A node that runs takes files away while they are looked at. */
@@ -129,12 +130,12 @@ function filesBelow(directory: string, depth = 2): string[] {
   }
 }
 
-async function diskSymptom({ dataDir }: Config): Promise<Symptom> {
+async function diskDiagnostic({ dataDir }: Config): Promise<Diagnostic> {
   let directory = dataDir;
   while (!existsSync(directory)) directory = dirname(directory);
   const freeBytes = await new DiskSpace(directory).freeBytes();
   const text = `${gigabytes(freeBytes)} free for ${dataDir}, at least ${gigabytes(DISK_RESERVE_BYTES)} needed`;
-  if (freeBytes >= DISK_RESERVE_BYTES) return fine('disk', text);
+  if (freeBytes >= DISK_RESERVE_BYTES) return okDiagnostic('disk', text);
   return {
     part: 'disk',
     state: 'failed',

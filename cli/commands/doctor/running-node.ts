@@ -1,23 +1,23 @@
 import type { NodeStatus } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
-import { conditionText, exitCodeOf } from '../status.ts';
-import { fine } from './diagnostic.ts';
-import type { Symptom } from './diagnostic.ts';
+import { describeNetworkCondition, exitCodeForStatus } from '../status.ts';
+import { okDiagnostic } from './diagnostic.ts';
+import type { Diagnostic } from './diagnostic.ts';
 
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
-export async function examineRunning(status: NodeStatus): Promise<Symptom[]> {
+export async function diagnoseRunningNode(status: NodeStatus): Promise<Diagnostic[]> {
   const { CLOCK_OFFSET_MS_MAX } = await import('#node/runtime');
   return [
-    networkSymptom(status),
-    clockSymptom(status, CLOCK_OFFSET_MS_MAX),
-    releaseSymptom(status),
-    rulesSymptom(status),
+    networkDiagnostic(status),
+    clockDiagnostic(status, CLOCK_OFFSET_MS_MAX),
+    releaseDiagnostic(status),
+    rulesDiagnostic(status),
   ];
 }
 
-function networkSymptom(status: NodeStatus): Symptom {
-  const text = conditionText(status);
-  if (exitCodeOf(status) === 0) return fine('network', text);
+function networkDiagnostic(status: NodeStatus): Diagnostic {
+  const text = describeNetworkCondition(status);
+  if (exitCodeForStatus(status) === 0) return okDiagnostic('network', text);
   const isAlone = status.condition === 'stopped' && status.reachable < status.quorum;
   return {
     part: 'network',
@@ -32,12 +32,12 @@ function networkSymptom(status: NodeStatus): Symptom {
   };
 }
 
-function clockSymptom({ othersAheadMs, validators }: NodeStatus, offsetMsMax: number): Symptom {
+function clockDiagnostic({ othersAheadMs, validators }: NodeStatus, offsetMsMax: number): Diagnostic {
   const heard = validators.filter(({ connected, self }) => connected && !self).length;
   if (othersAheadMs === undefined || heard < 2)
     return { part: 'clock', state: 'skipped', text: 'two others must be connected to compare clocks' };
   const text = `${Math.abs(othersAheadMs) / 1000} s ${othersAheadMs > 0 ? 'behind' : 'ahead of'} the others`;
-  if (Math.abs(othersAheadMs) <= offsetMsMax) return fine('clock', text);
+  if (Math.abs(othersAheadMs) <= offsetMsMax) return okDiagnostic('clock', text);
   return {
     part: 'clock',
     state: 'failed',
@@ -47,8 +47,8 @@ function clockSymptom({ othersAheadMs, validators }: NodeStatus, offsetMsMax: nu
   };
 }
 
-function releaseSymptom({ version }: NodeStatus): Symptom {
-  if (version === nodeVersion) return fine('release', version);
+function releaseDiagnostic({ version }: NodeStatus): Diagnostic {
+  if (version === nodeVersion) return okDiagnostic('release', version);
   return {
     part: 'release',
     state: 'failed',
@@ -58,11 +58,11 @@ function releaseSymptom({ version }: NodeStatus): Symptom {
   };
 }
 
-function rulesSymptom({ rules }: NodeStatus): Symptom {
+function rulesDiagnostic({ rules }: NodeStatus): Diagnostic {
   if (rules === undefined) return { part: 'rules', state: 'skipped', text: 'this release does not say' };
   const { inForce, known, coming } = rules;
   const text = `version ${inForce} in force, up to ${known} known`;
-  if (known >= (coming ?? inForce)) return fine('rules', text);
+  if (known >= (coming ?? inForce)) return okDiagnostic('rules', text);
   return {
     part: 'rules',
     state: 'failed',

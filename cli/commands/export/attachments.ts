@@ -3,7 +3,7 @@ import type { AttachedFiles } from '#client/sdk';
 import { bundleOf, INLINE_BYTES_MAX } from '#client/clinical';
 import type { ExportEntry, ExportFile } from '#client/clinical';
 import { UsageError } from '../../command.ts';
-import { piecesOf } from './records.ts';
+import { attachmentChunks } from './records.ts';
 import type { ExportedRecord } from './records.ts';
 import type { ExportRun } from './run.ts';
 import { TAR_END, tarHeader, tarPadding } from './tar.ts';
@@ -18,7 +18,7 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
   'video/mp4': '.mp4',
 };
 
-export interface FileCounts {
+export interface AttachmentCounts {
   readonly files: number;
   readonly fileBytes: number;
   /** Files that a record names and that are not there any more: erased, or never finished. */
@@ -27,9 +27,9 @@ export interface FileCounts {
 
 type Entries = AsyncIterable<ExportEntry> | Iterable<ExportEntry>;
 /** The records that name files, once the entries have been gone through. */
-type Naming = () => readonly ExportedRecord[];
+type AttachmentRecords = () => readonly ExportedRecord[];
 
-const countsOf = ({ found, bytes, missing }: AttachedFiles): FileCounts => ({
+const countsOf = ({ found, bytes, missing }: AttachedFiles): AttachmentCounts => ({
   files: found.length,
   fileBytes: bytes,
   filesMissing: missing,
@@ -39,13 +39,13 @@ const countsOf = ({ found, bytes, missing }: AttachedFiles): FileCounts => ({
  * One FHIR bundle with the contents of files as Binary, whose full URL is the URL by which a record names its file.
  * @throws UsageError when the files are too large for one JSON text
  */
-export async function writeBundleWithFiles(
+export async function writeBundleWithAttachments(
   run: ExportRun,
   entries: Entries,
-  naming: Naming,
-): Promise<FileCounts> {
+  naming: AttachmentRecords,
+): Promise<AttachmentCounts> {
   const { client, patient, options } = run;
-  let counts: FileCounts = { files: 0, fileBytes: 0, filesMissing: 0 };
+  let counts: AttachmentCounts = { files: 0, fileBytes: 0, filesMissing: 0 };
   async function* all(): AsyncGenerator<ExportEntry | ExportFile> {
     yield* entries;
     const attached = await openAttached(client.files, { patient, records: naming() }, options);
@@ -57,14 +57,18 @@ export async function writeBundleWithFiles(
       );
     }
     for (const one of attached.found)
-      yield { fullUrl: one.url, contentType: one.stored.mediaType, pieces: () => piecesOf(run, one) };
+      yield { fullUrl: one.url, contentType: one.stored.mediaType, pieces: () => attachmentChunks(run, one) };
   }
   for await (const part of bundleOf(all(), { timeMs: run.timeMs })) run.write(part);
   return counts;
 }
 
 /** A tar archive with the bundle, and each file as it is; a few parts of a file in memory at most. */
-export async function writeArchive(run: ExportRun, entries: Entries, naming: Naming): Promise<FileCounts> {
+export async function writeTarArchive(
+  run: ExportRun,
+  entries: Entries,
+  naming: AttachmentRecords,
+): Promise<AttachmentCounts> {
   const { client, patient, options, timeMs } = run;
   let size = 0;
   const header = (): Uint8Array => tarHeader({ path: 'bundle.json', size, timeMs });
@@ -80,7 +84,7 @@ export async function writeArchive(run: ExportRun, entries: Entries, naming: Nam
   for (const { file, stored } of attached.found) {
     const path = `files/${file}${EXTENSIONS[stored.mediaType] ?? ''}`;
     run.write(tarHeader({ path, size: stored.size, timeMs }));
-    for await (const piece of piecesOf(run, { file, stored })) run.write(piece);
+    for await (const piece of attachmentChunks(run, { file, stored })) run.write(piece);
     run.write(tarPadding(stored.size));
   }
   run.write(TAR_END);

@@ -9,7 +9,7 @@ interface OpenFile {
 }
 
 /** A type as the name of a file, whatever stood there. */
-const nameOf = (type: string): string => type.replaceAll(/[^A-Za-z]/g, '').slice(0, 64) || 'Other';
+const ndjsonFileName = (type: string): string => type.replaceAll(/[^A-Za-z]/g, '').slice(0, 64) || 'Other';
 
 async function writeTypes(
   folder: string,
@@ -18,7 +18,7 @@ async function writeTypes(
   const files = new Map<string, OpenFile>();
   try {
     for await (const entry of entries) {
-      const type = nameOf(parseResource(entry.bytes).resourceType);
+      const type = ndjsonFileName(parseResource(entry.bytes).resourceType);
       const path = join(folder, `${type}.ndjson`);
       const file = files.get(type) ?? { handle: openSync(path, 'wx', 0o600), count: 0 };
       files.set(type, file);

@@ -2,20 +2,20 @@ import { resolve } from 'node:path';
 import { toHex } from '#crypto';
 import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../../command.ts';
-import { EXPORT_FORMATS, requireFree, runExport, writeWhole } from './run.ts';
+import { EXPORT_FORMATS, requireUnusedPath, runExport, writeFileAtomically } from './run.ts';
 import type { ExportFormat, ExportReport } from './run.ts';
-import { ExportSpool, spoolOf } from './spool.ts';
+import { ExportSpool, exportSpoolPath } from './spool.ts';
 import {
   connectPerson,
-  PATIENCE_HELP,
-  PATIENCE_OPTIONS,
-  patienceMsOf,
+  RETRY_HELP,
+  RETRY_OPTIONS,
+  retryTimeoutOption,
   PERSON_HELP,
   PERSON_OPTIONS,
   PERSON_USAGE,
 } from '../../connect.ts';
-import { displayOf } from '../../terminal/progress.ts';
-import { gapWarning, idOption, monthsOf } from '../../filter-options.ts';
+import { createProgressDisplay } from '../../terminal/progress.ts';
+import { gapWarning, idOption, monthRangeOption } from '../../filter-options.ts';
 
 export const exportCommand: Command = {
   name: 'export',
@@ -37,11 +37,11 @@ ${PERSON_HELP}
                              research: de-identified lines; fields are checked, which is no expert determination
   --patient <id>             whose records; default: you
   --grant <id>               what was shared with you by this grant; for research its purpose must be HRESCH
-  --from, --to <YYYY-MM>     months, and what has no month; default all${PATIENCE_HELP}
+  --from, --to <YYYY-MM>     months, and what has no month; default all${RETRY_HELP}
   --json                     the report as one line of JSON`,
   options: {
     ...PERSON_OPTIONS,
-    ...PATIENCE_OPTIONS,
+    ...RETRY_OPTIONS,
     out: { type: 'string' },
     format: { type: 'string' },
     patient: { type: 'string' },
@@ -59,39 +59,39 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   const file = resolve(io.cwd, requiredOption(values, 'out'));
   const format = formatOf(textOption(values, 'format'));
   const timeMs = Date.now();
-  const when = monthsOf(values, timeMs);
+  const when = monthRangeOption(values, timeMs);
   const grant = idOption(values, 'grant');
   const named = idOption(values, 'patient');
   if (grant && named) throw new UsageError('--patient and --grant exclude each other');
   if (grant && (format === 'everything' || format === 'archive'))
     throw new UsageError('everything is for one’s own patient, not for a grant');
-  requireFree(file);
+  requireUnusedPath(file);
   const client = await connectPerson(args);
   const isJson = flagOption(values, 'json');
-  const display = displayOf(io, isJson);
+  const display = createProgressDisplay(io, isJson);
   const options = {
     signal: io.signal,
-    patienceMs: patienceMsOf(values),
+    patienceMs: retryTimeoutOption(values),
     onProgress: ({ what, done, total }: { what: string; done: number; total: number }) =>
       display.show(() => (what === 'waiting' ? 'waiting for the node' : `${what} ${done} of ${total}`)),
   };
   const patient = named ?? client.keys.id;
   const begun = performance.now();
-  const spool = new ExportSpool(spoolOf(file), client.keys, grant);
+  const spool = new ExportSpool(exportSpoolPath(file), client.keys, grant);
   let report: ExportReport;
   try {
     const run = { client, format, patient, ...when, timeMs, options, spool, ...(grant ? { grant } : {}) };
     report =
       format === 'bulk'
         ? await runExport({ ...run, folder: file, write: () => undefined })
-        : await writeWhole(file, (write) => runExport({ ...run, write }));
+        : await writeFileAtomically(file, (write) => runExport({ ...run, write }));
   } catch (error) {
     display.end();
     const isKept = !spool.isEmpty;
     spool.close({ isKept });
     if (isKept)
       io.err(
-        `Not written yet. What was opened lies sealed in ${spoolOf(file)}: the same command goes on with it, or delete it.\n`,
+        `Not written yet. What was opened lies sealed in ${exportSpoolPath(file)}: the same command goes on with it, or delete it.\n`,
       );
     else if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
     throw error;

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { toHex } from '#crypto';
 import { accountPatient } from '#client/sdk';
 import type { Hit } from '#client/sdk';
-import { encodeSummary, exportEntriesOf, parseResource, SummarySieve } from '#client/clinical';
+import { encodeSummary, exportEntriesOf, parseResource, SummaryCollector } from '#client/clinical';
 import type { Resource } from '#client/clinical';
 import { spooledRecord } from './records.ts';
 import type { ExportedRecord } from './records.ts';
@@ -11,9 +11,12 @@ import type { ExportRun } from './run.ts';
 const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
 
 /** The International Patient Summary of the patient, not of whoever else has a Patient in the record. */
-export async function summaryOf(run: ExportRun, records: AsyncIterable<ExportedRecord>): Promise<Uint8Array> {
+export async function exportPatientSummary(
+  run: ExportRun,
+  records: AsyncIterable<ExportedRecord>,
+): Promise<Uint8Array> {
   const { client, patient, timeMs, options, grant } = run;
-  const sieve = new SummarySieve<Hit>((hit) => resourcesOf(spooledRecord(run, hit)), timeMs);
+  const sieve = new SummaryCollector<Hit>((hit) => resourcesOf(spooledRecord(run, hit)), timeMs);
   for await (const record of records) sieve.add(record.hit, resourcesOf(record));
   const known = grant === undefined ? await accountPatient(client, patient, options) : undefined;
   const unknown = {

@@ -7,13 +7,13 @@ import { UsageError } from '../../command.ts';
 import type { ExportRun } from './run.ts';
 
 /** As many as one line of the patient's audit list names: she gets no more lines for it. */
-const OPENED_AT_ONCE = REPORT_RECORDS_MAX;
+const OPEN_BATCH_SIZE = REPORT_RECORDS_MAX;
 
 /** As much of a record as an export writes. */
 export type ExportedRecord = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource'>;
 
 /** What is to be exported now: looked for in every run, so that what was erased or amended during a break is left out. */
-export async function hitsOf(run: ExportRun): Promise<Pick<SearchResult, 'hits' | 'gap'>> {
+export async function findRecordsToExport(run: ExportRun): Promise<Pick<SearchResult, 'hits' | 'gap'>> {
   const { client, patient, options, grant } = run;
   const wanted = { keywords: '*', ...(run.months === undefined ? {} : { months: run.months }) };
   if (grant) {
@@ -31,10 +31,13 @@ export async function hitsOf(run: ExportRun): Promise<Pick<SearchResult, 'hits' 
 }
 
 /** The records in the clear, some at a time: those of a life with a wearable fit no memory. */
-export async function* recordsOf(run: ExportRun, all: readonly Hit[]): AsyncGenerator<ExportedRecord> {
+export async function* openRecordsToExport(
+  run: ExportRun,
+  all: readonly Hit[],
+): AsyncGenerator<ExportedRecord> {
   const { options } = run;
-  for (let at = 0; at < all.length; at += OPENED_AT_ONCE) {
-    const hits = all.slice(at, at + OPENED_AT_ONCE);
+  for (let at = 0; at < all.length; at += OPEN_BATCH_SIZE) {
+    const hits = all.slice(at, at + OPEN_BATCH_SIZE);
     const spooled = hits.map((hit) => spooledRecord(run, hit));
     const missing = hits.filter((_, i) => spooled[i] === undefined);
     const count = (done: number): void =>
@@ -51,21 +54,21 @@ export async function* recordsOf(run: ExportRun, all: readonly Hit[]): AsyncGene
       await setImmediate();
     }
     options.signal?.throwIfAborted();
-    const byName = new Map(opened.map((record) => [nameOf(record.hit), record]));
-    yield* hits.flatMap((hit, i) => spooled[i] ?? byName.get(nameOf(hit)) ?? []);
+    const byName = new Map(opened.map((record) => [spoolKey(record.hit), record]));
+    yield* hits.flatMap((hit, i) => spooled[i] ?? byName.get(spoolKey(hit)) ?? []);
   }
 }
 
 /** Undefined for one that was not opened yet, or is erased. */
 export function spooledRecord({ spool }: ExportRun, hit: Hit): ExportedRecord | undefined {
-  const bytes = spool.get(nameOf(hit));
+  const bytes = spool.get(spoolKey(hit));
   if (bytes === undefined) return undefined;
   const end = 2 + (((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0));
   return { hit, mediaType: new TextDecoder().decode(bytes.subarray(2, end)), resource: bytes.subarray(end) };
 }
 
 /** The bytes of an attached file: those that an earlier run has, then the rest. */
-export async function* piecesOf(
+export async function* attachmentChunks(
   { spool, options }: ExportRun,
   { file, stored }: { readonly file: string; readonly stored: StoredFile },
 ): AsyncGenerator<Uint8Array> {
@@ -92,14 +95,14 @@ async function open(run: ExportRun, hits: readonly Hit[], options: CallOptions):
   const records = grant
     ? (await client.sharing.openShared({ grant, hits }, options)).records
     : await client.records.openAll(hits, options);
-  spool.put(records.map((record) => [nameOf(record.hit), bytesOf(record)]));
+  spool.put(records.map((record) => [spoolKey(record.hit), encodeSpooledRecord(record)]));
   return [...records];
 }
 
-const nameOf = ({ header }: Hit): string => `record/${toHex(header.bytes)}`;
+const spoolKey = ({ header }: Hit): string => `record/${toHex(header.bytes)}`;
 
 /** u16 length and media type, then the resource. */
-function bytesOf({ mediaType, resource }: ExportedRecord): Uint8Array {
+function encodeSpooledRecord({ mediaType, resource }: ExportedRecord): Uint8Array {
   const type = utf8(mediaType);
   return concatBytes(Uint8Array.of(type.length >> 8, type.length & 0xff), type, resource);
 }

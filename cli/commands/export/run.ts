@@ -22,16 +22,16 @@ import {
   parseResource,
 } from '#client/clinical';
 import type { ExportEntry, ResearchReport, Resource } from '#client/clinical';
-import { filesIn, recordedBy } from '#client/sdk';
+import { listAttachedFiles, recordedBy } from '#client/sdk';
 import type { CallOptions, Hit, PhrClient, SearchGap } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 import { writeBulkFolder } from './bulk-data.ts';
-import { writeArchive, writeBundleWithFiles } from './attachments.ts';
-import type { FileCounts } from './attachments.ts';
-import { hitsOf, recordsOf } from './records.ts';
+import { writeTarArchive, writeBundleWithAttachments } from './attachments.ts';
+import type { AttachmentCounts } from './attachments.ts';
+import { findRecordsToExport, openRecordsToExport } from './records.ts';
 import type { ExportedRecord } from './records.ts';
 import type { ExportSpool } from './spool.ts';
-import { summaryOf } from './patient-summary.ts';
+import { exportPatientSummary } from './patient-summary.ts';
 
 export const EXPORT_FORMATS = [
   'bundle',
@@ -66,7 +66,7 @@ export interface ExportReport {
   readonly consents: number;
   readonly auditEvents: number;
   /** Of what the records name: in the formats that hold contents. */
-  readonly attached?: FileCounts;
+  readonly attached?: AttachmentCounts;
   readonly research?: ResearchReport;
   /** Why records may be missing. */
   readonly gap?: SearchGap;
@@ -78,7 +78,7 @@ export interface ExportReport {
  * @throws ClientError, UsageError when a grant is not for research
  */
 export async function runExport(run: ExportRun): Promise<ExportReport> {
-  const { hits, gap } = await hitsOf(run);
+  const { hits, gap } = await findRecordsToExport(run);
   return { ...(await writeExport(run, hits)), ...(gap === undefined ? {} : { gap }) };
 }
 
@@ -87,9 +87,9 @@ async function writeExport(run: ExportRun, hits: readonly Hit[]): Promise<Export
   const hasFiles = run.format === 'everything' || run.format === 'archive';
   const naming: ExportedRecord[] = [];
   async function* records(): AsyncGenerator<ExportedRecord> {
-    for await (const record of recordsOf(run, hits)) {
+    for await (const record of openRecordsToExport(run, hits)) {
       counts.records += 1;
-      if (hasFiles && filesIn([record]).length > 0) naming.push(record);
+      if (hasFiles && listAttachedFiles([record]).length > 0) naming.push(record);
       yield record;
     }
   }
@@ -107,12 +107,12 @@ async function writeExport(run: ExportRun, hits: readonly Hit[]): Promise<Export
       return counts;
     case 'everything':
     case 'archive': {
-      const write = run.format === 'archive' ? writeArchive : writeBundleWithFiles;
-      const attached = await write(run, withLedger(run, entries, counts), () => naming);
+      const write = run.format === 'archive' ? writeTarArchive : writeBundleWithAttachments;
+      const attached = await write(run, withLedgerEntries(run, entries, counts), () => naming);
       return { ...counts, attached };
     }
     case 'ips':
-      run.write(await summaryOf(run, records()));
+      run.write(await exportPatientSummary(run, records()));
       return counts;
     case 'research': {
       const { timeMs, client } = run;
@@ -131,7 +131,7 @@ async function* entriesIn(records: AsyncIterable<ExportedRecord>): AsyncGenerato
 }
 
 /** Behind the records what the ledger says of them, counted. */
-async function* withLedger(
+async function* withLedgerEntries(
   run: ExportRun,
   entries: AsyncIterable<ExportEntry>,
   counts: { consents: number; auditEvents: number },
@@ -180,26 +180,26 @@ async function consentsOf({ client, patient, options, timeMs }: ExportRun): Prom
 }
 
 /** @throws UsageError when there is something of that name, or no place for it */
-export function requireFree(path: string): void {
+export function requireUnusedPath(path: string): void {
   if (existsSync(path)) throw new UsageError(`${basename(path)} is there already, and is not overwritten`);
   if (!existsSync(dirname(path))) throw new UsageError(`there is no folder ${dirname(path)}`);
 }
 
 /** Where a file is until it is whole. */
-export const partOf = (file: string): string => `${file}.part`;
+export const partialFilePath = (file: string): string => `${file}.part`;
 
 /**
  * A file that is there whole or not at all, for its owner alone.
  * @param keptBytes so much of an earlier part stays, and the part outlives a failure
  * @throws UsageError when there is one already
  */
-export async function writeWhole<T>(
+export async function writeFileAtomically<T>(
   file: string,
   work: (write: ExportRun['write']) => Promise<T>,
   keptBytes?: number,
 ): Promise<T> {
-  requireFree(file);
-  const part = partOf(file);
+  requireUnusedPath(file);
+  const part = partialFilePath(file);
   let end = keptBytes ?? 0;
   const handle = openSync(part, end === 0 ? 'w' : 'r+', 0o600);
   try {

@@ -12,7 +12,7 @@ const SQLITE_BUSY = 5;
 const PIECE_BYTES = DRAFT_BYTES_MAX - 1;
 
 /** Where an export to this file keeps what it has opened. */
-export const spoolOf = (file: string): string => `${file}.phr-export`;
+export const exportSpoolPath = (file: string): string => `${file}.phr-export`;
 
 /**
  * What an export has opened so far, by name, until it is whole: a run after a break asks the network only for the rest. Sealed as

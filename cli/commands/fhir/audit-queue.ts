@@ -7,7 +7,7 @@ import type { ReportStore } from '#client/sdk';
 const PARTIAL = '.new';
 
 /** Keeps each queued audit line in a file of its own. Several accounts and processes may share the directory. */
-export function reportDirectory(directory: string): ReportStore {
+export function createAuditQueueDirectory(directory: string): ReportStore {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   return {
     list: async (prefix) => {

@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Account } from '#client/fhir';
+import type { FhirAccount } from '#client/fhir';
 import { nodeVersion } from '#node/version.ts';
 import { EXIT, numberOption, requiredOption, textOption, UsageError } from '../../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../../command.ts';
 import { readPassphrase } from '../../files/passphrase-file.ts';
-import { registrationFor } from './patient-registration.ts';
+import { createPatientRegistration } from './patient-registration.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../../connect.ts';
-import { reportDirectory } from './audit-queue.ts';
-import { readSmallFile, readText, writeNew } from '../../files/small-file.ts';
+import { createAuditQueueDirectory } from './audit-queue.ts';
+import { readSmallFile, readSmallTextFile, writeNewPrivateFile } from '../../files/small-file.ts';
 
 const PORT_DEFAULT = 7_490;
 const CLIENTS_BYTES_MAX = 4 * 1024 * 1024;
@@ -64,23 +64,28 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   if (url !== undefined && !/^https?:\/\/[^\s?#]+\/fhir$/.test(url))
     throw new UsageError('--url takes an address such as https://records.hospital.example/fhir');
   const { token, isNew } = tokenOf(args);
-  const { FhirServer, parseClients, PersonAccount, Router } = await import('#client/fhir');
-  const clients = clientsOf(args, parseClients);
+  const { FhirServer, parseRegisteredClients, PersonAccount, FhirRouter } = await import('#client/fhir');
+  const clients = readOAuthClients(args, parseRegisteredClients);
   const onFailure = (error: unknown): void =>
-    io.err(`${JSON.stringify({ event: 'failure', code: codeOf(error) })}\n`);
-  const personAccount = async (): Promise<Account> => {
+    io.err(`${JSON.stringify({ event: 'failure', code: loggableErrorCode(error) })}\n`);
+  const personAccount = async (): Promise<FhirAccount> => {
     const queue = textOption(values, 'audit-queue');
     const client = await connectPerson(
       args,
-      queue === undefined ? undefined : reportDirectory(resolve(io.cwd, queue)),
+      queue === undefined ? undefined : createAuditQueueDirectory(resolve(io.cwd, queue)),
     );
-    return new PersonAccount(client, onFailure, await registrationFor(client, args));
+    return new PersonAccount(client, onFailure, await createPatientRegistration(client, args));
   };
   const served =
     textOption(values, 'data') === undefined
       ? { account: await personAccount() }
       : await enrolledAccount(args);
-  const router = new Router({ ...served, version: nodeVersion, notify: notifyOf(args), onFailure });
+  const router = new FhirRouter({
+    ...served,
+    version: nodeVersion,
+    notify: subscriptionOptions(args),
+    onFailure,
+  });
   const server = new FhirServer({
     router,
     port,
@@ -103,7 +108,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
 }
 
 /** Where notifications may go, and the file in which subscriptions outlive this process. */
-function notifyOf({ values, io }: CommandArgs) {
+function subscriptionOptions({ values, io }: CommandArgs) {
   const origins = (textOption(values, 'notify') ?? '').split(',').filter((one) => one !== '');
   for (const origin of origins)
     if (URL.parse(origin)?.origin !== origin)
@@ -125,8 +130,11 @@ function notifyOf({ values, io }: CommandArgs) {
 
 /** The patients who have enrolled this hospital's system, as a gateway: it writes for them and reads nothing. */
 async function enrolledAccount({ values, io }: CommandArgs) {
-  const [{ ENROLLED_SCOPES, EnrolledAccount }, { clientOf, listEnrolments, openEnrolments }, native] =
-    await Promise.all([import('#client/fhir'), import('#client/gateway'), import('#crypto/native')]);
+  const [
+    { ENROLLED_SCOPES, EnrolledAccount },
+    { createGatewayClient, listEnrolments, openEnrolments },
+    native,
+  ] = await Promise.all([import('#client/fhir'), import('#client/gateway'), import('#crypto/native')]);
   const directory = resolve(io.cwd, requiredOption(values, 'data'));
   const passphrase = readPassphrase(resolve(io.cwd, requiredOption(values, 'passphrase-file')));
   const backend = await native.createNativeBackend();
@@ -134,10 +142,14 @@ async function enrolledAccount({ values, io }: CommandArgs) {
   const { homes, leftOut } = await openEnrolments({ backend, directory, passphrase, members });
   const ended = listEnrolments(directory).flatMap(({ name, isWithdrawn }) => (isWithdrawn ? name : []));
   for (const { name, error } of leftOut)
-    io.err(`${JSON.stringify({ event: 'left-out', enrolment: name, code: codeOf(error) })}\n`);
+    io.err(`${JSON.stringify({ event: 'left-out', enrolment: name, code: loggableErrorCode(error) })}\n`);
   const enrolments = homes
     .filter(({ name }) => !ended.includes(name))
-    .map((home) => ({ number: home.name, patient: home.patient, client: clientOf(home, backend) }));
+    .map((home) => ({
+      number: home.name,
+      patient: home.patient,
+      client: createGatewayClient(home, backend),
+    }));
   return {
     account: new EnrolledAccount(enrolments, textOption(values, 'number-system')),
     scopes: ENROLLED_SCOPES,
@@ -145,11 +157,14 @@ async function enrolledAccount({ values, io }: CommandArgs) {
 }
 
 /** A failure by its code alone: a message could hold a part of a request. */
-const codeOf = (error: unknown): string =>
+const loggableErrorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'internal';
 
 /** @throws UsageError that names what is wrong in the file */
-function clientsOf<T>({ values, io }: CommandArgs, parse: (value: unknown) => readonly T[]): readonly T[] {
+function readOAuthClients<T>(
+  { values, io }: CommandArgs,
+  parse: (value: unknown) => readonly T[],
+): readonly T[] {
   const file = textOption(values, 'clients');
   if (file === undefined) return [];
   const bytes = readSmallFile(resolve(io.cwd, file), CLIENTS_BYTES_MAX, '--clients');
@@ -165,8 +180,8 @@ function tokenOf({ values, io }: CommandArgs): { token: string; isNew: boolean }
   const fresh = randomBytes(32).toString('base64url');
   if (named === undefined) return { token: fresh, isNew: true };
   const file = resolve(io.cwd, named);
-  if (!existsSync(file)) writeNew(file, `${fresh}\n`);
-  const token = readText(file).split(/\r?\n/)[0] ?? '';
+  if (!existsSync(file)) writeNewPrivateFile(file, `${fresh}\n`);
+  const token = readSmallTextFile(file).split(/\r?\n/)[0] ?? '';
   if (!TOKEN.test(token))
     throw new UsageError('--token-file has no token of 32 characters or more in its first line');
   return { token, isNew: false };

@@ -7,11 +7,11 @@ import type { PatientRegistration, RegisteredPatient } from '#client/fhir';
 import { requiredOption, textOption, UsageError } from '../../command.ts';
 import type { CommandArgs } from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
-import { connectPerson, nodeOriginOf } from '../../connect.ts';
-import { writeNew } from '../../files/small-file.ts';
+import { connectPerson, parseNodeOrigin } from '../../connect.ts';
+import { writeNewPrivateFile } from '../../files/small-file.ts';
 
 /** Registers the patients whom programs create, where an administrator lends her account for it. */
-export async function registrationFor(
+export async function createPatientRegistration(
   doctor: PhrClient,
   { values, io }: CommandArgs,
 ): Promise<PatientRegistration | undefined> {
@@ -38,7 +38,7 @@ export async function registrationFor(
   mkdirSync(codes, { recursive: true, mode: 0o700 });
   const { PatientRegistration } = await import('#client/fhir');
   const place = {
-    baseUrl: nodeOriginOf(requiredOption(values, 'node')),
+    baseUrl: parseNodeOrigin(requiredOption(values, 'node')),
     genesis: readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis'))),
     nodeId: toHex(doctor.nodeId),
     backend: doctor.backend,
@@ -50,7 +50,7 @@ export async function registrationFor(
     // A new patient starts from the members that the doctor's client has verified, which may have changed since the start.
     clientOf: (keys) =>
       createClient({ ...place, keys, vault: { ...emptyVault(), trust: doctor.vault.trust } }),
-    keep: (patient) => writeNew(join(codes, fileNameOf(patient)), letterOf(patient)),
+    keep: (patient) => writeNewPrivateFile(join(codes, fileNameOf(patient)), letterOf(patient)),
   });
 }
 

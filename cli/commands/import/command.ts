@@ -5,44 +5,57 @@ import { isLabel, knownPatients, writeOwnerOnce } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import {
   FilePeople,
-  idsOf,
-  overviewOf,
+  filePersonIds,
+  buildImportOverview,
   REJECT_TEXTS,
   RecordsError,
-  StepDays,
-  takenAmong,
+  StepSourceByDay,
+  selectPeople,
 } from '#client/clinical';
 import type { Checkpoint, FilePerson, ImportAnswers, ImportItem, RejectCode } from '#client/clinical';
 import { EXIT, flagOption, textOption, UsageError } from '../../command.ts';
 import type { Command, CommandArgs, ExitCode } from '../../command.ts';
-import { ANSWER_HELP, ANSWER_OPTIONS, ANSWER_USAGE, answersIn, answersOf } from './options.ts';
-import { askAbout } from './prompts.ts';
-import { filesOf } from './input-files.ts';
-import type { NamedFile } from './input-files.ts';
+import {
+  IMPORT_OPTIONS_HELP,
+  IMPORT_OPTIONS,
+  IMPORT_OPTIONS_USAGE,
+  pickImportOptions,
+  parseImportOptions,
+} from './options.ts';
+import { promptForImport } from './prompts.ts';
+import { listImportInputs } from './input-files.ts';
+import type { ImportInputFile } from './input-files.ts';
 import { ImportJournal, undoImport } from './undo-journal.ts';
-import { failureOf, leftOutText, lookAsJson, openFile, overviewText, personText } from './preview.ts';
-import type { FileInit } from './preview.ts';
-import { peopleIn } from './patient-matching.ts';
-import { emptyReport, readCheckpoint, runImport } from './run.ts';
+import {
+  fileErrorAsSkipped,
+  formatSkippedItem,
+  printPreviewJson,
+  openImportFile,
+  formatImportPreview,
+  formatPersonOutcome,
+} from './preview.ts';
+import type { ImportFileOptions } from './preview.ts';
+import { matchPeopleInFiles } from './patient-matching.ts';
+import { emptyImportReport, readImportCheckpoint, runImport } from './run.ts';
 import type { ImportProgress, ImportReport } from './run.ts';
 import {
   connectPerson,
-  PATIENCE_HELP,
-  PATIENCE_OPTIONS,
-  patienceMsOf,
+  RETRY_HELP,
+  RETRY_OPTIONS,
+  retryTimeoutOption,
   PERSON_HELP,
   PERSON_OPTIONS,
   PERSON_USAGE,
 } from '../../connect.ts';
-import { displayOf, progressLine } from '../../terminal/progress.ts';
-import { foldColumns, foldLine } from '../../terminal/text.ts';
+import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
+import { wrapWidth, wrapLine } from '../../terminal/text.ts';
 
 const ARGUMENTS_MAX = 1_000;
 
 export const importCommand: Command = {
   name: 'import',
   summary: 'encrypt and upload records from files of hospitals, phones, devices and apps',
-  usage: `${PERSON_USAGE} [--dry-run] [--patient <id>] ${ANSWER_USAGE} [--checkpoint <file>] [--label <study>] [--patience <minutes>] [--yes] [--undo] [--json] <file or folder> ...`,
+  usage: `${PERSON_USAGE} [--dry-run] [--patient <id>] ${IMPORT_OPTIONS_USAGE} [--checkpoint <file>] [--label <study>] [--patience <minutes>] [--yes] [--undo] [--json] <file or folder> ...`,
   help: `
 Reads FHIR (bundles, single resources, lists, one a line, XML), Apple Health (export.zip or its export.xml), tables of
 devices and apps (CSV, TSV, .xlsx), clinical documents (CDA), and archives of them. At a terminal it first says what it
@@ -56,17 +69,17 @@ network already is not sent a second time. Steps that several devices or tables 
                              "about", "type", "category", "month", "line"}], "leftOut": [{"line", "column", "code",
                              "text"}], "people"}. "about" is "you" for what has no patient of its own
 ${PERSON_HELP}
-  --patient <id>             whose record they go into; default: yours${ANSWER_HELP}
+  --patient <id>             whose record they go into; default: yours${IMPORT_OPTIONS_HELP}
   --checkpoint <file>        where the place is kept; default: beside the file, removed at the end
-  --label <study>            share with this study too, e.g. study-heart; several separated by commas${PATIENCE_HELP}
+  --label <study>            share with this study too, e.g. study-heart; several separated by commas${RETRY_HELP}
   --yes                      ask nothing at a terminal
   --undo                     take back what the last import of this file stored, and bring back what it withdrew, as its note
                              beside the file says
   --json                     the report as one line of JSON for each file`,
   options: {
     ...PERSON_OPTIONS,
-    ...PATIENCE_OPTIONS,
-    ...ANSWER_OPTIONS,
+    ...RETRY_OPTIONS,
+    ...IMPORT_OPTIONS,
     patient: { type: 'string' },
     checkpoint: { type: 'string' },
     label: { type: 'string' },
@@ -81,8 +94,8 @@ ${PERSON_HELP}
 
 async function importFiles(args: CommandArgs): Promise<ExitCode> {
   const { values, positionals, io } = args;
-  const files = filesOf(io.cwd, positionals);
-  const answers = answersOf(values);
+  const files = listImportInputs(io.cwd, positionals);
+  const answers = parseImportOptions(values);
   const named = textOption(values, 'patient');
   if (named !== undefined && !/^[0-9a-f]{64}$/.test(named))
     throw new UsageError('--patient takes 64 hex digits');
@@ -93,16 +106,16 @@ async function importFiles(args: CommandArgs): Promise<ExitCode> {
       ...answers,
       subject: `Patient/${named ?? 'you'}`,
       signal: io.signal,
-      stepDays: new StepDays(),
+      stepDays: new StepSourceByDay(),
     });
-  return await storeFiles(args, await connectPerson(args), files, answers);
+  return await importFilesAs(args, await connectPerson(args), files, answers);
 }
 
 /** Into the record that the options name, in the name of this person. */
-export async function storeFiles(
+export async function importFilesAs(
   args: CommandArgs,
   client: PhrClient,
-  files: readonly NamedFile[],
+  files: readonly ImportInputFile[],
   answers: ImportAnswers,
 ): Promise<ExitCode> {
   const { values, io } = args;
@@ -111,11 +124,11 @@ export async function storeFiles(
     ...answers,
     subject: `Patient/${patientId}`,
     signal: io.signal,
-    stepDays: new StepDays(),
+    stepDays: new StepSourceByDay(),
   };
   const isUndone = flagOption(values, 'undo');
-  const options = { signal: io.signal, patienceMs: patienceMsOf(values) };
-  const people = await peopleIn(isUndone ? [] : files, init, () =>
+  const options = { signal: io.signal, patienceMs: retryTimeoutOption(values) };
+  const people = await matchPeopleInFiles(isUndone ? [] : files, init, () =>
     knownPatients(client, fromHex(patientId), options),
   );
   let failed = 0;
@@ -130,7 +143,7 @@ export async function storeFiles(
       // One file that is wrong does not keep the others out.
       if (files.length === 1 || !(error instanceof RecordsError)) throw error;
       failed += 1;
-      io.err(`${foldLine(`${file.name}: ${failureOf(error).text}`, foldColumns(io.columns))}\n`);
+      io.err(`${wrapLine(`${file.name}: ${fileErrorAsSkipped(error).text}`, wrapWidth(io.columns))}\n`);
     }
   }
   return failed === 0 ? EXIT.ok : EXIT.error;
@@ -138,41 +151,42 @@ export async function storeFiles(
 
 async function dryRun(
   { values, io }: CommandArgs,
-  files: readonly NamedFile[],
-  init: FileInit,
+  files: readonly ImportInputFile[],
+  init: ImportFileOptions,
 ): Promise<ExitCode> {
   let isRight = true;
   const isJson = flagOption(values, 'json');
   // Of several files one may name the people of the others.
-  const named = isJson || files.length === 1 ? undefined : await peopleIn(files, init, async () => []);
+  const named =
+    isJson || files.length === 1 ? undefined : await matchPeopleInFiles(files, init, async () => []);
   for (const file of files) {
     if (isJson) {
-      isRight = (await lookAsJson(file, init, io.out)) && isRight;
+      isRight = (await printPreviewJson(file, init, io.out)) && isRight;
       continue;
     }
     try {
-      const found = await overviewOf(await openFile(file, init), init.subject);
+      const found = await buildImportOverview(await openImportFile(file, init), init.subject);
       const people = named?.get(file) ?? [];
       const overview = people.length === 0 ? found : { ...found, people };
-      io.out(overviewText(file.name, overview, io.columns));
+      io.out(formatImportPreview(file.name, overview, io.columns));
       if (overview.people.some(({ isTaken }) => !isTaken))
         io.out(
-          `${foldLine(`  An import takes the patient's own records; those of others with --about`, foldColumns(io.columns))}\n`,
+          `${wrapLine(`  An import takes the patient's own records; those of others with --about`, wrapWidth(io.columns))}\n`,
         );
       isRight = isRight && overview.failure === undefined;
       if (overview.records === 0 && !overview.failure) throw new RecordsError('nothing-found');
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       isRight = false;
-      io.err(`${foldLine(`${file.name}: ${failureOf(error).text}`, foldColumns(io.columns))}\n`);
+      io.err(`${wrapLine(`${file.name}: ${fileErrorAsSkipped(error).text}`, wrapWidth(io.columns))}\n`);
     }
   }
   return isRight ? EXIT.ok : EXIT.error;
 }
 
-interface OneFile {
+interface FileImport {
   readonly patientId: string;
-  readonly file: NamedFile;
+  readonly file: ImportInputFile;
   /** Whom it names. */
   readonly people: readonly FilePerson[];
 }
@@ -181,47 +195,56 @@ interface OneFile {
  * How a file is read: by what the command says, what the person answers, or what she answered before the last run stopped.
  * @returns undefined when she wants none of it
  */
-async function settled({ values, io }: CommandArgs, { patientId, file, people }: OneFile, said: FileInit) {
+async function resolveFileOptions(
+  { values, io }: CommandArgs,
+  { patientId, file, people }: FileImport,
+  said: ImportFileOptions,
+) {
   const checkpointFile = resolve(io.cwd, textOption(values, 'checkpoint') ?? `${file.path}.phr-checkpoint`);
-  const place = readCheckpoint(checkpointFile, patientId);
-  const before = place && { ...place.answers, ...answersIn(said) };
+  const place = readImportCheckpoint(checkpointFile, patientId);
+  const before = place && { ...place.answers, ...pickImportOptions(said) };
   // Read otherwise than before, the file is another one: it begins anew, and what is stored is found.
   const checkpoint = isDeepStrictEqual(before, place?.answers ?? {}) ? place : undefined;
   const isAsked =
     io.ask !== undefined &&
     ['json', 'yes'].every((name) => !flagOption(values, name)) &&
     checkpoint === undefined;
-  const answered = isAsked ? await askAbout(io, file, said, people) : { ...said, ...before };
+  const answered = isAsked ? await promptForImport(io, file, said, people) : { ...said, ...before };
   if (answered === undefined) return undefined;
-  const own = takenAmong(people, answered.people);
+  const own = selectPeople(people, answered.people);
   // A program that gives a file about one person means it, as it did before anybody compared names: the report has hers.
   const isMeant = !isAsked && answered.people === undefined && people.length === 1;
   const taken = isMeant ? people : own;
-  const init = people.length === 0 ? answered : { ...answered, people: idsOf(taken) };
+  const init = people.length === 0 ? answered : { ...answered, people: filePersonIds(taken) };
   return { checkpointFile, checkpoint, taken, init };
 }
 
-async function importOne(args: CommandArgs, client: PhrClient, one: OneFile, said: FileInit): Promise<void> {
+async function importOne(
+  args: CommandArgs,
+  client: PhrClient,
+  one: FileImport,
+  said: ImportFileOptions,
+): Promise<void> {
   const { values, io } = args;
   const { patientId, file, people } = one;
   const labels = labelsIn(values);
   const isJson = flagOption(values, 'json');
-  const how = await settled(args, one, said);
+  const how = await resolveFileOptions(args, one, said);
   if (how === undefined) return io.out(`${file.name}: nothing was stored\n`);
   const { checkpointFile, checkpoint, taken, init } = how;
-  const { format, items } = await openFile(file, {
+  const { format, items } = await openImportFile(file, {
     ...init,
     ...(checkpoint === undefined ? {} : { checkpoint }),
   });
-  const display = displayOf(io, isJson);
-  const report = emptyReport();
+  const display = createProgressDisplay(io, isJson);
+  const report = emptyImportReport();
   const begun = performance.now();
   const journal = new ImportJournal(file, patientId);
   const called = new FilePeople();
   let isDone = false;
   try {
     if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
-    const waiting = { signal: io.signal, patienceMs: patienceMsOf(values) };
+    const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(values) };
     // Else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
     if (taken.some(({ isOther }) => isOther === true))
       await writeOwnerOnce(client, fromHex(patientId), waiting);
@@ -231,16 +254,16 @@ async function importOne(args: CommandArgs, client: PhrClient, one: OneFile, sai
         patient: fromHex(patientId),
         patientId,
         labels,
-        items: noting(items, called),
+        items: trackPeople(items, called),
         checkpointFile,
-        answers: answersIn(init),
+        answers: pickImportOptions(init),
         ...waiting,
         isAgain: journal.wasUndone,
         onStored: (ids) => journal.add(ids),
         onWithdrawn: (versions) => journal.add(versions, 'withdrawn'),
         onProgress: (now, { safeBytes, step }) =>
           display.show(() =>
-            progressLine(safeBytes, file.size, step === null ? countsOf(now) : stepOf(now, step)),
+            formatProgressLine(safeBytes, file.size, step === null ? countsOf(now) : stepOf(now, step)),
           ),
       },
       report,
@@ -274,7 +297,10 @@ function labelsIn(values: CommandArgs['values']): string[] {
 }
 
 /** The same items; whom tables name is known when they are read. */
-async function* noting(items: AsyncIterable<ImportItem>, called: FilePeople): AsyncGenerator<ImportItem> {
+async function* trackPeople(
+  items: AsyncIterable<ImportItem>,
+  called: FilePeople,
+): AsyncGenerator<ImportItem> {
   for await (const item of items) {
     if (item.kind === 'record' && item.person !== undefined) called.add(item);
     yield item;
@@ -297,7 +323,7 @@ const stepOf = (
 const lineText = ({ line, what, about }: ImportReport['listed'][number]): string => {
   const place = about?.column === undefined ? `line ${line}` : `"${about.column}" (line ${line})`;
   if (what === 'duplicate') return `  ${place}: is there twice`;
-  return `  ${place}: ${leftOutText({ line, code: what as RejectCode, ...(about ? { about } : {}) })}`;
+  return `  ${place}: ${formatSkippedItem({ line, code: what as RejectCode, ...(about ? { about } : {}) })}`;
 };
 
 function reportText(
@@ -314,7 +340,7 @@ function reportText(
 ): string {
   const { uploaded, duplicates, rejected, listed, height } = report;
   const rows = [
-    ...people.map((person) => foldLine(personText(person), foldColumns(columns))),
+    ...people.map((person) => wrapLine(formatPersonOutcome(person), wrapWidth(columns))),
     ...(checkpoint === undefined ? [] : [`resumed     behind ${checkpoint.items} items of an earlier run`]),
     `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
     `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
@@ -327,7 +353,7 @@ function reportText(
       ([code, count]) =>
         `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{unit\}|, and it could be \{choices\})$/, '')}`,
     ),
-    ...listed.map((one) => foldLine(lineText(one), foldColumns(columns))),
+    ...listed.map((one) => wrapLine(lineText(one), wrapWidth(columns))),
   ];
   const beyond = report.unlisted;
   if (beyond > 0) rows.push(`  and ${beyond} more`);

@@ -3,7 +3,7 @@ import { basename, join, resolve } from 'node:path';
 import { UsageError } from '../../command.ts';
 
 /** A file that is to be imported, with the name by which reports call it. */
-export interface NamedFile {
+export interface ImportInputFile {
   readonly path: string;
   readonly name: string;
   readonly size: number;
@@ -14,7 +14,7 @@ const FILES_MAX = 100_000;
 const OWN_FILES = /^\.|^manifest\.json$|\.phr-(?:checkpoint|imported)(?:\.new)?$/;
 
 /** The files that the command line names, folders with all that is in them. @throws UsageError */
-export function filesOf(cwd: string, names: readonly string[]): NamedFile[] {
+export function listImportInputs(cwd: string, names: readonly string[]): ImportInputFile[] {
   const files = names.flatMap((name) => {
     const path = resolve(cwd, name);
     const stat = statSync(path, { throwIfNoEntry: false });
@@ -31,7 +31,7 @@ export function filesOf(cwd: string, names: readonly string[]): NamedFile[] {
   return files;
 }
 
-function filesIn(folder: string, name: string): NamedFile[] {
+function filesIn(folder: string, name: string): ImportInputFile[] {
   return readdirSync(folder, { withFileTypes: true })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .filter((entry) => !OWN_FILES.test(entry.name))

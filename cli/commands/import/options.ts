@@ -1,18 +1,18 @@
 import {
   COLUMN_MEANINGS,
   DATE_ORDERS,
-  DAYS_SINCE,
+  SPREADSHEET_EPOCHS,
   IMPORT_FORMATS,
   isColumnMeaning,
   knownUnit,
-  zoneMeant,
+  resolveTimeZoneInput,
 } from '#client/clinical';
 import type { DateOrder, ImportAnswers, ImportFormat } from '#client/clinical';
-import { textOption, textsOption, UsageError } from '../../command.ts';
+import { textOption, textListOption, UsageError } from '../../command.ts';
 import type { OptionValues } from '../../command.ts';
 
 /** Options by which a person says once what a file leaves open. */
-export const ANSWER_OPTIONS = {
+export const IMPORT_OPTIONS = {
   format: { type: 'string' },
   zone: { type: 'string' },
   unit: { type: 'string', multiple: true },
@@ -21,9 +21,9 @@ export const ANSWER_OPTIONS = {
   column: { type: 'string', multiple: true },
   about: { type: 'string', multiple: true },
 } as const;
-export const ANSWER_USAGE =
+export const IMPORT_OPTIONS_USAGE =
   '[--zone <zone>] [--unit <unit>] [--date-order <order>] [--days-since <year>] [--column <heading=measure>] [--format <format>]';
-export const ANSWER_HELP = `
+export const IMPORT_OPTIONS_HELP = `
   --zone <zone>              where times without a zone were written: Europe/Berlin, +01:00, UTC
   --unit <unit>              of values that name none: mg/dL, or glucose=mg/dL for one column; may be repeated
   --date-order <order>       of dates such as 03/04/2026: dmy (day first), mdy (month first) or ymd
@@ -34,26 +34,26 @@ export const ANSWER_HELP = `
   --format <format>          ${IMPORT_FORMATS.join(', ')}; default: by content`;
 
 /** @throws UsageError that shows the form */
-export function answersOf(values: OptionValues): ImportAnswers & { readonly format?: ImportFormat } {
+export function parseImportOptions(values: OptionValues): ImportAnswers & { readonly format?: ImportFormat } {
   const [zone, order, format] = [
     textOption(values, 'zone'),
     textOption(values, 'date-order'),
     textOption(values, 'format'),
   ];
-  if (zone !== undefined && zoneMeant(zone) === undefined)
+  if (zone !== undefined && resolveTimeZoneInput(zone) === undefined)
     throw new UsageError('--zone takes a place such as Europe/Berlin, or an offset such as +01:00');
   if (order !== undefined && !isOneOf(DATE_ORDERS, order))
     throw new UsageError('--date-order takes dmy (day first), mdy (month first) or ymd (year first)');
   const days = textOption(values, 'days-since');
-  const daysSince = DAYS_SINCE.find((year) => String(year) === days);
+  const daysSince = SPREADSHEET_EPOCHS.find((year) => String(year) === days);
   if (days !== undefined && daysSince === undefined) throw new UsageError('--days-since takes 1900 or 1904');
   if (format !== undefined && !isOneOf(IMPORT_FORMATS, format))
     throw new UsageError(`--format takes one of ${IMPORT_FORMATS.join(', ')}`);
-  const units = textsOption(values, 'unit')
+  const units = textListOption(values, 'unit')
     .flatMap((said) => said.split(','))
     .map(unitOf);
-  const columns = Object.fromEntries(textsOption(values, 'column').map(columnOf));
-  const people = textsOption(values, 'about').map((one) => one.replace(/^Patient\//, ''));
+  const columns = Object.fromEntries(textListOption(values, 'column').map(columnOf));
+  const people = textListOption(values, 'about').map((one) => one.replace(/^Patient\//, ''));
   return {
     ...(people.length === 0 ? {} : { people }),
     ...(zone === undefined ? {} : { zone }),
@@ -66,7 +66,7 @@ export function answersOf(values: OptionValues): ImportAnswers & { readonly form
 }
 
 /** What was said of a file, without what the command knows by itself. */
-export function answersIn(init: ImportAnswers): ImportAnswers {
+export function pickImportOptions(init: ImportAnswers): ImportAnswers {
   const { zone, units, dateOrder, daysSince, columns, people } = init;
   return JSON.parse(JSON.stringify({ zone, units, dateOrder, daysSince, columns, people })) as ImportAnswers;
 }

@@ -1,33 +1,33 @@
 import { FilePeople, RecordsError } from '#client/clinical';
 import type { FilePerson, ImportFormat, Resource } from '#client/clinical';
-import type { NamedFile } from './input-files.ts';
-import { openFile } from './preview.ts';
-import type { FileInit } from './preview.ts';
+import type { ImportInputFile } from './input-files.ts';
+import { openImportFile } from './preview.ts';
+import type { ImportFileOptions } from './preview.ts';
 
 /** What devices and apps write is about their owner, and names nobody. */
-const OF_ITS_OWNER: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);
+const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);
 
 /**
  * Whom each file names, and whether that is the patient, before anything is stored. Bulk data names people in one file
  * and has their records in others, so all are looked at together.
  * @param knownOf asked when somebody is named: Patients that say whose record it is
  */
-export async function peopleIn(
-  files: readonly NamedFile[],
-  init: FileInit,
+export async function matchPeopleInFiles(
+  files: readonly ImportInputFile[],
+  init: ImportFileOptions,
   knownOf: () => Promise<readonly Resource[]>,
-): Promise<ReadonlyMap<NamedFile, readonly FilePerson[]>> {
+): Promise<ReadonlyMap<ImportInputFile, readonly FilePerson[]>> {
   const own = init.subject.replace(/^.*\//, '');
   const all = new FilePeople();
-  const found = new Map<NamedFile, FilePeople>();
+  const found = new Map<ImportInputFile, FilePeople>();
   const { people: _, stepDays: __, ...everybody } = init;
   for (const file of files) {
     const inFile = new FilePeople();
     found.set(file, inFile);
     try {
-      const { format, items } = await openFile(file, everybody);
+      const { format, items } = await openImportFile(file, everybody);
       for await (const item of items) {
-        if (OF_ITS_OWNER.has(format)) break;
+        if (OWNER_ONLY_FORMATS.has(format)) break;
         if (item.kind !== 'record') continue;
         for (const people of [all, inFile]) people.add(item);
       }

@@ -1,11 +1,11 @@
 import { createReadStream } from 'node:fs';
 import {
   openRecords,
-  OverviewCount,
-  personOf,
+  ImportOverviewBuilder,
+  subjectPatientId,
   RecordsError,
   rejectText,
-  storedViewOf,
+  previewResource,
   unitName,
 } from '#client/clinical';
 import type {
@@ -14,36 +14,36 @@ import type {
   ImportFormat,
   ImportItem,
   ImportOverview,
-  LeftOut,
+  SkippedImportItem,
   OpenedFile,
-  StepDays,
+  StepSourceByDay,
 } from '#client/clinical';
-import { explanationOf } from '../../errors/guide.ts';
-import type { NamedFile } from './input-files.ts';
-import { foldColumns, foldLine } from '../../terminal/text.ts';
+import { explainErrorCode } from '../../errors/guide.ts';
+import type { ImportInputFile } from './input-files.ts';
+import { wrapWidth, wrapLine } from '../../terminal/text.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const LISTED_MAX = 20;
 
-export interface FileInit extends ImportAnswers {
+export interface ImportFileOptions extends ImportAnswers {
   readonly format?: ImportFormat;
   /** FHIR reference of whose records the import writes itself. */
   readonly subject: string;
   readonly signal: AbortSignal;
   /** Of all files that one command names. */
-  readonly stepDays?: StepDays;
+  readonly stepDays?: StepSourceByDay;
 }
 
 /** Opens a file for one reading; the stream ends with the items. */
-export async function openFile(
-  { path, name }: NamedFile,
-  init: FileInit & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
+export async function openImportFile(
+  { path, name }: ImportInputFile,
+  init: ImportFileOptions & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
 ): Promise<OpenedFile> {
   return await openRecords(() => createReadStream(path, { highWaterMark: CHUNK_BYTES }), { ...init, name });
 }
 
 /** What an option mends, for those reasons that one mends. */
-export function mendOf({ code, about = {} }: LeftOut): string | undefined {
+export function suggestedFix({ code, about = {} }: SkippedImportItem): string | undefined {
   const { column = '', choices = [] } = about;
   const units = choices.map((unit) => `--unit "${column}=${unitName(unit)}"`).join(' or ');
   switch (code) {
@@ -65,15 +65,15 @@ export function mendOf({ code, about = {} }: LeftOut): string | undefined {
 }
 
 /** Where, what and why, and what mends it. */
-export function leftOutText(left: LeftOut): string {
+export function formatSkippedItem(left: SkippedImportItem): string {
   const count = left.about?.count ?? 1;
-  const mend = mendOf(left);
+  const mend = suggestedFix(left);
   return `${rejectText(left.code, left.about)}${count > 1 ? ` (${count} values)` : ''}${mend === undefined ? '' : `; say ${mend}`}`;
 }
 
 /** An error of the whole file as a line of the same form. */
-export function failureOf(error: RecordsError) {
-  const { meaning = error.code, action = '' } = explanationOf(error.code) ?? {};
+export function fileErrorAsSkipped(error: RecordsError) {
+  const { meaning = error.code, action = '' } = explainErrorCode(error.code) ?? {};
   const text = `${meaning} ${action}`.trim();
   const { line = 1, is } = error.facts;
   const place = error.code === 'breaks-off' ? `Line ${Number(line)}: ${text}` : text;
@@ -85,34 +85,34 @@ export function failureOf(error: RecordsError) {
  * the file is read, so that its size does not matter.
  * @returns whether anything would be stored and the file was read to its end
  */
-export async function lookAsJson(
-  file: NamedFile,
-  init: FileInit,
+export async function printPreviewJson(
+  file: ImportInputFile,
+  init: ImportFileOptions,
   out: (text: string) => void,
 ): Promise<boolean> {
-  const count = new OverviewCount(init.subject);
+  const count = new ImportOverviewBuilder(init.subject);
   const leftOut: unknown[] = [];
   let stored = 0;
   let format: ImportFormat | null = null;
   let isWhole = true;
   const own = init.subject.replace(/^.*\//, '');
   try {
-    const opened = await openFile(file, init);
+    const opened = await openImportFile(file, init);
     format = opened.format;
     out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
     for await (const item of opened.items) {
       count.add(item);
       const part = item.kind !== 'duplicate' && item.part !== undefined ? { part: item.part } : {};
       if (item.kind === 'record') {
-        const about = personOf(item.resource);
+        const about = subjectPatientId(item.resource);
         const who = item.person ?? (about === undefined || about === own ? own : count.people.label(about));
-        const view = { ...storedViewOf(item.resource), about: who, line: item.line, ...part };
+        const view = { ...previewResource(item.resource), about: who, line: item.line, ...part };
         out(`${stored === 0 ? '' : ','}${JSON.stringify(view)}`);
         stored += 1;
       } else if (item.kind === 'reject') {
         const { line, code, about = {} } = item;
         const { column, ...facts } = about;
-        const text = leftOutText(item);
+        const text = formatSkippedItem(item);
         leftOut.push({ line, ...(column === undefined ? {} : { column }), code, text, ...facts, ...part });
       } else leftOut.push({ line: item.line, code: 'duplicate', text: 'is there twice in this file' });
     }
@@ -120,9 +120,9 @@ export async function lookAsJson(
     if (!(error instanceof RecordsError)) throw error;
     isWhole = false;
     if (format === null) out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
-    leftOut.push(failureOf(error));
+    leftOut.push(fileErrorAsSkipped(error));
   }
-  if (stored === 0 && isWhole) leftOut.push(failureOf(new RecordsError('nothing-found')));
+  if (stored === 0 && isWhole) leftOut.push(fileErrorAsSkipped(new RecordsError('nothing-found')));
   const { people } = count.view(format ?? 'csv');
   out(`],"leftOut":${JSON.stringify(leftOut)},"people":${JSON.stringify(people)}}\n`);
   return stored > 0 && isWhole;
@@ -144,23 +144,27 @@ const FORMAT_NAMES: Readonly<Record<ImportFormat, string>> = {
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
 
 /** Columns that are not read are one line, behind what the person can mend and what else is left out. */
-function leftOutLines(leftOut: readonly LeftOut[]): string[] {
-  const isUnread = ({ code, about }: LeftOut): boolean =>
+function skippedLines(leftOut: readonly SkippedImportItem[]): string[] {
+  const isUnread = ({ code, about }: SkippedImportItem): boolean =>
     code === 'column-unknown' && about?.column !== undefined;
   const unread = leftOut.filter(isUnread).map(({ about }) => `"${about?.column}"`);
   const others = leftOut
     .filter((left) => !isUnread(left))
-    .toSorted((a, b) => Number(mendOf(a) === undefined) - Number(mendOf(b) === undefined));
+    .toSorted((a, b) => Number(suggestedFix(a) === undefined) - Number(suggestedFix(b) === undefined));
   return [
-    ...others.slice(0, LISTED_MAX).map((left) => `  ${placeOf(left)}: ${leftOutText(left)}`),
+    ...others.slice(0, LISTED_MAX).map((left) => `  ${placeOf(left)}: ${formatSkippedItem(left)}`),
     ...(others.length > LISTED_MAX ? [`  and ${others.length - LISTED_MAX} reasons more`] : []),
     ...(unread.length === 0 ? [] : [`  columns that are not read here: ${unread.join(', ')}`]),
   ];
 }
 
 /** What was understood, for a person at a terminal that is so wide. */
-export function overviewText(name: string, overview: ImportOverview, columns: number | undefined): string {
-  const fold = (line: string): string => foldLine(line, foldColumns(columns));
+export function formatImportPreview(
+  name: string,
+  overview: ImportOverview,
+  columns: number | undefined,
+): string {
+  const fold = (line: string): string => wrapLine(line, wrapWidth(columns));
   const { format, records, kinds, people, leftOut, leftOutCount, duplicates, failure } = overview;
   const listed = kinds.slice(0, LISTED_MAX);
   const widest = Math.max(0, ...listed.map(({ what }) => what.length));
@@ -172,36 +176,36 @@ export function overviewText(name: string, overview: ImportOverview, columns: nu
       return `  ${what.padEnd(widest)}  ${String(count).padStart(8)}  ${unit ?? ''}  ${range}`.trimEnd();
     }),
     ...(kinds.length > LISTED_MAX ? [`  and ${kinds.length - LISTED_MAX} kinds more`] : []),
-    ...people.map((person) => fold(`  ${whoIs(person)}: ${person.records}`)),
+    ...people.map((person) => fold(`  ${formatFilePerson(person)}: ${person.records}`)),
     ...(duplicates === 0 ? [] : [`  ${duplicates} there twice, taken once`]),
     ...(failure === undefined
       ? []
       : [
           fold(
-            `  ${failureOf(new RecordsError(failure.code, failure.line === undefined ? {} : { line: failure.line })).text}`,
+            `  ${fileErrorAsSkipped(new RecordsError(failure.code, failure.line === undefined ? {} : { line: failure.line })).text}`,
           ),
         ]),
     ...(leftOutCount === 0 ? [] : [`left out: ${leftOutCount}`]),
-    ...leftOutLines(leftOut).map(fold),
+    ...skippedLines(leftOut).map(fold),
     '',
   ].join('\n');
 }
 
-export const whoIs = ({ id, name, born }: FilePerson): string =>
+export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
   `about ${name ?? `Patient/${id}`}${born === undefined ? '' : `, born ${born}`}`;
 
 /** Whom records were about, and what became of them. */
-export function personText(person: FilePerson): string {
+export function formatPersonOutcome(person: FilePerson): string {
   const { id, records, isOther, isTaken } = person;
   const why = isOther === true ? 'is not the patient of this record' : 'may be another one than the patient';
   if (!isTaken)
-    return `${whoIs(person)}, who ${why}: ${records} left out; if they belong here, say --about "${id}"`;
+    return `${formatFilePerson(person)}, who ${why}: ${records} left out; if they belong here, say --about "${id}"`;
   return isOther === true
-    ? `${whoIs(person)}, who ${why}: ${records}; if they do not belong here, the same command with --undo takes them back`
-    : `${whoIs(person)}: ${records}`;
+    ? `${formatFilePerson(person)}, who ${why}: ${records}; if they do not belong here, the same command with --undo takes them back`
+    : `${formatFilePerson(person)}: ${records}`;
 }
 
-const placeOf = ({ line, about, part }: LeftOut): string =>
+const placeOf = ({ line, about, part }: SkippedImportItem): string =>
   [part, about?.column === undefined ? `line ${line}` : `"${about.column}" (line ${line})`]
     .filter(Boolean)
     .join(', ');

@@ -1,42 +1,42 @@
 import {
   COLUMN_MEANINGS,
-  DAYS_SINCE,
-  idsOf,
+  SPREADSHEET_EPOCHS,
+  filePersonIds,
   isColumnMeaning,
-  overviewOf,
-  takenAmong,
+  buildImportOverview,
+  selectPeople,
   unitName,
-  zoneMeant,
+  resolveTimeZoneInput,
 } from '#client/clinical';
-import type { DateOrder, FilePerson, ImportOverview, LeftOut } from '#client/clinical';
+import type { DateOrder, FilePerson, ImportOverview, SkippedImportItem } from '#client/clinical';
 import type { CliIo } from '../../command.ts';
-import type { NamedFile } from './input-files.ts';
-import { openFile, overviewText, whoIs } from './preview.ts';
-import type { FileInit } from './preview.ts';
-import { displayOf, progressLine } from '../../terminal/progress.ts';
+import type { ImportInputFile } from './input-files.ts';
+import { openImportFile, formatImportPreview, formatFilePerson } from './preview.ts';
+import type { ImportFileOptions } from './preview.ts';
+import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
 
 /**
  * Says what was understood of a file, asks what it leaves open, and whether it is to be stored.
  * @returns what to import it with; undefined when the person wants none of it
  */
-export async function askAbout(
+export async function promptForImport(
   io: CliIo,
-  file: NamedFile,
-  said: FileInit,
+  file: ImportInputFile,
+  said: ImportFileOptions,
   people: readonly FilePerson[],
-): Promise<FileInit | undefined> {
+): Promise<ImportFileOptions | undefined> {
   const ask = io.ask ?? (() => Promise.resolve(''));
   const wanted =
-    said.people === undefined ? await askWhose(ask, file, people) : takenAmong(people, said.people);
+    said.people === undefined ? await promptForPatient(ask, file, people) : selectPeople(people, said.people);
   if (people.length > 0 && wanted.length === 0) return undefined;
-  let init = people.length === 0 ? said : { ...said, people: idsOf(wanted) };
+  let init = people.length === 0 ? said : { ...said, people: filePersonIds(wanted) };
   for (;;) {
-    const display = displayOf(io, false);
-    const overview = await overviewOf(await openFile(file, init), init.subject, {
-      onBytes: (bytes) => display.show(() => progressLine(bytes, file.size, 'reading')),
+    const display = createProgressDisplay(io, false);
+    const overview = await buildImportOverview(await openImportFile(file, init), init.subject, {
+      onBytes: (bytes) => display.show(() => formatProgressLine(bytes, file.size, 'reading')),
     }).finally(() => display.end());
-    io.out(overviewText(file.name, overview, io.columns));
-    const better = await answered(ask, overview, init);
+    io.out(formatImportPreview(file.name, overview, io.columns));
+    const better = await applyAnswer(ask, overview, init);
     if (better !== undefined) {
       init = better;
       continue;
@@ -51,22 +51,22 @@ export async function askAbout(
 }
 
 /** Whose records belong here, where that is not plain: only the patient's own are taken without a word. */
-async function askWhose(
+async function promptForPatient(
   ask: (question: string) => Promise<string>,
-  file: NamedFile,
+  file: ImportInputFile,
   people: readonly FilePerson[],
 ): Promise<readonly FilePerson[]> {
-  const taken = takenAmong(people);
+  const taken = selectPeople(people);
   const [person, ...others] = people;
   if (person === undefined || taken.length === people.length) return taken;
   if (others.length === 0) {
     const reply = await ask(
-      `${file.name} is ${whoIs(person)}, who is not the patient of this record. Store it here all the same? [y/N] `,
+      `${file.name} is ${formatFilePerson(person)}, who is not the patient of this record. Store it here all the same? [y/N] `,
     );
     return /^y/i.test(reply) ? people : [];
   }
   const list = people.map(
-    (one, i) => `  ${i + 1} ${whoIs(one).replace(/^about /, '')}: ${one.records} records`,
+    (one, i) => `  ${i + 1} ${formatFilePerson(one).replace(/^about /, '')}: ${one.records} records`,
   );
   const own = taken.length === 0 ? 'none' : taken.map((one) => people.indexOf(one) + 1).join(' ');
   const reply = await ask(
@@ -77,16 +77,17 @@ async function askWhose(
 }
 
 /** The settings with one answer more; undefined when nothing is open, or the person has no answer. */
-async function answered(
+async function applyAnswer(
   ask: (question: string) => Promise<string>,
   { leftOut, failure }: ImportOverview,
-  init: FileInit,
-): Promise<FileInit | undefined> {
-  const has = (code: LeftOut['code']): LeftOut | undefined => leftOut.find((left) => left.code === code);
+  init: ImportFileOptions,
+): Promise<ImportFileOptions | undefined> {
+  const has = (code: SkippedImportItem['code']): SkippedImportItem | undefined =>
+    leftOut.find((left) => left.code === code);
   if (has('zone-missing') && init.zone === undefined) {
     const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
     const reply = (await ask(`In which time zone were these times written? [${here}] `)).trim() || here;
-    if (zoneMeant(reply) !== undefined) return { ...init, zone: reply };
+    if (resolveTimeZoneInput(reply) !== undefined) return { ...init, zone: reply };
   }
   if (has('date-order-missing') && init.dateOrder === undefined) {
     const reply = await ask('Does the day or the month come first in these dates? [day/month] ');
@@ -96,7 +97,7 @@ async function answered(
   const dates = has('date-number')?.about?.choices ?? [];
   if (dates.length > 0 && init.daysSince === undefined) {
     const reply = (await ask(`Which is the first date in this file? [${dates.join('/')}] `)).trim();
-    const daysSince = DAYS_SINCE[dates.indexOf(reply)];
+    const daysSince = SPREADSHEET_EPOCHS[dates.indexOf(reply)];
     if (daysSince) return { ...init, daysSince };
   }
   if (failure?.code === 'no-time-column' || failure?.code === 'no-measure-column') {

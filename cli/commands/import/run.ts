@@ -4,15 +4,15 @@ import {
   categoryOf,
   clinicalMonthOf,
   DATE_ORDERS,
-  DAYS_SINCE,
+  SPREADSHEET_EPOCHS,
   IMPORT_FORMATS,
   KEYWORDS_MAX,
   keywordsOf,
   RecordsError,
-  withdrawnIn,
+  retractionIn,
 } from '#client/clinical';
-import type { Checkpoint, ImportAnswers, ImportItem, RejectFacts, Resource } from '#client/clinical';
-import { ClientError, withdraw } from '#client/sdk';
+import type { Checkpoint, ImportAnswers, ImportItem, RejectDetails, Resource } from '#client/clinical';
+import { ClientError, withdrawImported } from '#client/sdk';
 import type { PhrClient, Progress, UploadRecord } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 
@@ -38,7 +38,7 @@ const checkpointSchema = z.strictObject({
       zone: z.string(),
       units: z.array(z.strictObject({ measure: z.string().optional(), unit: z.string() })),
       dateOrder: z.enum(DATE_ORDERS),
-      daysSince: z.literal(DAYS_SINCE),
+      daysSince: z.literal(SPREADSHEET_EPOCHS),
       columns: z.record(z.string(), z.string()),
       people: z.array(z.string()),
     })
@@ -57,7 +57,7 @@ export interface ImportReport {
   /** By code. */
   rejected: Record<string, number>;
   /** The first of them, with lines. */
-  listed: { line: number; what: string; about?: RejectFacts }[];
+  listed: { line: number; what: string; about?: RejectDetails }[];
   /** Lines that were left out beyond those. */
   unlisted: number;
   bytes: number;
@@ -65,7 +65,7 @@ export interface ImportReport {
   height: number | null;
 }
 
-export const emptyReport = (): ImportReport => ({
+export const emptyImportReport = (): ImportReport => ({
   uploaded: 0,
   duplicates: 0,
   anchoredBefore: 0,
@@ -78,7 +78,7 @@ export const emptyReport = (): ImportReport => ({
 });
 
 /** Where an earlier run stopped; undefined when there was none. @throws UsageError */
-export function readCheckpoint(
+export function readImportCheckpoint(
   file: string,
   patient: string,
 ): (Checkpoint & { readonly answers?: ImportAnswers }) | undefined {
@@ -161,7 +161,7 @@ export interface ImportProgress {
   readonly step: Progress | null;
 }
 
-function countLeftOut(report: ImportReport, item: Exclude<ImportItem, { kind: 'record' }>): void {
+function countSkipped(report: ImportReport, item: Exclude<ImportItem, { kind: 'record' }>): void {
   const about = item.kind === 'reject' ? item.about : undefined;
   if (item.kind === 'duplicate') report.duplicates += 1;
   else report.rejected[item.code] = (report.rejected[item.code] ?? 0) + (about?.count ?? 1);
@@ -188,7 +188,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
   let safeBytes = 0;
   const flush = async (): Promise<void> => {
     if (batch.length > 0) await uploadBatch(run, report, batch, safeBytes);
-    const withdrawn = await withdraw(run.client, run.patient, withdrawing, { signal: run.signal });
+    const withdrawn = await withdrawImported(run.client, run.patient, withdrawing, { signal: run.signal });
     run.onWithdrawn?.(withdrawn);
     report.withdrawn += withdrawn.length;
     withdrawing = [];
@@ -201,13 +201,13 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
   const take = (item: ImportItem): void => {
     report.bytes = item.bytesRead;
     newest = item.checkpoint;
-    if (withdrawnIn(item) !== undefined) withdrawing.push(item);
+    if (retractionIn(item) !== undefined) withdrawing.push(item);
     if (item.kind === 'record') {
       batch.push(uploadOf(item.resource, item.bytes, authorId, run.labels ?? []));
       batchBytes += item.bytes.length;
       return;
     }
-    countLeftOut(report, item);
+    countSkipped(report, item);
   };
   try {
     for await (const item of run.items) {

@@ -1,9 +1,9 @@
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { fromHex, toHex } from '#crypto';
-import { restore } from '#client/sdk';
+import { restoreWithdrawn } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { UsageError } from '../../command.ts';
-import type { NamedFile } from './input-files.ts';
+import type { ImportInputFile } from './input-files.ts';
 
 /** Records that one erasure takes (`record.erase`). */
 const ERASED_MAX = 64;
@@ -11,20 +11,20 @@ const UNDONE = 'undone';
 /** Before the id of a version by which an import withdrew what an earlier one had stored. */
 const WITHDRAWN = 'withdrawn';
 
-interface Note {
+interface JournalEntry {
   readonly patient: string;
   readonly ids: readonly string[];
   readonly withdrawn: readonly string[];
   readonly wasUndone: boolean;
 }
 
-const noteOf = (file: Pick<NamedFile, 'path'>): string => `${file.path}.phr-imported`;
+const journalPath = (file: Pick<ImportInputFile, 'path'>): string => `${file.path}.phr-imported`;
 
 /** What earlier imports of a file stored: the patient, then an id a line. */
-function readNote(file: Pick<NamedFile, 'path'>): Note | undefined {
+function readJournal(file: Pick<ImportInputFile, 'path'>): JournalEntry | undefined {
   let lines: string[];
   try {
-    lines = readFileSync(noteOf(file), 'utf8').split('\n');
+    lines = readFileSync(journalPath(file), 'utf8').split('\n');
   } catch {
     return undefined;
   }
@@ -47,9 +47,9 @@ export class ImportJournal {
   readonly wasUndone: boolean;
   #isFresh: boolean;
 
-  constructor(file: NamedFile, patientId: string) {
-    const note = readNote(file);
-    this.#file = noteOf(file);
+  constructor(file: ImportInputFile, patientId: string) {
+    const note = readJournal(file);
+    this.#file = journalPath(file);
     this.#patientId = patientId;
     this.wasUndone = note?.patient === patientId && note.wasUndone;
     this.#isFresh = note?.patient !== patientId || note.wasUndone;
@@ -78,16 +78,18 @@ export class ImportJournal {
 export async function undoImport(
   client: PhrClient,
   patientId: string,
-  file: NamedFile,
+  file: ImportInputFile,
   signal: AbortSignal,
 ): Promise<{ readonly erased: number; readonly restored: number }> {
-  const note = readNote(file);
+  const note = readJournal(file);
   if (note === undefined || note.patient !== patientId || note.ids.length + note.withdrawn.length === 0)
     throw new UsageError(
       `there is nothing to take back: no note of an import of ${file.name} lies beside it`,
     );
   const patient = fromHex(patientId);
-  const { length: restored } = await restore(client, patient, note.withdrawn.map(fromHex), { signal });
+  const { length: restored } = await restoreWithdrawn(client, patient, note.withdrawn.map(fromHex), {
+    signal,
+  });
   const all = [...note.withdrawn, ...note.ids];
   let erased = 0;
   try {
@@ -99,8 +101,8 @@ export async function undoImport(
   } finally {
     const left = all.slice(erased);
     const lines = [patientId, ...(left.length === 0 ? [UNDONE] : left)];
-    writeFileSync(`${noteOf(file)}.new`, `${lines.join('\n')}\n`, { mode: 0o600 });
-    renameSync(`${noteOf(file)}.new`, noteOf(file));
+    writeFileSync(`${journalPath(file)}.new`, `${lines.join('\n')}\n`, { mode: 0o600 });
+    renameSync(`${journalPath(file)}.new`, journalPath(file));
   }
   return { erased: note.ids.length, restored };
 }

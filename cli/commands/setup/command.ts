@@ -7,9 +7,9 @@ import { EXIT, flagOption, numberOption, textOption, UsageError } from '../../co
 import type { CliIo, Command, OptionValues } from '../../command.ts';
 import { API_PORT_DEFAULT, initCommand, PEER_PORT_DEFAULT } from '../init.ts';
 import { keysCommand } from '../keys.ts';
-import { answersOf } from './prompts.ts';
-import type { Answers } from './prompts.ts';
-import { proxySite, serviceUnit } from './service-files.ts';
+import { promptForSetup } from './prompts.ts';
+import type { SetupAnswers } from './prompts.ts';
+import { nginxSite, systemdUnit } from './service-files.ts';
 
 const UNIT = 'phr-node.service';
 const SITE = 'phr-nginx.conf';
@@ -52,8 +52,8 @@ two administrators must be given.
   },
   positionals: { min: 0, max: 0 },
   async run({ values, io }) {
-    const plan = planOf(values);
-    const answers = await answersOf(io, values);
+    const plan = setupPlan(values);
+    const answers = await promptForSetup(io, values);
     const { directory } = answers;
     const taken = [UNIT, SITE, 'config.json', 'node.key', 'institution.json', ...keyFiles(answers).flat()]
       .map((name) => join(directory, name))
@@ -62,7 +62,7 @@ two administrators must be given.
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const made = await makeAdministrators(io, answers);
     const code = await initCommand.run({
-      values: initWords(answers, plan, [...answers.administrators, ...made]),
+      values: initArguments(answers, plan, [...answers.administrators, ...made]),
       positionals: [],
       io,
     });
@@ -84,7 +84,7 @@ interface Plan {
 }
 
 /** What has a default that fits most machines, and is not asked for. */
-function planOf(values: OptionValues): Plan {
+function setupPlan(values: OptionValues): Plan {
   const self = userInfo().username;
   const plan = {
     port: numberOption(values, 'port', { min: 1, max: 65_535 }) ?? PEER_PORT_DEFAULT,
@@ -103,11 +103,11 @@ function planOf(values: OptionValues): Plan {
 }
 
 /** Keystore and public keys of each administrator whose keys are made here. */
-const keyFiles = ({ passphraseFiles }: Answers): [keystore: string, publicKeys: string][] =>
+const keyFiles = ({ passphraseFiles }: SetupAnswers): [keystore: string, publicKeys: string][] =>
   passphraseFiles.map((_, index) => [`admin-${index + 1}.keystore`, `admin-${index + 1}.json`]);
 
 /** @returns files with the public keys */
-async function makeAdministrators(io: CliIo, answers: Answers): Promise<string[]> {
+async function makeAdministrators(io: CliIo, answers: SetupAnswers): Promise<string[]> {
   const made: string[] = [];
   for (const [index, [keystore, publicKeys]] of keyFiles(answers).entries()) {
     io.out(`administrator ${index + 1}: write the recovery code on paper, it is shown once\n`);
@@ -120,7 +120,7 @@ async function makeAdministrators(io: CliIo, answers: Answers): Promise<string[]
   return made;
 }
 
-function initWords(answers: Answers, plan: Plan, administrator: string[]): OptionValues {
+function initArguments(answers: SetupAnswers, plan: Plan, administrator: string[]): OptionValues {
   const { name, directory, announce, publicOrigin } = answers;
   const { port, apiPort, isTls, certificate } = plan;
   const family = isIP(announce);
@@ -137,16 +137,16 @@ function initWords(answers: Answers, plan: Plan, administrator: string[]): Optio
   };
 }
 
-function writeServiceFiles({ directory, publicOrigin }: Answers, plan: Plan): void {
+function writeServiceFiles({ directory, publicOrigin }: SetupAnswers, plan: Plan): void {
   const program = [process.execPath, resolve(process.argv[1] ?? 'phr')];
   const configFile = join(directory, 'config.json');
-  const unit = serviceUnit({ program, configFile, directory, ...plan });
+  const unit = systemdUnit({ program, configFile, directory, ...plan });
   writeFileSync(join(directory, UNIT), unit, { flag: 'wx' });
   if (publicOrigin !== undefined && !plan.isTls)
-    writeFileSync(join(directory, SITE), proxySite({ publicOrigin, ...plan }), { flag: 'wx' });
+    writeFileSync(join(directory, SITE), nginxSite({ publicOrigin, ...plan }), { flag: 'wx' });
 }
 
-function nextSteps(answers: Answers, { port, user, isTls, certificateKey }: Plan): string {
+function nextSteps(answers: SetupAnswers, { port, user, isTls, certificateKey }: Plan): string {
   const { directory, publicOrigin, passphraseFiles } = answers;
   const owner =
     user === userInfo().username

@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { ConfigError, parseConfig } from '#node/config';
-import { textOption, textsOption, UsageError } from '../../command.ts';
+import { textOption, textListOption, UsageError } from '../../command.ts';
 import type { CliIo, OptionValues } from '../../command.ts';
 import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership/institution-entry.ts';
 import { readPassphrase } from '../../files/passphrase-file.ts';
 
 /** What `phr setup` has to know of a new node. */
-export interface Answers {
+export interface SetupAnswers {
   name: string;
   directory: string;
   /** Where the other institutions reach the node: a name, an IP address, or a whole address. */
@@ -36,12 +36,12 @@ const ADDRESS = /^\/(?:dns[46]?|ip[46])\/[^/\s]+\/tcp\/[0-9]{1,5}$/;
 const HOST_NAME = /^(?!-)[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i;
 
 /** Takes what the flags say and asks for the rest; where nobody can be asked, a missing flag is an error. */
-export async function answersOf(io: CliIo, values: OptionValues): Promise<Answers> {
+export async function promptForSetup(io: CliIo, values: OptionValues): Promise<SetupAnswers> {
   const answer = (question: Question): Promise<string> => answerTo(io, values, question);
   const name = await answer({
     option: 'name',
     text: 'Short name of the institution, which all others see: lowercase letters, digits, hyphens',
-    faultOf: (text) => configFault({ name: text }),
+    faultOf: (text) => configProblem({ name: text }),
   });
   const directory = await answer({
     option: 'dir',
@@ -63,7 +63,7 @@ export async function answersOf(io: CliIo, values: OptionValues): Promise<Answer
     text: 'Address that people type for the pages, such as https://phr.hospital.example; a TLS proxy serves it, or with --tls the node (Enter: this machine only)',
     otherwise: '',
     faultOf: (text) =>
-      text === '' ? undefined : configFault({ api: { port: 7401, behindProxy: true, publicOrigin: text } }),
+      text === '' ? undefined : configProblem({ api: { port: 7401, behindProxy: true, publicOrigin: text } }),
   });
   return {
     name,
@@ -77,10 +77,10 @@ export async function answersOf(io: CliIo, values: OptionValues): Promise<Answer
 async function administratorsOf(
   io: CliIo,
   values: OptionValues,
-): Promise<Pick<Answers, 'administrators' | 'passphraseFiles'>> {
+): Promise<Pick<SetupAnswers, 'administrators' | 'passphraseFiles'>> {
   const keysIn = (file: string): string => readJsonFile(resolve(io.cwd, file), publicKeysTextSchema).sign;
-  const administrators = textsOption(values, 'administrator');
-  const passphraseFiles = textsOption(values, 'passphrase-file');
+  const administrators = textListOption(values, 'administrator');
+  const passphraseFiles = textListOption(values, 'passphrase-file');
   while (administrators.length + passphraseFiles.length < ADMINISTRATORS_MIN) {
     const number = administrators.length + passphraseFiles.length + 1;
     if (io.ask === undefined)
@@ -94,7 +94,7 @@ async function administratorsOf(
         option: 'administrator',
         text: `Administrator ${number} of two, who decide about accounts: file with the public keys (Enter: make the keys here)`,
         otherwise: '',
-        faultOf: (text) => (text === '' ? undefined : faultIn(() => keysIn(text))),
+        faultOf: (text) => (text === '' ? undefined : validateAnswer(() => keysIn(text))),
       },
     );
     if (file !== '') {
@@ -108,7 +108,7 @@ async function administratorsOf(
         {
           option: 'passphrase-file',
           text: 'File whose first line is the passphrase of this administrator, who types it alone',
-          faultOf: (text) => faultIn(() => readPassphrase(resolve(io.cwd, text))),
+          faultOf: (text) => validateAnswer(() => readPassphrase(resolve(io.cwd, text))),
         },
       ),
     );
@@ -139,12 +139,12 @@ async function answerTo(
   }
 }
 
-const configFault = (fields: object): string | undefined =>
-  faultIn(() =>
+const configProblem = (fields: object): string | undefined =>
+  validateAnswer(() =>
     parseConfig({ name: 'north', listen: ['/ip4/0.0.0.0/tcp/7400'], api: { port: 7401 }, ...fields }, '/'),
   );
 
-function faultIn(check: () => unknown): string | undefined {
+function validateAnswer(check: () => unknown): string | undefined {
   try {
     check();
     return undefined;

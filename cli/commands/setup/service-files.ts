@@ -1,7 +1,7 @@
 import { TLS_1_2_CIPHERS } from '#node/services/tls-certificate.ts';
 
 /** What runs a node as a service of the machine. */
-export interface ServiceInit {
+export interface SystemdUnitOptions {
   /** The words that start `phr`, as full paths. */
   program: readonly string[];
   configFile: string;
@@ -13,7 +13,7 @@ export interface ServiceInit {
 }
 
 /** A systemd unit that gives the node its own folder and nothing else. */
-export function serviceUnit({ program, configFile, directory, user, isTls }: ServiceInit): string {
+export function systemdUnit({ program, configFile, directory, user, isTls }: SystemdUnitOptions): string {
   // Below these the unit would find neither program nor data.
   const isAtHome = [...program, directory].some((path) => /^\/(?:home|root)\b/.test(path));
   return `[Unit]
@@ -48,7 +48,7 @@ function quoted(word: string): string {
   return /^[\w./@%:=$-]+$/.test(text) ? text : `"${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`;
 }
 
-interface ProxyInit {
+interface NginxSiteOptions {
   publicOrigin: string;
   apiPort: number;
   certificate: string;
@@ -59,7 +59,7 @@ interface ProxyInit {
  * A site for nginx. Only the start page redirects to HTTPS: a program that sends its token in the clear has to fail, so
  * that somebody notices.
  */
-export function proxySite({ publicOrigin, apiPort, certificate, certificateKey }: ProxyInit): string {
+export function nginxSite({ publicOrigin, apiPort, certificate, certificateKey }: NginxSiteOptions): string {
   const { hostname, port } = new URL(publicOrigin);
   return `server {
   listen ${port || '443'} ssl http2;

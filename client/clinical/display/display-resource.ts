@@ -1,25 +1,30 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
 import type { JsonObject } from '../resource.ts';
-import { filled, isBareCode, nameOf, writtenBeside } from './datatypes/codeable-concept.ts';
-import { referenceText, typeText } from './datatypes/element.ts';
-import type { Word } from './english.ts';
+import {
+  nonEmptyText,
+  isBareCode,
+  conceptName,
+  extensionOriginalText,
+} from './datatypes/codeable-concept.ts';
+import { referenceText, resourceTypeText } from './datatypes/element.ts';
+import type { DisplayMessageKey } from './english.ts';
 import { narrativeText } from './datatypes/narrative.ts';
-import { isEmpty, joined, say } from './phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from './phrase.ts';
 import type { Phrase } from './phrase.ts';
-import type { Reading } from './types.ts';
-import { isSameReference, isStruck, recordContextOf, subjectOf } from './record-context.ts';
+import type { ResourceDisplay } from './types.ts';
+import { isSameReference, isEnteredInError, createRecordContext, resourceSubject } from './record-context.ts';
 import type { RecordContext } from './record-context.ts';
-import { isSafe, statusRuleOf } from './status.ts';
-import { ruleOf } from './resources/rules-by-type.ts';
-import { notesOf } from './datatypes/value.ts';
+import { hasOnlyKnownModifiers, statusRuleOf } from './status.ts';
+import { displayRuleFor } from './resources/rules-by-type.ts';
+import { notesPhrase } from './datatypes/value.ts';
 
 const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
 
 /** Whom or what it is about, when that is not the patient whose record it is in. */
-export function aboutOf(resource: JsonObject, context: RecordContext): Phrase | null {
+export function otherSubject(resource: JsonObject, context: RecordContext): Phrase | null {
   for (const { url, valueCodeableConcept } of objectsOf(resource['extension']))
-    if (url === FOCUS_CODE) return nameOf(valueCodeableConcept, context.language);
-  const subject = subjectOf(resource);
+    if (url === FOCUS_CODE) return conceptName(valueCodeableConcept, context.language);
+  const subject = resourceSubject(resource);
   // FHIR R4: what an observation in her record is about when it is not she, a fetus or a donor.
   const focus = resourceTypeOf(resource) === 'Observation' ? objectsOf(resource['focus'])[0] : undefined;
   // Or about a tumour, an implant or an order of hers, which is no other person.
@@ -29,7 +34,7 @@ export function aboutOf(resource: JsonObject, context: RecordContext): Phrase | 
   const other = focus !== undefined && !isThing && !isSameReference(focus, subject) ? focus : subject;
   if (other === undefined || (other === subject && !context.isSomebodyElse(subject, resource))) return null;
   const name = referenceText(other, resource, context);
-  return isEmpty(name) ? say('somebody-else') : name;
+  return isEmptyPhrase(name) ? keyedPhrase('somebody-else') : name;
 }
 
 /** FHIR R4, NarrativeStatus: such a text may say what no member does. */
@@ -37,14 +42,14 @@ const isMore = ({ text }: JsonObject): boolean => textOf(at(text, 'status')) ===
 
 /** What a code without a name was called: beside its element, as converters of older documents leave it. */
 const besideOf = (resource: JsonObject): string | undefined =>
-  writtenBeside(
+  extensionOriginalText(
     ['_code', '_type', '_medicationCodeableConcept', '_vaccineCode', '_title'].map(
       (member) => resource[member],
     ),
   );
 
 /** Labels that name a kind of thing, and could say it twice: `Consent: Consent Document`. */
-const KINDS: ReadonlySet<string> = new Set<Word>([
+const KINDS: ReadonlySet<string> = new Set<DisplayMessageKey>([
   'allergy',
   'intolerance',
   'care-plan',
@@ -72,32 +77,32 @@ const isSaidBy = (statement: Phrase, label: Phrase): boolean =>
   isKind(label) && spaced(statement).includes(spaced(label));
 
 /** What a person reads of a resource. Without a record around it nothing is known of other versions, age and sex. */
-export function readingOf(
+export function displayResource(
   resource: unknown,
-  context: RecordContext = recordContextOf([resource], { nowMs: Date.now() }),
-): Reading {
+  context: RecordContext = createRecordContext([resource], { nowMs: Date.now() }),
+): ResourceDisplay {
   const json: JsonObject = isObject(resource) ? resource : {};
-  const isVoid = isStruck(json) || context.isSuperseded(json);
-  const draft = ruleOf(json)(json, context);
-  const about = aboutOf(json, context);
-  const safe = isSafe(json);
+  const isVoid = isEnteredInError(json) || context.isSuperseded(json);
+  const draft = displayRuleFor(json)(json, context);
+  const about = otherSubject(json, context);
+  const safe = hasOnlyKnownModifiers(json);
   // A flag is a word about the patient: there is none on what is void, doubtful or somebody else's.
   const isUsed =
     !isVoid && safe && about === null && draft.isBelieved !== false && draft.standing !== 'not-done';
   const valueFlags = isUsed ? (draft.valueFlags ?? []) : [];
-  const isNameless = isEmpty(draft.statement) || isBareCode(draft.statement);
+  const isNameless = isEmptyPhrase(draft.statement) || isBareCode(draft.statement);
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
   const more = isMore(json) || isBareCode(named) ? narrativeText(json['text']) : '';
-  const statement = isEmpty(named) ? (filled(typeText(json)) ?? '') : named;
-  const labels = (draft.labels ?? []).filter((label) => !isEmpty(label) && !isSaidBy(statement, label));
+  const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;
+  const labels = (draft.labels ?? []).filter((label) => !isEmptyPhrase(label) && !isSaidBy(statement, label));
   // `Observation (LOINC 48018-6)`: a code alone tells nobody what it is of.
   const isAlone = isBareCode(statement) && !labels.some(isKind);
-  const word = draft.kind === 'drug' ? say('medication') : typeText(json);
+  const word = draft.kind === 'drug' ? keyedPhrase('medication') : resourceTypeText(json);
   const isSaid = more !== '' && JSON.stringify(draft.value ?? '').includes(JSON.stringify(more).slice(1, -1));
   const unsaid = (text: Phrase = ''): Phrase =>
     typeof text === 'string' && spaced(text) === spaced(statement) ? '' : text;
   const parts = (draft.parts ?? []).map(({ name, value, flags }) => ({
-    name: unsaid(isBareCode(name) ? [say('unnamed'), ' (', name, ')'] : name),
+    name: unsaid(isBareCode(name) ? [keyedPhrase('unnamed'), ' (', name, ')'] : name),
     value,
     flags: isUsed ? flags : [],
   }));
@@ -106,16 +111,18 @@ export function readingOf(
     kind: draft.kind,
     standing: isVoid ? 'void' : (draft.standing ?? 'current'),
     about,
-    labels: isVoid ? [say(isStruck(json) ? 'entered-in-error' : 'older-version')] : labels,
+    labels: isVoid ? [keyedPhrase(isEnteredInError(json) ? 'entered-in-error' : 'older-version')] : labels,
     statement: isAlone ? [word, ' (', statement, ')'] : statement,
     qualifiers: [isVoid ? '' : statusRuleOf(json).aside, ...(draft.qualifiers ?? [])].filter(
-      (one): one is Phrase => !isEmpty(one),
+      (one): one is Phrase => !isEmptyPhrase(one),
     ),
     value: unsaid(
-      isEmpty(draft.statement) && isEmpty(draft.value) ? narrativeText(json['text']) : draft.value,
+      isEmptyPhrase(draft.statement) && isEmptyPhrase(draft.value)
+        ? narrativeText(json['text'])
+        : draft.value,
     ),
     parts,
-    note: unsaid(joined([notesOf(json['note']), isSaid ? '' : more], '; ')),
+    note: unsaid(joinPhrases([notesPhrase(json['note']), isSaid ? '' : more], '; ')),
     valueFlags,
     flags: [...new Set([...valueFlags, ...parts.flatMap(({ flags }) => flags)])],
     time: draft.time ?? null,
@@ -125,10 +132,10 @@ export function readingOf(
 }
 
 /** Whom else the resources are about, with how many each has: before they become a part of her record. */
-export function othersIn(context: RecordContext): { readonly who: Phrase; readonly count: number }[] {
+export function otherSubjects(context: RecordContext): { readonly who: Phrase; readonly count: number }[] {
   const found = new Map<string, { who: Phrase; count: number }>();
   for (const resource of context.resources) {
-    const who = context.isSuperseded(resource) ? null : aboutOf(resource, context);
+    const who = context.isSuperseded(resource) ? null : otherSubject(resource, context);
     if (who === null) continue;
     const key = JSON.stringify(who);
     found.set(key, { who, count: (found.get(key)?.count ?? 0) + 1 });

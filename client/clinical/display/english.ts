@@ -1,10 +1,10 @@
 /** A text with `{facts}` in it, or one for each plural form of the language; `count` chooses. */
-export type Message =
+export type DisplayMessage =
   | string
   | ({ readonly other: string } & Partial<Readonly<Record<Intl.LDMLPluralRule, string>>>);
 
 /** Our words around the record's own. Another language has the same keys. */
-export const ENGLISH = {
+export const ENGLISH_DISPLAY_MESSAGES = {
   /** For plural forms, and for the direction of what is not in this language. */
   language: 'en',
   months: 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec',
@@ -297,7 +297,9 @@ export const ENGLISH = {
   'no-information-drug': 'no information about medication',
   'no-information-condition': 'no information about problems',
   'no-information-procedure': 'no information about procedures',
-} as const satisfies Readonly<Record<string, Message>>;
+} as const satisfies Readonly<Record<string, DisplayMessage>>;
 
-export type Word = Exclude<keyof typeof ENGLISH, 'language'>;
-export type Wording = Readonly<Record<Word, Message>> & { readonly language: string };
+export type DisplayMessageKey = Exclude<keyof typeof ENGLISH_DISPLAY_MESSAGES, 'language'>;
+export type DisplayMessages = Readonly<Record<DisplayMessageKey, DisplayMessage>> & {
+  readonly language: string;
+};

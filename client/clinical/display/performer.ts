@@ -1,7 +1,7 @@
 import { isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
 import type { JsonObject } from '../resource.ts';
 import { referenceText } from './datatypes/element.ts';
-import { isEmpty } from './phrase.ts';
+import { isEmptyPhrase } from './phrase.ts';
 import type { Phrase } from './phrase.ts';
 import type { RecordContext } from './record-context.ts';
 
@@ -21,7 +21,7 @@ export function performerOf(resource: JsonObject, context: RecordContext): Phras
     .map((one) => (isObject(one['actor']) ? one['actor'] : one))
     .filter((one) => !isPatient(one, resource, context))
     .map((one) => referenceText(one, resource, context));
-  return names.find((one) => !isEmpty(one)) ?? '';
+  return names.find((one) => !isEmptyPhrase(one)) ?? '';
 }
 
 const isPatient = (reference: JsonObject, from: JsonObject, context: RecordContext): boolean =>

@@ -1,4 +1,4 @@
-import type { Word } from './english.ts';
+import type { DisplayMessageKey } from './english.ts';
 
 /**
  * What a person reads, before it is in her language: the record's own words stay as they are, ours are named by key,
@@ -7,21 +7,22 @@ import type { Word } from './english.ts';
 export type Phrase =
   | string
   | readonly Phrase[]
-  | { readonly word: Word; readonly facts?: Facts }
+  | { readonly word: DisplayMessageKey; readonly facts?: Facts }
   | {
       readonly date: string;
       /** The date before it, whose day need not be said again. */ readonly after?: string;
     };
 type Facts = Readonly<Record<string, Phrase | number>>;
 
-export const say = (word: Word, facts?: Facts): Phrase => (facts === undefined ? { word } : { word, facts });
+export const keyedPhrase = (word: DisplayMessageKey, facts?: Facts): Phrase =>
+  facts === undefined ? { word } : { word, facts };
 
-export const isEmpty = (phrase: Phrase | null | undefined): boolean =>
-  phrase == null || phrase === '' || (Array.isArray(phrase) && phrase.every(isEmpty));
+export const isEmptyPhrase = (phrase: Phrase | null | undefined): boolean =>
+  phrase == null || phrase === '' || (Array.isArray(phrase) && phrase.every(isEmptyPhrase));
 
 /** Phrases with something between them; what is empty is left out, and '' is what remains of nothing. */
-export function joined(phrases: readonly (Phrase | null | undefined)[], between = ', '): Phrase {
-  const [first, ...others] = phrases.filter((phrase): phrase is Phrase => !isEmpty(phrase));
+export function joinPhrases(phrases: readonly (Phrase | null | undefined)[], between = ', '): Phrase {
+  const [first, ...others] = phrases.filter((phrase): phrase is Phrase => !isEmptyPhrase(phrase));
   return first === undefined
     ? ''
     : others.length === 0
@@ -30,6 +31,6 @@ export function joined(phrases: readonly (Phrase | null | undefined)[], between 
 }
 
 /** What two codes or entries say alike is said once. */
-export function eachOnce(phrases: readonly Phrase[]): Phrase[] {
+export function uniquePhrases(phrases: readonly Phrase[]): Phrase[] {
   return [...new Map(phrases.map((phrase) => [JSON.stringify(phrase), phrase])).values()];
 }

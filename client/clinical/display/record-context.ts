@@ -1,8 +1,8 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
 import type { JsonObject, Resource } from '../resource.ts';
-import { codesOf } from './datatypes/codeable-concept.ts';
+import { conceptCodes } from './datatypes/codeable-concept.ts';
 import { decimalOf } from './datatypes/decimal.ts';
-import { timeMsOf } from './datatypes/date.ts';
+import { fhirDateStartMs } from './datatypes/date.ts';
 
 /** What the rest of a record says about one resource of it. */
 export interface RecordContext {
@@ -20,7 +20,7 @@ export interface RecordContext {
   isSuperseded(resource: unknown): boolean;
 }
 
-export interface RecordInit {
+export interface RecordContextInit {
   readonly nowMs: number;
   readonly language?: string;
   /** Resources by the full URL that a Bundle gives them. */
@@ -54,13 +54,13 @@ export const isSameReference = (a: unknown, b: unknown): boolean =>
   keyOf(a) !== undefined && keyOf(a) === keyOf(b);
 
 /** Whom a resource names as its subject. */
-export const subjectOf = (resource: JsonObject): unknown =>
+export const resourceSubject = (resource: JsonObject): unknown =>
   SUBJECTS.map((member) => resource[member]).find(
     (one) => keyOf(one) !== undefined || textOf(at(one, 'display')) !== undefined,
   );
 
 /** Reads a whole record once: who it is about, what replaces what. */
-export function recordContextOf(resources: readonly unknown[], init: RecordInit): RecordContext {
+export function createRecordContext(resources: readonly unknown[], init: RecordContextInit): RecordContext {
   const all = resources.filter((one): one is Resource => resourceTypeOf(one) !== '');
   const superseded = supersededIn(all);
   const byKey = new Map<string, Resource>();
@@ -79,7 +79,8 @@ export function recordContextOf(resources: readonly unknown[], init: RecordInit)
     return byKey.get(text) ?? byKey.get(keyOf(text) ?? '');
   };
   const patient = init.known === undefined ? patientOf(all, resolve) : sameIn(all, init.known);
-  const home = patient === null ? commonest(all.flatMap((one) => keyOf(subjectOf(one)) ?? [])) : undefined;
+  const home =
+    patient === null ? mostCommon(all.flatMap((one) => keyOf(resourceSubject(one)) ?? [])) : undefined;
   const isSomebodyElse = (reference: unknown, from?: JsonObject): boolean => {
     const key = keyOf(reference);
     const found = resolve(reference, from);
@@ -116,7 +117,7 @@ function patientOf(all: readonly Resource[], resolve: RecordContext['resolve']):
   const composition = all.find(({ resourceType }) => resourceType === 'Composition');
   const counts = new Map<Resource, number>(people.map((person) => [person, 0]));
   for (const resource of all) {
-    const found = resolve(subjectOf(resource), resource);
+    const found = resolve(resourceSubject(resource), resource);
     // Somebody inside one resource is the patient only where no other is named.
     if (found?.resourceType !== 'Patient' || (people.length > 0 && !people.includes(found))) continue;
     const weight = resource === composition ? all.length : 1;
@@ -140,9 +141,9 @@ const sameIn = (all: readonly Resource[], known: Resource): Resource =>
 const newestFirst = (all: readonly Resource[]): Resource[] =>
   all.toSorted((a, b) => writtenMs(b) - writtenMs(a));
 const writtenMs = (resource: JsonObject): number =>
-  timeMsOf(textOf(at(resource, 'meta', 'lastUpdated'))) ?? 0;
+  fhirDateStartMs(textOf(at(resource, 'meta', 'lastUpdated'))) ?? 0;
 
-function commonest(keys: readonly string[]): string | undefined {
+function mostCommon(keys: readonly string[]): string | undefined {
   const counts = new Map<string, number>();
   for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1);
   return [...counts].toSorted((a, b) => b[1] - a[1])[0]?.[0];
@@ -192,7 +193,7 @@ function supersededIn(all: readonly Resource[]): Set<JsonObject> {
     const key = ownKey(resource);
     if (key === undefined) continue;
     // Two hospitals may both have an Observation/1; they do not have the same Patient/1.
-    const identity = `${key} ${keyOf(subjectOf(resource)) ?? ''}`;
+    const identity = `${key} ${keyOf(resourceSubject(resource)) ?? ''}`;
     versions.set(identity, [...(versions.get(identity) ?? []), resource]);
   }
   // What was withdrawn may say no more than its id: it is the one version there is of it, whoever's that was.
@@ -201,7 +202,7 @@ function supersededIn(all: readonly Resource[]): Set<JsonObject> {
       ? [...versions.keys()].filter((one) => one !== identity && one.startsWith(identity))
       : [];
     const [other] = others;
-    if (other === undefined || others.length > 1 || !withdrawn.every(isStruck)) continue;
+    if (other === undefined || others.length > 1 || !withdrawn.every(isEnteredInError)) continue;
     versions.set(other, [...(versions.get(other) ?? []), ...withdrawn]);
     versions.delete(identity);
   }
@@ -213,13 +214,17 @@ function supersededIn(all: readonly Resource[]): Set<JsonObject> {
 /** Oldest first. Where nothing tells them apart, what was withdrawn counts, then what stands later. */
 function byVersion(a: Resource, b: Resource): number {
   const version = (one: Resource): number => decimalOf(at(one, 'meta', 'versionId')) ?? 0;
-  return writtenMs(a) - writtenMs(b) || version(a) - version(b) || Number(isStruck(a)) - Number(isStruck(b));
+  return (
+    writtenMs(a) - writtenMs(b) ||
+    version(a) - version(b) ||
+    Number(isEnteredInError(a)) - Number(isEnteredInError(b))
+  );
 }
 
 /** Entered in error, wherever the type says so. */
-export function isStruck(resource: JsonObject): boolean {
+export function isEnteredInError(resource: JsonObject): boolean {
   const members = ['status', 'verificationStatus', 'docStatus', 'lifecycleStatus'];
   return members.some((member) =>
-    codesOf(resource[member]).some((code) => /^entered[- ]in[- ]error$/i.test(code)),
+    conceptCodes(resource[member]).some((code) => /^entered[- ]in[- ]error$/i.test(code)),
   );
 }

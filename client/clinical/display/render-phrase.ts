@@ -1,4 +1,4 @@
-import type { Message, Wording } from './english.ts';
+import type { DisplayMessage, DisplayMessages } from './english.ts';
 import type { Phrase } from './phrase.ts';
 
 const WRITTEN =
@@ -23,28 +23,28 @@ function dateText(written: string, months: string, after = ''): string {
 }
 
 /** The same without a break, for lists. */
-export const lineOf = (phrase: Phrase, words: Wording): string =>
-  phraseText(phrase, words).replaceAll(/\s*\n\s*/g, ' ');
+export const renderPhraseInline = (phrase: Phrase, words: DisplayMessages): string =>
+  renderPhrase(phrase, words).replaceAll(/\s*\n\s*/g, ' ');
 
 /** A phrase in the language of these words. */
-export function phraseText(phrase: Phrase, words: Wording): string {
+export function renderPhrase(phrase: Phrase, words: DisplayMessages): string {
   // The record's own words keep their direction inside a sentence from right to left (Unicode FSI, PDI).
   if (typeof phrase === 'string')
     return words.language === 'ar' && /\p{L}|\d/u.test(phrase) ? `\u2068${phrase}\u2069` : phrase;
   if ('date' in phrase) return dateText(phrase.date, messageText(words.months, 1, words), phrase.after);
-  if (!('word' in phrase)) return phrase.map((part) => phraseText(part, words)).join('');
+  if (!('word' in phrase)) return phrase.map((part) => renderPhrase(part, words)).join('');
   const { facts = {} } = phrase;
   const count = facts['count'];
   return messageText(words[phrase.word], typeof count === 'number' ? count : 0, words).replaceAll(
     /\{(\w+)\}/g,
     (whole, name: string) => {
       const fact = facts[name];
-      return fact === undefined ? whole : typeof fact === 'number' ? String(fact) : phraseText(fact, words);
+      return fact === undefined ? whole : typeof fact === 'number' ? String(fact) : renderPhrase(fact, words);
     },
   );
 }
 
-function messageText(message: Message, count: number, { language }: Wording): string {
+function messageText(message: DisplayMessage, count: number, { language }: DisplayMessages): string {
   if (typeof message === 'string') return message;
   return message[new Intl.PluralRules(String(language)).select(count)] ?? message.other;
 }

@@ -1,22 +1,25 @@
-import { entryOf, isObject, objectsOf, textOf } from '../resource.ts';
+import { lookupOwn, isObject, objectsOf, textOf } from '../resource.ts';
 import type { JsonObject, Resource } from '../resource.ts';
-import { codeOf } from './datatypes/codeable-concept.ts';
-import type { Word } from './english.ts';
-import { say } from './phrase.ts';
+import { firstConceptCode } from './datatypes/codeable-concept.ts';
+import type { DisplayMessageKey } from './english.ts';
+import { keyedPhrase } from './phrase.ts';
 import type { Phrase } from './phrase.ts';
-import type { Standing } from './types.ts';
+import type { DisplayStatus } from './types.ts';
 
 /** What a status does to the statement, and what a reader must be told of it. */
 interface StatusRule {
-  readonly standing: Standing;
+  readonly standing: DisplayStatus;
   /** Before the statement. */
-  readonly word?: Word;
+  readonly word?: DisplayMessageKey;
   /** Behind it: it holds as it stands, and may still change or has changed. */
   readonly aside?: Phrase;
 }
 
-const rule = (standing: Standing, word: Word): StatusRule => ({ standing, word });
-const holds = (aside: Word): StatusRule => ({ standing: 'current', aside: say(aside) });
+const rule = (standing: DisplayStatus, word: DisplayMessageKey): StatusRule => ({ standing, word });
+const currentWithAside = (aside: DisplayMessageKey): StatusRule => ({
+  standing: 'current',
+  aside: keyedPhrase(aside),
+});
 const PLAIN: StatusRule = { standing: 'current' };
 
 /** Statuses that say what everybody takes for granted. */
@@ -70,12 +73,12 @@ const STATUSES: Readonly<Record<string, StatusRule>> = {
   arrived: rule('current', 'arrived'),
   'in-progress': rule('current', 'in-progress'),
   onleave: rule('current', 'in-progress'),
-  preliminary: holds('preliminary'),
-  partial: holds('partial'),
-  amended: holds('amended'),
-  corrected: holds('corrected'),
-  appended: holds('amended'),
-  unknown: holds('status-unknown'),
+  preliminary: currentWithAside('preliminary'),
+  partial: currentWithAside('partial'),
+  amended: currentWithAside('amended'),
+  corrected: currentWithAside('corrected'),
+  appended: currentWithAside('amended'),
+  unknown: currentWithAside('status-unknown'),
 };
 
 /** What ends when it is done: an order, a plan, the use of a drug. A visit or an operation only lies behind. */
@@ -87,7 +90,9 @@ const DONE: Readonly<Record<string, StatusRule>> = {
 
 /** @param lasts whether a thing of this type goes on until it ends */
 export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
-  const status = codeOf(resource['status'] ?? resource['lifecycleStatus'] ?? resource['participantStatus']);
+  const status = firstConceptCode(
+    resource['status'] ?? resource['lifecycleStatus'] ?? resource['participantStatus'],
+  );
   const code = status
     .trim()
     .toLowerCase()
@@ -95,8 +100,8 @@ export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
   if (code === '') return PLAIN;
   // A status that we do not know is the record's own word, and not to be left out.
   return (
-    (lasts ? entryOf(DONE, code) : undefined) ??
-    entryOf(STATUSES, code) ?? {
+    (lasts ? lookupOwn(DONE, code) : undefined) ??
+    lookupOwn(STATUSES, code) ?? {
       standing: 'current',
       aside: code.replaceAll('-', ' '),
     }
@@ -104,18 +109,18 @@ export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
 }
 
 /** Dutch: this line of a drug's history ends its use. */
-export const STOP_TYPE = /^http:\/\/nictiz\.nl\/fhir\/.*StopType$/;
+export const NICTIZ_STOP_TYPE = /^http:\/\/nictiz\.nl\/fhir\/.*StopType$/;
 /** Dutch: after how long a schedule with a pause in it starts again. */
-export const CYCLE = /^http:\/\/nictiz\.nl\/fhir\/.*RepeatPeriodCyclicalSchedule$/;
+export const NICTIZ_CYCLICAL_SCHEDULE = /^http:\/\/nictiz\.nl\/fhir\/.*RepeatPeriodCyclicalSchedule$/;
 /** Modifier extensions that this project reads. */
 const KNOWN_MODIFIERS = [
   /^http:\/\/hl7\.org\/fhir\/StructureDefinition\/request-doNotPerform$/,
-  STOP_TYPE,
-  CYCLE,
+  NICTIZ_STOP_TYPE,
+  NICTIZ_CYCLICAL_SCHEDULE,
 ];
 
 /** Whether the modifiers of a resource or an element itself are known, those inside it aside. */
-export const isPlain = (element: JsonObject): boolean =>
+export const hasKnownOwnModifiers = (element: JsonObject): boolean =>
   textOf(element['implicitRules']) === undefined &&
   objectsOf(element['modifierExtension']).every(({ url }) =>
     KNOWN_MODIFIERS.some((known) => known.test(textOf(url) ?? '')),
@@ -125,13 +130,13 @@ export const isPlain = (element: JsonObject): boolean =>
  * Whether every modifier of a resource is one that we read. FHIR R4 (extensibility, conformance rules): who does not
  * know a modifierExtension or the rules that implicitRules names must not act on the resource as if they were not there.
  */
-export function isSafe(resource: Resource | JsonObject, depth = 0): boolean {
+export function hasOnlyKnownModifiers(resource: Resource | JsonObject, depth = 0): boolean {
   if (depth > 8) return true;
-  if (!isPlain(resource)) return false;
+  if (!hasKnownOwnModifiers(resource)) return false;
   return Object.entries(resource).every(
     ([member, child]) =>
       member === 'contained' ||
       member === 'extension' ||
-      objectsOf(child).every((one) => !isObject(one) || isSafe(one, depth + 1)),
+      objectsOf(child).every((one) => !isObject(one) || hasOnlyKnownModifiers(one, depth + 1)),
   );
 }

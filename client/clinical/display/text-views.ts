@@ -1,29 +1,29 @@
-import { bannerOf, whoLines } from './summary/patient-banner.ts';
-import type { Word, Wording } from './english.ts';
-import { holdingPhrases } from './summary/key-information-lines.ts';
-import { holdingsOf } from './summary/key-information.ts';
+import { buildPatientBanner, bannerIdentityLines } from './summary/patient-banner.ts';
+import type { DisplayMessageKey, DisplayMessages } from './english.ts';
+import { keyInformationPhrases } from './summary/key-information-lines.ts';
+import { buildKeyInformation } from './summary/key-information.ts';
 import { flagsPhrase } from './line.ts';
-import { lineText } from './line-text.ts';
+import { renderDisplayLine } from './line-text.ts';
 import { decimalText } from './datatypes/decimal.ts';
 import { boundedText } from './resources/observation.ts';
-import { isEmpty, joined, say } from './phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from './phrase.ts';
 import type { Phrase } from './phrase.ts';
-import { lineOf } from './render-phrase.ts';
-import { readingOf } from './display-resource.ts';
+import { renderPhraseInline } from './render-phrase.ts';
+import { displayResource } from './display-resource.ts';
 import type { RecordContext } from './record-context.ts';
-import { newestOf, seriesOf } from './measurements/series.ts';
-import type { NewestValue, Series, SeriesReading } from './measurements/series.ts';
-import { summaryOf } from './summary/patient-summary.ts';
+import { latestValues, seriesOf } from './measurements/series.ts';
+import type { LatestValue, Series, SeriesReading } from './measurements/series.ts';
+import { patientSummarySections } from './summary/patient-summary.ts';
 import { unitText } from './datatypes/value.ts';
 
 /** Every resource of a record in a line, in the order in which it stands; of several versions the newest. */
-export const listLines = (context: RecordContext, words: Wording): string[] =>
+export const resourceListLines = (context: RecordContext, words: DisplayMessages): string[] =>
   context.resources
     .filter((resource) => !context.isSuperseded(resource))
-    .map((resource) => lineText(readingOf(resource, context), words));
+    .map((resource) => renderDisplayLine(displayResource(resource, context), words));
 
 /** The series of a record that lies in one file. */
-export const seriesIn = (context: RecordContext): Series[] =>
+export const seriesInContext = (context: RecordContext): Series[] =>
   seriesOf(
     context.resources.map((resource, i) => ({ recordId: String(i), writer: '', isAmended: false, resource })),
     context,
@@ -41,7 +41,7 @@ const datePhrase = ({ written, timeMs }: { readonly written?: string; readonly t
 });
 
 /** `120/80 mmHg`, with a dash for what was not measured. */
-export function newestPhrase({ ucum, readings }: NewestValue): Phrase {
+export function latestValuePhrase({ ucum, readings }: LatestValue): Phrase {
   const unit = unitText(ucum);
   return [
     ...readings.flatMap((reading, i) => [
@@ -53,17 +53,17 @@ export function newestPhrase({ ucum, readings }: NewestValue): Phrase {
 }
 
 /** The newest value of each sign that can be believed. */
-export function valueLines(context: RecordContext, words: Wording): string[] {
-  return newestOf(seriesIn(context), context.nowMs).map((newest) => {
+export function latestValueLines(context: RecordContext, words: DisplayMessages): string[] {
+  return latestValues(seriesInContext(context), context.nowMs).map((newest) => {
     const { code, outside, doubted } = newest;
-    const aside = joined([
+    const aside = joinPhrases([
       flagsPhrase(outside),
-      doubted === 0 ? '' : say('later-doubted', { count: doubted }),
+      doubted === 0 ? '' : keyedPhrase('later-doubted', { count: doubted }),
     ]);
-    return lineOf(
+    return renderPhraseInline(
       [
-        [say(`sign.${code}` as Word), ': ', newestPhrase(newest)],
-        isEmpty(aside) ? '' : [' (', aside, ')'],
+        [keyedPhrase(`sign.${code}` as DisplayMessageKey), ': ', latestValuePhrase(newest)],
+        isEmptyPhrase(aside) ? '' : [' (', aside, ')'],
         ', ',
         datePhrase(newest),
       ],
@@ -73,25 +73,25 @@ export function valueLines(context: RecordContext, words: Wording): string[] {
 }
 
 /** The points of every curve: a line for each measurement, or for each row of samples. */
-export function curveLines(context: RecordContext, words: Wording): string[] {
-  return seriesIn(context).flatMap(({ sign, readings }) => {
+export function trendLines(context: RecordContext, words: DisplayMessages): string[] {
+  return seriesInContext(context).flatMap(({ sign, readings }) => {
     const unit = unitText(sign.ucum) === '' ? '' : ` ${unitText(sign.ucum)}`;
-    const name = say(`sign.${sign.code}` as Word);
+    const name = keyedPhrase(`sign.${sign.code}` as DisplayMessageKey);
     const rows = Map.groupBy(readings, ({ recordId }) => recordId);
     return [...rows.values()].flatMap((row): string[] => {
       const [first] = row;
       if (first === undefined) return [];
       const believed = row.filter(({ flags }) => !flags.includes('implausible'));
       const doubted = row.length - believed.length;
-      const values = joined(believed.map((reading) => readingPhrase(reading, sign.ucum)));
+      const values = joinPhrases(believed.map((reading) => readingPhrase(reading, sign.ucum)));
       return [
-        lineOf(
+        renderPhraseInline(
           [
             [name, ', ', datePhrase(first), ': '],
-            joined(
+            joinPhrases(
               [
-                isEmpty(values) ? '' : [values, unit],
-                doubted === 0 ? '' : say('doubted', { count: doubted }),
+                isEmptyPhrase(values) ? '' : [values, unit],
+                doubted === 0 ? '' : keyedPhrase('doubted', { count: doubted }),
               ],
               '; ',
             ),
@@ -104,18 +104,22 @@ export function curveLines(context: RecordContext, words: Wording): string[] {
 }
 
 /** The key information, each line under the name of its section. */
-export const holdingLines = (context: RecordContext, words: Wording): string[] =>
-  holdingsOf(context).flatMap((holding) =>
-    holdingPhrases(holding).map((phrase) => lineOf([say(`section.${holding.section}`), ': ', phrase], words)),
+export const keyInformationLines = (context: RecordContext, words: DisplayMessages): string[] =>
+  buildKeyInformation(context).flatMap((holding) =>
+    keyInformationPhrases(holding).map((phrase) =>
+      renderPhraseInline([keyedPhrase(`section.${holding.section}`), ': ', phrase], words),
+    ),
   );
 
 /** What a doctor who does not know her reads first. */
-export const emergencyLines = (context: RecordContext, words: Wording): string[] => [
-  lineOf(say('as-of', { time: { date: new Date(context.nowMs).toISOString() } }), words),
-  ...whoLines(bannerOf(context), words),
-  ...holdingLines(context, words),
+export const emergencyViewLines = (context: RecordContext, words: DisplayMessages): string[] => [
+  renderPhraseInline(keyedPhrase('as-of', { time: { date: new Date(context.nowMs).toISOString() } }), words),
+  ...bannerIdentityLines(buildPatientBanner(context), words),
+  ...keyInformationLines(context, words),
 ];
 
 /** The sections of a patient summary, each line under the title of its section. */
-export const summaryLines = (context: RecordContext, words: Wording): string[] =>
-  summaryOf(context, words).flatMap(({ title, lines }) => lines.map((line) => `${title}: ${line}`));
+export const patientSummaryLines = (context: RecordContext, words: DisplayMessages): string[] =>
+  patientSummarySections(context, words).flatMap(({ title, lines }) =>
+    lines.map((line) => `${title}: ${line}`),
+  );

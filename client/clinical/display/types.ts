@@ -1,7 +1,7 @@
 import type { Phrase } from './phrase.ts';
 
 /** What kind of statement a resource makes. */
-export type ReadKind =
+export type DisplayKind =
   | 'allergy'
   | 'condition'
   | 'measurement'
@@ -20,12 +20,12 @@ export type ReadKind =
  * `excluded`: looked for and not there, or refuted. `not-done`: was not given, taken or carried out. `void`: entered in
  * error, or an older version.
  */
-export type Standing = 'current' | 'ended' | 'planned' | 'proposed' | 'not-done' | 'excluded' | 'void';
+export type DisplayStatus = 'current' | 'ended' | 'planned' | 'proposed' | 'not-done' | 'excluded' | 'void';
 
-export type Flag = 'critical' | 'high' | 'low' | 'abnormal';
+export type ResultFlag = 'critical' | 'high' | 'low' | 'abnormal';
 
 /** When, as precise as it was written; never the time of recording on the network. */
-export interface ReadTime {
+export interface DisplayTime {
   /** FHIR dates; null when it does not say. */
   readonly start: string | null;
   readonly end: string | null;
@@ -36,18 +36,18 @@ export interface ReadTime {
 }
 
 /** One part of a finding, by its name. */
-export interface ReadPart {
+export interface DisplayPart {
   readonly name: Phrase;
   readonly value: Phrase;
-  readonly flags: readonly Flag[];
+  readonly flags: readonly ResultFlag[];
 }
 
 /** What a person reads of a resource; `lineText` prints it. Plain data. */
-export interface Reading {
+export interface ResourceDisplay {
   /** The FHIR type. */
   readonly type: string;
-  readonly kind: ReadKind;
-  readonly standing: Standing;
+  readonly kind: DisplayKind;
+  readonly standing: DisplayStatus;
   /** Null: the patient herself. */
   readonly about: Phrase | null;
   /** What stands before the statement and may turn it around: `Planned`, `Do not`, `Suspected`. */
@@ -57,14 +57,14 @@ export interface Reading {
   readonly qualifiers: readonly Phrase[];
   /** '' when there is none. */
   readonly value: Phrase;
-  readonly parts: readonly ReadPart[];
+  readonly parts: readonly DisplayPart[];
   /** What somebody wrote beside it. */
   readonly note: Phrase;
   /** Of the value itself; parts have their own. */
-  readonly valueFlags: readonly Flag[];
+  readonly valueFlags: readonly ResultFlag[];
   /** Of value and parts together. */
-  readonly flags: readonly Flag[];
-  readonly time: ReadTime | null;
+  readonly flags: readonly ResultFlag[];
+  readonly time: DisplayTime | null;
   /** False: a value that no living person has. Shown with a mark, never as the newest. */
   readonly isBelieved: boolean;
   /** False: a modifier that we do not know may turn it around. Shown with a warning, used for nothing. */

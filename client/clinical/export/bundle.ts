@@ -17,14 +17,14 @@ export interface ExportEntry {
 }
 
 /** A record as it was kept: FHIR, or a document of another kind. */
-export interface KeptRecord {
+export interface ExportableRecord {
   readonly hit: { readonly recordId: Uint8Array; readonly patient: Uint8Array; readonly timeMs: number };
   readonly mediaType: string;
   readonly resource: Uint8Array;
 }
 
 /** FHIR as it was kept; a document of another kind as DocumentReference and Binary, so that FHIR tools open it. */
-export function exportEntriesOf({ hit, mediaType, resource: bytes }: KeptRecord): ExportEntry[] {
+export function exportEntriesOf({ hit, mediaType, resource: bytes }: ExportableRecord): ExportEntry[] {
   if (mediaType === FHIR_JSON) return [{ bytes }];
   const date = new Date(hit.timeMs).toISOString();
   const { reference, binary } = attach({

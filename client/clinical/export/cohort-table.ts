@@ -1,5 +1,5 @@
 import { csvCell } from './csv-cell.ts';
-import { recordContextOf } from '../display/record-context.ts';
+import { createRecordContext } from '../display/record-context.ts';
 import { measurementOf } from '../display/measurements/series.ts';
 import { at, numberOf, objectsOf, textOf } from '../resource.ts';
 import type { JsonObject, Resource } from '../resource.ts';
@@ -44,7 +44,7 @@ export function cohortTable(
     passed.filter(({ resourceType }) => resourceType === 'Patient').map((one) => [textOf(one['id']), one]),
   );
   const all = passed.flatMap((resource): Values[] => {
-    const found = measurementOf({ recordId: '', resource }, recordContextOf([resource], { nowMs }));
+    const found = measurementOf({ recordId: '', resource }, createRecordContext([resource], { nowMs }));
     const person = textOf(at(resource, 'subject', 'reference'))
       ?.split('/')
       .at(-1);
@@ -64,7 +64,7 @@ export function cohortTable(
   );
   return {
     rows: [...groups].toSorted(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, group]) => rowOf(group)),
-    csv: [`${COLUMNS.join(',')}\r\n`, ...all.map(linesOf)],
+    csv: [`${COLUMNS.join(',')}\r\n`, ...all.map(csvRows)],
   };
 }
 
@@ -98,7 +98,7 @@ function rowOf(group: readonly Values[]): CohortRow[] {
   ];
 }
 
-function linesOf({ person, sex, born, system, code, unit, date, values }: Values): string {
+function csvRows({ person, sex, born, system, code, unit, date, values }: Values): string {
   const head = [person, sex, born, system, code, unit, date].map(csvCell).join(',');
   return values.map(({ value, bound = '' }) => `${head},${csvCell(bound)},${value}\r\n`).join('');
 }

@@ -6,7 +6,7 @@ import type { JsonObject, Resource } from '../resource.ts';
  * nobody thought of stays behind. Names, addresses, contacts, identifiers, notes, narratives, photos, attachments,
  * devices and extensions are in no list (45 CFR 164.514(b)(2)(i), A to R).
  */
-const PASSING: Readonly<Record<string, readonly string[]>> = {
+const ALLOWED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   Patient: ['gender', 'birthDate'],
   Observation: [
     'status',
@@ -112,12 +112,12 @@ const DATES = new Set([
   'end',
 ]);
 /** Days of what happened to somebody, which may be moved; a birthday stays a year. */
-export const isMovedDate = (member: string): boolean => DATES.has(member) && member !== 'birthDate';
+export const isShiftableDate = (member: string): boolean => DATES.has(member) && member !== 'birthDate';
 const DAY = /^\d{4}-\d{2}-\d{2}/;
 const DAY_MS = 24 * 3_600_000;
 const REFERENCES = new Set(['subject', 'patient']);
 /** SampledData.data: decimals of at most five digits before the point, and E, U, L for what is none. */
-export const SAMPLES = /^(?:(?:-?\d{1,5}(?:\.\d{1,6})?|[EUL])(?: |$))+$/;
+export const SAFE_SAMPLES_PATTERN = /^(?:(?:-?\d{1,5}(?:\.\d{1,6})?|[EUL])(?: |$))+$/;
 /** Code systems that are published: a local code may be a name or a number of somebody. */
 const PUBLISHED =
   /^(https?:\/\/(loinc\.org|snomed\.info\/sct|unitsofmeasure\.org|hl7\.org\/fhir\/|terminology\.hl7\.org\/|www\.nlm\.nih\.gov\/research\/umls\/rxnorm|www\.whocc\.no\/atc|dicom\.nema\.org\/))/;
@@ -142,9 +142,9 @@ const YEARS: Readonly<Record<string, number>> = {
 };
 /** Age, as reported, calculated, estimated or not said how. */
 const AGE_CODES: ReadonlySet<string> = new Set(['30525-0', '21612-7', '29553-5', '21611-9']);
-export const DEPTH_MAX = 12;
+export const DEIDENTIFY_DEPTH_MAX = 12;
 
-export interface Deidentification {
+export interface DeidentifyOptions {
   /** The same pseudonym for the same reference; drawn, never derived from the person (164.514(c)). */
   pseudonymOf(reference: string): string;
   /** Year in which the export is made. */
@@ -157,14 +157,14 @@ export interface Deidentification {
 }
 
 /** For one resource. */
-interface Passing extends Deidentification {
+interface Passing extends DeidentifyOptions {
   readonly days: number | undefined;
 }
 
 function dateOf(date: string, member: string, { year, days }: Passing): string | undefined {
   const cut = yearOf(date, year);
   const isOld = cut !== date.slice(0, 4);
-  if (days === undefined || isOld || !isMovedDate(member) || !DAY.test(date)) return cut;
+  if (days === undefined || isOld || !isShiftableDate(member) || !DAY.test(date)) return cut;
   const movedMs = Date.parse(date.slice(0, 10)) - days * DAY_MS;
   return Number.isNaN(movedMs) ? cut : new Date(movedMs).toISOString().slice(0, 10);
 }
@@ -182,7 +182,7 @@ function isOldAge(quantity: JsonObject): boolean {
 }
 
 /** An age over 89 of the person herself, in whatever unit it stands. */
-function tellsOldAge(resource: Resource): boolean {
+function revealsAgeOver89(resource: Resource): boolean {
   return [resource, ...objectsOf(resource['component'])].some((part) => {
     const isAge = objectsOf(at(part, 'code', 'coding')).some(({ code }) => AGE_CODES.has(textOf(code) ?? ''));
     const value = numberOf(part['valueInteger']) ?? numberOf(at(part, 'valueQuantity', 'value')) ?? 0;
@@ -190,10 +190,10 @@ function tellsOldAge(resource: Resource): boolean {
   });
 }
 
-function passed(value: unknown, member: string, depth: number, how: Passing): unknown {
-  if (depth > DEPTH_MAX) return undefined;
+function filterValue(value: unknown, member: string, depth: number, how: Passing): unknown {
+  if (depth > DEIDENTIFY_DEPTH_MAX) return undefined;
   if (Array.isArray(value)) {
-    const list = value.flatMap((one: unknown) => passed(one, member, depth + 1, how) ?? []);
+    const list = value.flatMap((one: unknown) => filterValue(one, member, depth + 1, how) ?? []);
     return list.length === 0 ? undefined : list;
   }
   if (DATES.has(member)) return typeof value === 'string' ? dateOf(value, member, how) : undefined;
@@ -202,23 +202,24 @@ function passed(value: unknown, member: string, depth: number, how: Passing): un
     return reference === undefined ? undefined : { reference: `Patient/${how.pseudonymOf(reference)}` };
   }
   // Numbers alone: a text that hides among samples stays behind.
-  if (member === 'data') return typeof value === 'string' && SAMPLES.test(value) ? value : undefined;
+  if (member === 'data')
+    return typeof value === 'string' && SAFE_SAMPLES_PATTERN.test(value) ? value : undefined;
   if (!isObject(value)) return value;
   if (isOldAge(value)) return undefined;
   if (member === 'coding' && !PUBLISHED.test(textOf(value['system']) ?? '')) return undefined;
   const object: Record<string, unknown> = {};
   for (const [name, child] of Object.entries(value)) {
-    const kept = INNER.has(name) ? passed(child, name, depth + 1, how) : undefined;
+    const kept = INNER.has(name) ? filterValue(child, name, depth + 1, how) : undefined;
     if (kept !== undefined) object[name] = kept;
   }
   return Object.keys(object).length === 0 ? undefined : object;
 }
 
 /** The resource with nothing in it that Safe Harbor names; undefined when its type has no list, and for an age over 89. */
-export function deidentify(resource: Resource, how: Deidentification): Resource | undefined {
+export function deidentify(resource: Resource, how: DeidentifyOptions): Resource | undefined {
   const type = resourceTypeOf(resource);
-  const members = Object.hasOwn(PASSING, type) ? PASSING[type] : undefined;
-  if (!members || tellsOldAge(resource)) return undefined;
+  const members = Object.hasOwn(ALLOWED_MEMBERS, type) ? ALLOWED_MEMBERS[type] : undefined;
+  if (!members || revealsAgeOver89(resource)) return undefined;
   const kept: Record<string, unknown> = {};
   const id = textOf(resource['id']);
   const person = textOf(at(resource['subject'] ?? resource['patient'], 'reference'));
@@ -226,7 +227,7 @@ export function deidentify(resource: Resource, how: Deidentification): Resource 
   if (type === 'Patient' && id !== undefined) kept['id'] = how.pseudonymOf(`Patient/${id}`);
   for (const member of members) {
     const value = Object.hasOwn(resource, member)
-      ? passed(resource[member], member, 0, { ...how, days })
+      ? filterValue(resource[member], member, 0, { ...how, days })
       : undefined;
     if (value !== undefined) kept[member] = value;
   }

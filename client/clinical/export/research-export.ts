@@ -1,11 +1,11 @@
 import { toHex } from '#crypto';
-import { readingOf, recordContextOf } from '../display/index.ts';
-import type { Reading } from '../display/index.ts';
+import { displayResource, createRecordContext } from '../display/index.ts';
+import type { ResourceDisplay } from '../display/index.ts';
 import { objectsOf, resourceTypeOf, textOf } from '../resource.ts';
 import type { Resource } from '../resource.ts';
 import { deidentify } from './deidentify.ts';
 import { safeHarborFindings } from './safe-harbor-check.ts';
-import type { Finding } from './safe-harbor-check.ts';
+import type { SafeHarborFinding } from './safe-harbor-check.ts';
 
 const PSEUDONYM_BYTES = 12;
 const DAYS_EARLIER_MAX = 365;
@@ -15,7 +15,7 @@ export interface ResearchReport {
   /** By type: what is in no list of what may pass, and what would say something else without what must stay behind. */
   readonly leftOut: Readonly<Record<string, number>>;
   /** Refused since the second look found something. */
-  readonly refused: readonly { readonly position: number; readonly findings: readonly Finding[] }[];
+  readonly refused: readonly { readonly position: number; readonly findings: readonly SafeHarborFinding[] }[];
   /** Persons with a Patient resource in the export. */
   readonly persons: number;
   /** Size of the smallest group with the same sex and year of birth; 0 without persons. */
@@ -33,10 +33,10 @@ const LAST_MS = 8.64e15;
  * Whether what may pass still says what the record says: without the fetus that it is about, the letter that excludes
  * its diagnosis, a modifier that nobody understands or its result in words, it would be another statement.
  */
-function isSame(resource: Resource, kept: Resource): boolean {
+function preservesMeaning(resource: Resource, kept: Resource): boolean {
   const [said, left] = [resource, kept].map((one) =>
-    readingOf(one, recordContextOf([one], { nowMs: LAST_MS })),
-  ) as [Reading, Reading];
+    displayResource(one, createRecordContext([one], { nowMs: LAST_MS })),
+  ) as [ResourceDisplay, ResourceDisplay];
   const parts = [resource, ...objectsOf(resource['component'])];
   return (
     said.isSafe &&
@@ -50,7 +50,7 @@ function isSame(resource: Resource, kept: Resource): boolean {
 const uint32In = (bytes: Uint8Array): number => new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0);
 
 /** The sentence that goes with every k. */
-export function statementOf(k: number, persons: number): string {
+export function kAnonymityStatement(k: number, persons: number): string {
   const limits =
     'Diagnoses, values, rare codes and outside knowledge are not counted, so a person may be recognised all the same. ' +
     'This is a check of fields, not an expert determination (45 CFR 164.514(b)(1)).';
@@ -104,14 +104,14 @@ export async function exportForResearch(
   const year = new Date(init.timeMs).getUTCFullYear();
   const how = { pseudonymOf, year, ...(areMoved ? { daysEarlier } : {}) };
   const leftOut: Record<string, number> = Object.create(null) as Record<string, number>;
-  const refused: { position: number; findings: Finding[] }[] = [];
+  const refused: { position: number; findings: SafeHarborFinding[] }[] = [];
   const people = new Map<string, Resource>();
   let written = 0;
   let position = 0;
   for await (const resource of resources) {
     position += 1;
     const kept = deidentify(resource, how);
-    if (!kept || !isSame(resource, kept)) {
+    if (!kept || !preservesMeaning(resource, kept)) {
       const type = resourceTypeOf(resource);
       leftOut[type] = (leftOut[type] ?? 0) + 1;
       continue;
@@ -132,6 +132,6 @@ export async function exportForResearch(
     refused,
     persons: people.size,
     k,
-    statement: statementOf(k, people.size),
+    statement: kAnonymityStatement(k, people.size),
   };
 }

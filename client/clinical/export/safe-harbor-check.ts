@@ -1,8 +1,8 @@
 import { objectsOf } from '../resource.ts';
 import type { JsonObject } from '../resource.ts';
-import { DEPTH_MAX, isMovedDate, SAMPLES } from './deidentify.ts';
+import { DEIDENTIFY_DEPTH_MAX, isShiftableDate, SAFE_SAMPLES_PATTERN } from './deidentify.ts';
 
-export interface Finding {
+export interface SafeHarborFinding {
   /** Member names from the root, e.g. `component.code.text`. */
   readonly path: string;
   readonly what: 'identifying member' | 'date below the year' | 'contact or number' | 'free text';
@@ -58,8 +58,8 @@ const COUNT_MAX = 9_999;
 
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 
-function findingIn(text: string, name: string, areMoved: boolean): Finding['what'] | undefined {
-  if (areMoved && isMovedDate(name) && DAY.test(text)) return undefined;
+function findingIn(text: string, name: string, areMoved: boolean): SafeHarborFinding['what'] | undefined {
+  if (areMoved && isShiftableDate(name) && DAY.test(text)) return undefined;
   // Codes have hyphens and dots of their own, and stand under a published system.
   if (name === 'system') return undefined;
   if (name === 'code') return /[\s@]|:\/\//.test(text) ? 'contact or number' : undefined;
@@ -71,7 +71,10 @@ function findingIn(text: string, name: string, areMoved: boolean): Finding['what
 
 /** `data` is an attachment everywhere but here, and only when there is nothing but numbers in it. */
 const isSamples = (name: string, child: unknown, path: readonly string[]): boolean =>
-  name === 'data' && path.at(-1) === 'valueSampledData' && typeof child === 'string' && SAMPLES.test(child);
+  name === 'data' &&
+  path.at(-1) === 'valueSampledData' &&
+  typeof child === 'string' &&
+  SAFE_SAMPLES_PATTERN.test(child);
 
 /**
  * The second look at what is to leave, written apart from the first: everything in it that Safe Harbor names. An
@@ -81,8 +84,8 @@ export function safeHarborFindings(
   value: unknown,
   path: readonly string[] = [],
   areMoved = false,
-): Finding[] {
-  if (path.length > DEPTH_MAX * 2) return [{ path: path.join('.'), what: 'identifying member' }];
+): SafeHarborFinding[] {
+  if (path.length > DEIDENTIFY_DEPTH_MAX * 2) return [{ path: path.join('.'), what: 'identifying member' }];
   if (Array.isArray(value)) return value.flatMap((one: unknown) => safeHarborFindings(one, path, areMoved));
   const here = path.join('.');
   if (typeof value === 'string') {
@@ -94,7 +97,7 @@ export function safeHarborFindings(
   if (typeof value === 'number' && path.at(-1) === 'valueInteger' && value > COUNT_MAX)
     return [{ path: here, what: 'contact or number' }];
   return objectsOf(value).flatMap((object: JsonObject) =>
-    Object.entries(object).flatMap(([name, child]): Finding[] =>
+    Object.entries(object).flatMap(([name, child]): SafeHarborFinding[] =>
       isSamples(name, child, path)
         ? []
         : IDENTIFYING.has(name)

@@ -13,7 +13,7 @@ export interface AppointmentEntry {
   readonly note: string;
 }
 
-export interface AppointmentWriting {
+export interface AppointmentContext {
   readonly id: string;
   /** `Patient/…` of whom it is about. */
   readonly subject: string;
@@ -32,10 +32,10 @@ const PLACES = ['Location'];
  */
 export function appointmentResource(
   entry: AppointmentEntry,
-  { id, subject, now }: AppointmentWriting,
+  { id, subject, now }: AppointmentContext,
   before?: Resource,
 ): Resource {
-  const was = before && appointmentOf(before);
+  const was = before && toAppointmentEntry(before);
   const isChanged = (...fields: (keyof AppointmentEntry)[]): boolean =>
     fields.some((field) => was?.[field] !== entry[field]);
   const kept: JsonObject =
@@ -96,7 +96,7 @@ function withActor(
 }
 
 /** A stored appointment as the form can change it; undefined for any other resource. */
-export function appointmentOf(resource: Resource): AppointmentEntry | undefined {
+export function toAppointmentEntry(resource: Resource): AppointmentEntry | undefined {
   if (resource.resourceType !== 'Appointment') return undefined;
   const [start, end] = [textOf(resource['start']) ?? '', textOf(resource['end']) ?? ''];
   const minutes = Math.round((Date.parse(end) - Date.parse(start)) / MINUTE_MS);

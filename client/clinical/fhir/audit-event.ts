@@ -4,7 +4,7 @@ import { toBase64 } from './attachment.ts';
 import { GRANT_SYSTEM, PERSON_SYSTEM, personReference, purposeConcept } from './consent.ts';
 
 /** One line of a patient's proven audit list, as `client.audit.whoHasSeen` gives it. */
-export interface AuditFacts {
+export interface AuditEventInput {
   readonly kind: string;
   readonly height: number;
   readonly timeMs: number;
@@ -39,7 +39,7 @@ interface Pattern {
   readonly profile: 'PatientCreate' | 'PatientRead' | 'PatientUpdate' | 'PatientQuery';
 }
 
-function patternOf({ kind, action }: AuditFacts): Pattern {
+function patternOf({ kind, action }: AuditEventInput): Pattern {
   if (action === 'search' || kind === 'access.search')
     return { action: 'E', interaction: 'search-type', profile: 'PatientQuery' };
   if (kind.startsWith('access.')) return { action: 'R', interaction: 'read', profile: 'PatientRead' };
@@ -61,7 +61,7 @@ const patientEntity = (patient: string) => ({
   type: entityType('1', 'Person'),
   role: objectRole('1', 'Patient'),
 });
-const detailOf = (line: AuditFacts) => [
+const detailOf = (line: AuditEventInput) => [
   { type: 'kind', valueString: line.kind },
   { type: 'block', valueString: String(line.height) },
   ...(line.action === null ? [] : [{ type: 'action', valueString: line.action }]),
@@ -93,7 +93,7 @@ function agentsOf(actor: string, chainId: string, isRead: boolean) {
 
 /** The one object that an event is about: what was asked, a record, else the grant or the transaction itself. */
 function objectOf(
-  { grant }: AuditFacts,
+  { grant }: AuditEventInput,
   hash: string,
   { record, isQuery }: { record?: string; isQuery: boolean },
 ) {
@@ -112,7 +112,7 @@ function objectOf(
  * that was read. With an emergency purpose the subtype is DICOM 110127 "Emergency Override Started". The purpose is on
  * the ledger as a commitment only, so whoever exports says it.
  */
-export function auditEventsOf(line: AuditFacts, context: AuditContext): Authored<'AuditEvent'>[] {
+export function auditEventsOf(line: AuditEventInput, context: AuditContext): Authored<'AuditEvent'>[] {
   if (patternOf(line).profile === 'PatientQuery' || line.records.length === 0)
     return [eventOf(line, context)];
   return line.records.map((record, i) => eventOf(line, context, toHex(record), i));
@@ -120,7 +120,7 @@ export function auditEventsOf(line: AuditFacts, context: AuditContext): Authored
 
 /** The event for the record at `index` in the line, or for the whole line if no record is given. */
 function eventOf(
-  line: AuditFacts,
+  line: AuditEventInput,
   context: AuditContext,
   record?: string,
   index = 0,
@@ -164,7 +164,7 @@ function eventOf(
  *
  * @deprecated Use `auditEventsOf`. These events do not conform to the BALP profiles that they name.
  */
-export function auditEventOf(line: AuditFacts, context: AuditContext): Authored<'AuditEvent'> {
+export function auditEventOf(line: AuditEventInput, context: AuditContext): Authored<'AuditEvent'> {
   const resource = (system: string, id: Uint8Array) => ({
     ...identified(system, toHex(id)),
     type: entityType('2', 'System Object'),

@@ -1,7 +1,7 @@
 import type * as z from 'zod/mini';
 import { encodeObservation } from '../vitals/vital-signs-profile.ts';
 import { RecordsError } from '../records-error.ts';
-import { codingsOf, knownOfFrozen } from '../resource.ts';
+import { codingsOf, memoizeFrozen } from '../resource.ts';
 import { LOINC, VITAL_SIGN_CODES } from '../vitals/vital-sign-codes.ts';
 import { auditEventSchema, consentSchema, provenanceSchema } from './schemas/consent-audit.ts';
 import {
@@ -57,7 +57,7 @@ export function encodeResource(resource: AnyAuthored): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(checked.data));
 }
 
-const isVitalSignCode = knownOfFrozen((concept) =>
+const isVitalSignCode = memoizeFrozen((concept) =>
   codingsOf(concept).some(({ system, code }) => system === LOINC && VITAL_SIGN_CODES.has(code)),
 );
 const isVitalSign = ({ valueSampledData, code }: Authored<'Observation'>): boolean =>

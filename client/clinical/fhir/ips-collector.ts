@@ -1,28 +1,28 @@
-import { holdingSectionOf } from '../display/summary/key-information.ts';
-import { ENGLISH, recordContextOf, summaryOf } from '../display/index.ts';
+import { keyInformationSectionFor } from '../display/summary/key-information.ts';
+import { ENGLISH_DISPLAY_MESSAGES, createRecordContext, patientSummarySections } from '../display/index.ts';
 import type { RecordContext } from '../display/index.ts';
-import { subjectOf } from '../display/record-context.ts';
+import { resourceSubject } from '../display/record-context.ts';
 import { at, isObject, objectsOf, textOf } from '../resource.ts';
 import type { Resource } from '../resource.ts';
-import { summaryRecord } from './ips-entries.ts';
+import { linkSummaryEntries } from './ips-entries.ts';
 import type { SummaryEntry } from './ips-composition.ts';
 
 /** Findings that are read together. */
-const SIFTED_AT_ONCE = 512;
+const BATCH_SIZE = 512;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** They say whose record it is. */
 const WHOSE: ReadonlySet<string> = new Set(['Patient', 'Composition']);
 /** Of these a summary has the newest under each name. */
 const FINDINGS: ReadonlySet<string> = new Set(['Observation', 'DiagnosticReport']);
 
-type RecordInit = Omit<Parameters<typeof summaryRecord>[1], 'nowMs'>;
+type RecordInit = Omit<Parameters<typeof linkSummaryEntries>[1], 'nowMs'>;
 
 /**
- * What `summaryRecord` makes of a whole record, as far as a summary has it, without the record being in memory: that of a life
+ * What `linkSummaryEntries` makes of a whole record, as far as a summary has it, without the record being in memory: that of a life
  * with a wearable fits none. Held are the key information, the newest finding under each name, and all ids; the rest is read
  * again some at a time, each with its other versions and with what it refers to, so that it reads as it does in the whole.
  */
-export class SummarySieve<Name> {
+export class SummaryCollector<Name> {
   readonly #read: (name: Name) => readonly Resource[];
   readonly #nowMs: number;
   readonly #alone: RecordContext;
@@ -39,7 +39,7 @@ export class SummarySieve<Name> {
   constructor(read: (name: Name) => readonly Resource[], nowMs: number) {
     this.#read = read;
     this.#nowMs = nowMs;
-    this.#alone = recordContextOf([], { nowMs });
+    this.#alone = createRecordContext([], { nowMs });
   }
 
   add(name: Name, resources: readonly Resource[]): void {
@@ -50,7 +50,11 @@ export class SummarySieve<Name> {
       if (id !== undefined) this.#byId.set(id, [...(this.#byId.get(id) ?? []), place]);
       this.#subjects.push(WHOSE.has(resourceType) ? resource : this.#stubOf(resource));
       // An empty list may say that there is no allergy.
-      if (WHOSE.has(resourceType) || resourceType === 'List' || holdingSectionOf(resource, this.#alone))
+      if (
+        WHOSE.has(resourceType) ||
+        resourceType === 'List' ||
+        keyInformationSectionFor(resource, this.#alone)
+      )
         this.#always.push(place);
       else if (FINDINGS.has(resourceType)) this.#findings.push(place);
     }
@@ -60,19 +64,19 @@ export class SummarySieve<Name> {
   async record(
     init: RecordInit,
     onStep: (done: number, total: number) => Promise<void> | void = () => undefined,
-  ): Promise<ReturnType<typeof summaryRecord>> {
+  ): Promise<ReturnType<typeof linkSummaryEntries>> {
     const nowMs = this.#nowMs;
     // Whose record it is goes by how many name her, so it is asked of the whole.
-    const known = init.known ?? recordContextOf(this.#subjects, { nowMs }).patient ?? undefined;
+    const known = init.known ?? createRecordContext(this.#subjects, { nowMs }).patient ?? undefined;
     const people = this.#always.filter((place) => this.#at(place).some(isPatient));
     const recordOf = (places: readonly number[]) => {
       const found = this.#entriesOf([...people, ...places], init.freshUrl);
       const entries = [...found].map(([fullUrl, { resource }]) => ({ fullUrl, resource }));
-      return { found, record: summaryRecord(entries, { ...init, known, nowMs }) };
+      return { found, record: linkSummaryEntries(entries, { ...init, known, nowMs }) };
     };
     let newest: number[] = [];
-    for (let from = 0; from < this.#findings.length; from += SIFTED_AT_ONCE) {
-      const some = this.#findings.slice(from, from + SIFTED_AT_ONCE);
+    for (let from = 0; from < this.#findings.length; from += BATCH_SIZE) {
+      const some = this.#findings.slice(from, from + BATCH_SIZE);
       const { found, record } = recordOf([...newest, ...some]);
       newest = namedIn(record, nowMs).flatMap((url) => found.get(url)?.place ?? []);
       await onStep(from + some.length, this.#findings.length);
@@ -105,7 +109,7 @@ export class SummarySieve<Name> {
   }
 
   #stubOf(resource: Resource): Resource {
-    const subject = subjectOf(resource);
+    const subject = resourceSubject(resource);
     const isInside = textOf(at(subject, 'reference'))?.startsWith('#') === true;
     const contained = isInside ? objectsOf(resource['contained']).filter(isPatient) : [];
     const stub = { resourceType: 'Basic', subject, contained };
@@ -122,8 +126,10 @@ const isPatient = (resource: Readonly<Record<string, unknown>>): boolean =>
 function namedIn(record: { patient: SummaryEntry; entries: SummaryEntry[] }, nowMs: number): string[] {
   const all = [record.patient, ...record.entries];
   const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
-  const context = recordContextOf([...urls.values()], { nowMs, urls, known: record.patient.resource });
-  const named = new Set(summaryOf(context, ENGLISH).flatMap(({ resources }) => resources));
+  const context = createRecordContext([...urls.values()], { nowMs, urls, known: record.patient.resource });
+  const named = new Set(
+    patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES).flatMap(({ resources }) => resources),
+  );
   return all.filter(({ resource }) => named.has(resource)).map(({ fullUrl }) => fullUrl);
 }
 

@@ -1,10 +1,10 @@
-import { ENGLISH, recordContextOf, summaryOf } from '../display/index.ts';
+import { ENGLISH_DISPLAY_MESSAGES, createRecordContext, patientSummarySections } from '../display/index.ts';
 import type { SummarySection } from '../display/index.ts';
 import { objectsOf } from '../resource.ts';
 import type { Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from './encode-resource.ts';
-import { ABSENT } from './ips-entries.ts';
+import { DATA_ABSENT_UNKNOWN } from './ips-entries.ts';
 
 /** A resource with the full URL under which others refer to it. */
 export interface SummaryEntry {
@@ -13,7 +13,7 @@ export interface SummaryEntry {
 }
 
 /** A list of lines as narrative: escaped text only, so that nothing from a record becomes markup. */
-export function narrativeOf(lines: readonly string[]) {
+export function listNarrative(lines: readonly string[]) {
   const items = lines.map((line) => `<li>${escapeMarkup(line)}</li>`).join('');
   return {
     status: 'generated' as const,
@@ -51,7 +51,7 @@ function othersOf(entries: readonly SummaryEntry[]) {
     {
       title: 'Coded entries',
       code: { text: 'Coded entries' },
-      text: narrativeOf(['the coded form of advance directives, alerts and devices that are listed above']),
+      text: listNarrative(['the coded form of advance directives, alerts and devices that are listed above']),
       entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })),
     },
   ];
@@ -69,8 +69,8 @@ export function summaryPatient(patient: Resource): Resource {
   return {
     resourceType,
     ...members,
-    ...(isNamed ? {} : { name: [{ _text: ABSENT }] }),
-    ...(isBorn ? {} : { _birthDate: ABSENT }),
+    ...(isNamed ? {} : { name: [{ _text: DATA_ABSENT_UNKNOWN }] }),
+    ...(isBorn ? {} : { _birthDate: DATA_ABSENT_UNKNOWN }),
   };
 }
 
@@ -84,7 +84,7 @@ function sectionOf({ title, code, lines, empty }: SummarySection, all: readonly 
   return {
     title,
     code: { coding: [{ system: 'http://loinc.org', code }] },
-    text: narrativeOf(shown),
+    text: listNarrative(shown),
     ...(entries.length > 0 ? { entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })) } : {}),
     ...(empty !== null
       ? { emptyReason: emptyReason(empty) }
@@ -107,7 +107,7 @@ export interface SummaryInit {
 
 /**
  * The Composition of an International Patient Summary, and the entries that it names, in order. Its text is what
- * `summaryOf` reads: nothing that was struck, refuted or ended, and "none" only where somebody said so.
+ * `patientSummarySections` reads: nothing that was struck, refuted or ended, and "none" only where somebody said so.
  */
 export function composeSummary(init: SummaryInit): {
   composition: Authored<'Composition'>;
@@ -116,12 +116,12 @@ export function composeSummary(init: SummaryInit): {
   const all = [init.patient, ...init.entries];
   const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
   const entryOf = new Map(all.map((entry) => [entry.resource, entry]));
-  const context = recordContextOf([...urls.values()], {
+  const context = createRecordContext([...urls.values()], {
     nowMs: init.timeMs,
     urls,
     known: init.patient.resource,
   });
-  const sections = summaryOf(context, ENGLISH).map((section) => ({
+  const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES).map((section) => ({
     section,
     entries: section.resources
       .slice(0, SECTION_ENTRIES_MAX)

@@ -1,10 +1,10 @@
-import { recordContextOf, subjectOf } from '../display/record-context.ts';
+import { createRecordContext, resourceSubject } from '../display/record-context.ts';
 import { at, isObject, textOf } from '../resource.ts';
 import type { JsonObject, Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';
 
 /** For an element that a profile demands and a record does not have. */
-export const ABSENT = {
+export const DATA_ABSENT_UNKNOWN = {
   extension: [{ url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' }],
 };
 
@@ -20,7 +20,7 @@ function timed(resource: Resource): Resource {
   const time = TIMES[resource.resourceType];
   const has = (name: string): boolean => name.startsWith(time ?? '') || name.startsWith(`_${time}`);
   if (time === undefined || Object.keys(resource).some(has)) return resource;
-  return { ...resource, [`_${time}DateTime`]: ABSENT };
+  return { ...resource, [`_${time}DateTime`]: DATA_ABSENT_UNKNOWN };
 }
 
 /** The same value with other references; those that `urlOf` does not know stay. */
@@ -39,13 +39,13 @@ function linked(value: unknown, urlOf: (reference: string) => string | undefined
  * @param init.known Patient that says who she is, where that is known beside the record
  * @param init.unknown in the place of a Patient, where nothing says who she is
  */
-export function summaryRecord(
+export function linkSummaryEntries(
   entries: readonly SummaryEntry[],
   init: { known: Resource | undefined; unknown: Resource; nowMs: number; freshUrl: () => string },
 ): { patient: SummaryEntry; entries: SummaryEntry[] } {
   const { known, unknown, nowMs, freshUrl } = init;
   const urls = new Map(entries.map(({ fullUrl, resource }) => [fullUrl, resource]));
-  const context = recordContextOf([...urls.values()], {
+  const context = createRecordContext([...urls.values()], {
     nowMs,
     urls,
     ...(known === undefined ? {} : { known }),
@@ -58,7 +58,7 @@ export function summaryRecord(
     entries: entries.map((entry) => {
       const { fullUrl, resource: own } = entry;
       if (entry === patient) return entry;
-      const subject = subjectOf(own);
+      const subject = resourceSubject(own);
       const isHers = isObject(subject) && !context.isSomebodyElse(subject, own);
       const hers = isHers ? textOf(at(subject, 'reference')) : undefined;
       const urlOf = (reference: string): string | undefined => {

@@ -3,12 +3,12 @@ import type { JsonObject, Resource } from '../resource.ts';
 import { personReference } from './consent.ts';
 
 /** What people write into the key information by hand. */
-export const KEY_ENTRY_KINDS = ['allergy', 'condition', 'drug'] as const;
-export type KeyEntryKind = (typeof KEY_ENTRY_KINDS)[number];
+export const KEY_INFORMATION_ENTRY_KINDS = ['allergy', 'condition', 'drug'] as const;
+export type KeyInformationEntryKind = (typeof KEY_INFORMATION_ENTRY_KINDS)[number];
 
 /** An entry as a form has it; texts are empty where nothing was said. */
-export interface KeyEntry {
-  readonly kind: KeyEntryKind;
+export interface KeyInformationEntry {
+  readonly kind: KeyInformationEntryKind;
   /** To what, which condition, which drug. */
   readonly name: string;
   /** What it does to her, or how the drug is taken. */
@@ -26,18 +26,18 @@ export interface KeyEntry {
 const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
 const IPS = 'http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips';
-const NONE: Readonly<Record<KeyEntryKind, { code: string; display: string }>> = {
+const NONE: Readonly<Record<KeyInformationEntryKind, { code: string; display: string }>> = {
   allergy: { code: 'no-known-allergies', display: 'No known allergies' },
   condition: { code: 'no-known-problems', display: 'No known problems' },
   drug: { code: 'no-known-medications', display: 'No known medications' },
 };
-const TYPES: Readonly<Record<KeyEntryKind, string>> = {
+const TYPES: Readonly<Record<KeyInformationEntryKind, string>> = {
   allergy: 'AllergyIntolerance',
   condition: 'Condition',
   drug: 'MedicationStatement',
 };
 
-export interface KeyEntryAuthor {
+export interface KeyInformationAuthor {
   readonly id: string;
   /** `Patient/…` of whom it is about. */
   readonly subject: string;
@@ -54,9 +54,13 @@ const coded = (system: string, code: string) => ({ coding: [{ system: HL7 + syst
  * An entry as a FHIR resource. `before`: what it corrects; of that everything stays that the form does not have, and what it
  * has and nobody changed keeps its codes.
  */
-export function keyEntryResource(entry: KeyEntry, by: KeyEntryAuthor, before?: Resource): Resource {
-  const was = before && keyEntryOf(before);
-  const isChanged = (...fields: (keyof KeyEntry)[]): boolean =>
+export function keyInformationResource(
+  entry: KeyInformationEntry,
+  by: KeyInformationAuthor,
+  before?: Resource,
+): Resource {
+  const was = before && toKeyInformationEntry(before);
+  const isChanged = (...fields: (keyof KeyInformationEntry)[]): boolean =>
     was === undefined || fields.some((field) => was[field] !== entry[field]);
   const changes: JsonObject = {
     ...(before === undefined ? firstWords(entry, by) : { text: undefined, meta: updated(before, by) }),
@@ -74,15 +78,15 @@ export function keyEntryResource(entry: KeyEntry, by: KeyEntryAuthor, before?: R
 const filled = <T>(text: string, make: (text: string) => T): T | undefined =>
   text.trim() === '' ? undefined : make(text.trim());
 
-const updated = (before: Resource, { now }: KeyEntryAuthor): JsonObject => ({
+const updated = (before: Resource, { now }: KeyInformationAuthor): JsonObject => ({
   ...objectsOf(before['meta'])[0],
   lastUpdated: now,
 });
 
 /** What is said once, by whoever wrote it first. */
 function firstWords(
-  { kind }: KeyEntry,
-  { id, subject, author, isProfessional, now }: KeyEntryAuthor,
+  { kind }: KeyInformationEntry,
+  { id, subject, author, isProfessional, now }: KeyInformationAuthor,
 ): JsonObject {
   const about = { reference: subject };
   const writer = personReference(author, isProfessional ? 'Practitioner' : 'Patient');
@@ -98,14 +102,14 @@ function firstWords(
   };
 }
 
-function named({ kind, name, isNone }: KeyEntry): JsonObject {
+function named({ kind, name, isNone }: KeyInformationEntry): JsonObject {
   const concept = isNone ? { coding: [{ system: IPS, ...NONE[kind] }] } : { text: name.trim() };
   return kind === 'drug'
     ? { medicationCodeableConcept: concept, medicationReference: undefined }
     : { code: concept };
 }
 
-function stated({ kind, isOver }: KeyEntry): JsonObject {
+function stated({ kind, isOver }: KeyInformationEntry): JsonObject {
   if (kind === 'drug') return { status: isOver ? 'completed' : 'active' };
   const system = kind === 'allergy' ? 'allergyintolerance-clinical' : 'condition-clinical';
   const ended = { abatementDateTime: undefined, abatementPeriod: undefined, abatementString: undefined };
@@ -113,7 +117,7 @@ function stated({ kind, isOver }: KeyEntry): JsonObject {
 }
 
 /** The other ways to say when it began go: a resource has one of them. */
-function begun({ kind, since }: KeyEntry): JsonObject {
+function begun({ kind, since }: KeyInformationEntry): JsonObject {
   if (kind === 'drug')
     return { effectiveDateTime: undefined, effectivePeriod: filled(since, (start) => ({ start })) };
   const others = {
@@ -126,7 +130,7 @@ function begun({ kind, since }: KeyEntry): JsonObject {
 }
 
 /** The form has the first of several: the others stay. */
-function detailed({ kind, detail, severity }: KeyEntry, before: Resource | undefined): JsonObject {
+function detailed({ kind, detail, severity }: KeyInformationEntry, before: Resource | undefined): JsonObject {
   if (kind === 'condition') return {};
   const member = kind === 'drug' ? 'dosage' : 'reaction';
   const others = objectsOf(before?.[member]).slice(1);
@@ -138,8 +142,8 @@ function detailed({ kind, detail, severity }: KeyEntry, before: Resource | undef
 }
 
 /** A stored resource as a form can correct it; undefined for what has no form. */
-export function keyEntryOf(resource: Resource): KeyEntry | undefined {
-  const kind = KEY_ENTRY_KINDS.find((one) => TYPES[one] === resource.resourceType);
+export function toKeyInformationEntry(resource: Resource): KeyInformationEntry | undefined {
+  const kind = KEY_INFORMATION_ENTRY_KINDS.find((one) => TYPES[one] === resource.resourceType);
   if (kind === undefined) return undefined;
   const concept = resource['code'] ?? resource['medicationCodeableConcept'];
   const [reaction] = objectsOf(resource['reaction']);

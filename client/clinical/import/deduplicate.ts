@@ -1,9 +1,9 @@
 import { RecordsError } from '../records-error.ts';
-import type { Checkpoint, Found, ImportFormat, ImportItem, ImportOptions } from './import-item.ts';
-import { digestOf, SeenTable } from './digest-set.ts';
+import type { Checkpoint, ParsedItem, ImportFormat, ImportItem, ImportOptions } from './import-item.ts';
+import { digest64, DigestSet } from './digest-set.ts';
 
 /** What the counting of bytes and the parsing share. */
-export interface Reading {
+export interface ByteCounter {
   bytesRead: number;
 }
 
@@ -14,19 +14,19 @@ const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0')
  * is not handed over again.
  * @throws RecordsError `checkpoint-mismatch` when the file before the checkpoint is another one.
  */
-export async function* sortOut(
+export async function* deduplicate(
   format: ImportFormat,
-  found: AsyncIterable<Found>,
-  reading: Reading,
+  found: AsyncIterable<ParsedItem>,
+  reading: ByteCounter,
   { checkpoint, signal }: ImportOptions,
 ): AsyncGenerator<ImportItem> {
   if (checkpoint && checkpoint.format !== format) throw new RecordsError('checkpoint-mismatch');
-  const seen = new SeenTable();
+  const seen = new DigestSet();
   let items = 0;
   let [high, low] = [0, 0];
   for await (const one of found) {
     signal?.throwIfAborted();
-    const digest = digestOf(one.kind === 'record' ? (one.key ?? one.bytes) : `${one.line}/${one.code}`);
+    const digest = digest64(one.kind === 'record' ? (one.key ?? one.bytes) : `${one.line}/${one.code}`);
     const isNew = one.kind !== 'record' || seen.add(...digest);
     items += 1;
     [high, low] = [Math.imul(high ^ digest[0], 2_654_435_761), Math.imul(low ^ digest[1], 1_597_334_677) + 1];

@@ -1,9 +1,9 @@
 import { RecordsError } from '../records-error.ts';
-import { isEcg } from './apple-health/ecg.ts';
-import { utf16Of } from './streams/text-decoding.ts';
+import { isAppleEcg } from './apple-health/ecg.ts';
+import { detectUtf16 } from './streams/text-decoding.ts';
 import type { ImportFormat } from './import-item.ts';
 
-export type FileKind = ImportFormat | 'gzip';
+export type DetectedFormat = ImportFormat | 'gzip';
 
 const AS_CSV = 'open it and save it as .xlsx or CSV';
 
@@ -40,13 +40,13 @@ const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
 ];
 
 /** Not at all, or by DEFLATE. */
-export const PACKINGS: readonly number[] = [0, 8];
+export const ZIP_COMPRESSION_METHODS: readonly number[] = [0, 8];
 
 const CONTROLS_SHARE_MAX = 0.05;
 
 /** Whether people could read it: text in any encoding has hardly any control characters. */
 function isText(head: Uint8Array): boolean {
-  if (utf16Of(head) !== undefined) return true;
+  if (detectUtf16(head) !== undefined) return true;
   const sample = head.subarray(0, 4096);
   const share = (test: (byte: number) => boolean): number => sample.filter(test).length / sample.length;
   return (
@@ -66,11 +66,11 @@ const textOfHead = (head: Uint8Array): string =>
 const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl|word|ppt)\/)/;
 
 /** By its first files. Behind the mark of each stand flags (2), how it is packed (4) and its name (26). */
-function kindOfArchive(head: Uint8Array): FileKind {
+function kindOfArchive(head: Uint8Array): DetectedFormat {
   const entries = new TextDecoder('windows-1252').decode(head).split('PK\u0003\u0004').slice(1);
   if (entries.some((entry) => (entry.charCodeAt(2) & 1) === 1))
     throw new RecordsError('format-unknown', { is: 'an archive with a password: unpack it first' });
-  if (entries[0] !== undefined && !PACKINGS.includes(entries[0].charCodeAt(4)))
+  if (entries[0] !== undefined && !ZIP_COMPRESSION_METHODS.includes(entries[0].charCodeAt(4)))
     throw new RecordsError('format-unknown', { is: NO_ARCHIVE });
   const names = entries.map((entry) => entry.slice(26, 200));
   const [first = ''] = names;
@@ -85,7 +85,7 @@ function kindOfArchive(head: Uint8Array): FileKind {
   return 'zip';
 }
 
-function kindOfXml(text: string): FileKind {
+function kindOfXml(text: string): DetectedFormat {
   const body = text
     .replaceAll(/<\?[^]*?\?>|<!--[^]*?-->/g, '')
     .replace(/<!DOCTYPE[^[>]*(?:\[[^]*?\]\s*)?>/i, '');
@@ -98,7 +98,7 @@ function kindOfXml(text: string): FileKind {
   });
 }
 
-function kindOfJson(text: string, isWhole: boolean, name: string): FileKind {
+function kindOfJson(text: string, isWhole: boolean, name: string): DetectedFormat {
   // Every resource says what it is; readings of apps are lists of something else.
   if (!text.includes('"resourceType"') && /^(?:\[|\{\s*"[^"]*"\s*:\s*\[)\s*\{/.test(text)) return 'json';
   const end = text.indexOf('\n');
@@ -118,7 +118,7 @@ function kindOfJson(text: string, isWhole: boolean, name: string): FileKind {
  * What a file is, by its content; its name decides where the content leaves it open.
  * @throws RecordsError `format-unknown`; the fact `is` names what it is instead
  */
-export function kindOf(head: Uint8Array, isWhole: boolean, name: string): FileKind {
+export function detectFormat(head: Uint8Array, isWhole: boolean, name: string): DetectedFormat {
   if (head[0] === 0x1f && head[1] === 0x8b) return 'gzip';
   const start = String.fromCodePoint(...head.subarray(0, 16));
   if (start.startsWith('PK\u0003\u0004')) return kindOfArchive(head);
@@ -133,5 +133,5 @@ export function kindOf(head: Uint8Array, isWhole: boolean, name: string): FileKi
   if (!isText(head)) throw new RecordsError('format-unknown', { is: 'no text file' });
   if (text.startsWith('<')) return kindOfXml(text);
   if (/^[[{]/.test(text)) return kindOfJson(text, isWhole, name);
-  return isEcg(text) ? 'ecg' : 'csv';
+  return isAppleEcg(text) ? 'ecg' : 'csv';
 }

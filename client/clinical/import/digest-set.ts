@@ -23,7 +23,7 @@ function placeOf(words: Uint32Array, high: number, low: number): number {
  * come twice, and a Set of texts would take ten times as much. It grows shard by shard, so that growing never holds
  * two copies of the whole.
  */
-export class SeenTable {
+export class DigestSet {
   readonly #shards: Shard[] = Array.from({ length: SHARDS }, () => ({
     words: new Uint32Array(CAPACITY_FIRST * 2),
     count: 0,
@@ -73,7 +73,7 @@ function grow(shard: Shard): void {
  * twice by chance or by habit; it is no defence against somebody who makes up collisions, and need not be: the file
  * is the importing person's own.
  */
-export function digestOf(value: string | Uint8Array): readonly [number, number] {
+export function digest64(value: string | Uint8Array): readonly [number, number] {
   let a = 0xdeadbeef ^ value.length;
   let b = 0x41c6ce57 ^ value.length;
   for (let i = 0; i < value.length; i += 1) {

@@ -1,7 +1,7 @@
 import { at, objectsOf, textOf } from '../resource.ts';
 import type { JsonObject, Resource } from '../resource.ts';
 import type { ImportItem } from './import-item.ts';
-import { standingsAmong } from './patient-match.ts';
+import { matchPatients } from './patient-match.ts';
 
 type ImportRecord = Extract<ImportItem, { kind: 'record' }>;
 
@@ -63,7 +63,7 @@ function placeOf(reference: string): { type: string; id?: string } {
   return { type, ...(id === undefined ? {} : { id }) };
 }
 
-export const personOf = (resource: Resource): string | undefined => subjectOf(resource)?.id;
+export const subjectPatientId = (resource: Resource): string | undefined => subjectOf(resource)?.id;
 
 function nameOf(patient: JsonObject): string | undefined {
   const [name] = objectsOf(patient['name']);
@@ -122,7 +122,7 @@ export class FilePeople {
    */
   list(known: readonly JsonObject[] = [], own?: string): FilePerson[] {
     const all = [...this.#people].filter(([id]) => id !== own && !this.#ids.has(id));
-    const standings = standingsAmong(
+    const standings = matchPatients(
       all.map(([, { patient }]) => patient),
       known,
     );
@@ -146,13 +146,13 @@ export class FilePeople {
 }
 
 /** Whose records are taken: of those whom somebody named, by id or name; else of those who need no word. */
-export const takenAmong = (people: readonly FilePerson[], named?: readonly string[]): FilePerson[] =>
+export const selectPeople = (people: readonly FilePerson[], named?: readonly string[]): FilePerson[] =>
   people.filter((person) =>
     named === undefined
       ? person.isTaken
-      : [...idsOf([person]), person.name ?? person.id].some((one) => named.includes(one)),
+      : [...filePersonIds([person]), person.name ?? person.id].some((one) => named.includes(one)),
   );
 
 /** Every id by which a file names these people, for `ImportAnswers.people`. */
-export const idsOf = (people: readonly FilePerson[]): string[] =>
+export const filePersonIds = (people: readonly FilePerson[]): string[] =>
   people.flatMap(({ id, otherIds = [] }) => [id, ...otherIds]);

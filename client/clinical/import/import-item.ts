@@ -1,5 +1,5 @@
 import type { Resource } from '../resource.ts';
-import type { DaysSince } from './table/serial-date.ts';
+import type { SpreadsheetEpoch } from './table/serial-date.ts';
 import type { DateOrder } from './table/parse-time.ts';
 
 /** Why one item of a file was not taken; the rest of the file goes on. */
@@ -99,7 +99,7 @@ export type ImportItem =
       readonly kind: 'reject';
       readonly line: number;
       readonly code: RejectCode;
-      readonly about?: RejectFacts;
+      readonly about?: RejectDetails;
       /** Of `deleted`: what an earlier import may have stored. */
       readonly withdraws?: Resource;
       readonly part?: string;
@@ -108,7 +108,7 @@ export type ImportItem =
     };
 
 /** What a reason is about, for the person whose file it is; never for a log. */
-export interface RejectFacts {
+export interface RejectDetails {
   /** Heading of the column, or type of the measure, as the file has it. */
   readonly column?: string;
   /** As the file has it. */
@@ -127,7 +127,7 @@ export interface ImportAnswers {
   readonly units?: readonly { readonly measure?: string; readonly unit: string }[];
   readonly dateOrder?: DateOrder;
   /** Of dates that a spreadsheet left as numbers. */
-  readonly daysSince?: DaysSince;
+  readonly daysSince?: SpreadsheetEpoch;
   /** What a column holds, by its heading. */
   readonly columns?: Readonly<Record<string, string>>;
   /** Patients of the file whose records are wanted, by their ids there; all when left out. */
@@ -143,7 +143,7 @@ export interface ImportOptions {
 export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** What an importer has found, before duplicates are sorted out. */
-export type Found =
+export type ParsedItem =
   | {
       readonly kind: 'record';
       readonly line: number;
@@ -158,7 +158,7 @@ export type Found =
       readonly kind: 'reject';
       readonly line: number;
       readonly code: RejectCode;
-      readonly about?: RejectFacts;
+      readonly about?: RejectDetails;
       /** Of `deleted`: what an earlier import may have stored. */
       readonly withdraws?: Resource;
       readonly part?: string;

@@ -1,8 +1,8 @@
 import { encodeResource } from '../fhir/encode-resource.ts';
 import type { Authored } from '../fhir/encode-resource.ts';
 import { RecordsError } from '../records-error.ts';
-import type { Found, RejectFacts } from './import-item.ts';
-import { digestOf } from './digest-set.ts';
+import type { ParsedItem, RejectDetails } from './import-item.ts';
+import { digest64 } from './digest-set.ts';
 
 const hex = (word: number): string => word.toString(16).padStart(8, '0');
 
@@ -10,13 +10,13 @@ const hex = (word: number): string => word.toString(16).padStart(8, '0');
  * A reading as an Observation of ours, or the reason why it is none: the import goes on. Its id comes out of `key`,
  * so that the same reading has the same id whenever it is imported.
  */
-export function foundReading(
+export function observationItem(
   line: number,
   key: string,
   make: (id: string) => Authored<'Observation'>,
-  about: RejectFacts = {},
-): Found {
-  const [high, low] = digestOf(key);
+  about: RejectDetails = {},
+): ParsedItem {
+  const [high, low] = digest64(key);
   try {
     const resource = make(`r-${hex(high)}${hex(low)}`);
     return { kind: 'record', line, bytes: encodeResource(resource), resource, key };

@@ -1,13 +1,13 @@
 import { RecordsError } from '../records-error.ts';
-import { kindOf } from './detect-format.ts';
-import { foundIn } from './parse-file.ts';
-import type { OpenOptions } from './parse-file.ts';
-import type { ByteSource, Found, ImportFormat, ImportItem } from './import-item.ts';
+import { detectFormat } from './detect-format.ts';
+import { parseFile } from './parse-file.ts';
+import type { OpenRecordsOptions } from './parse-file.ts';
+import type { ByteSource, ParsedItem, ImportFormat, ImportItem } from './import-item.ts';
 import { peek } from './streams/peek.ts';
 import { at, objectsOf } from '../resource.ts';
-import { personOf } from './file-people.ts';
-import { sortOut } from './deduplicate.ts';
-import type { Reading } from './deduplicate.ts';
+import { subjectPatientId } from './file-people.ts';
+import { deduplicate } from './deduplicate.ts';
+import type { ByteCounter } from './deduplicate.ts';
 
 /** What a file is, and what is in it. */
 export interface OpenedFile {
@@ -28,13 +28,13 @@ const BUFFERED_BYTES_MAX = 1024 * 1024 * 1024;
  */
 export async function openRecords(
   source: ByteSource | (() => ByteSource),
-  options: OpenOptions,
+  options: OpenRecordsOptions,
 ): Promise<OpenedFile> {
-  const reading: Reading = { bytesRead: 0 };
+  const reading: ByteCounter = { bytesRead: 0 };
   let reopen = typeof source === 'function' ? source : undefined;
   let file = await peek(typeof source === 'function' ? source() : source);
   let { name } = options;
-  let kind = kindOf(file.head, file.isWhole, name);
+  let kind = detectFormat(file.head, file.isWhole, name);
   if (kind === 'gzip') {
     const { gunzip } = await import('./archive/gzip.ts');
     const open = await rereadable(file.source, reopen, options.signal);
@@ -42,17 +42,17 @@ export async function openRecords(
     reopen = () => gunzip(open());
     name = name.replace(/\.gz(?:ip)?$/i, '');
     file = await peek(reopen());
-    kind = kindOf(file.head, file.isWhole, name);
+    kind = detectFormat(file.head, file.isWhole, name);
     if (kind === 'gzip') throw new RecordsError('format-unknown', { is: 'packed twice' });
   }
   const format = kind === 'zip' ? kind : (options.format ?? kind);
   const named = { ...options, name };
-  let found: AsyncIterable<Found>;
+  let found: AsyncIterable<ParsedItem>;
   if (format === 'zip') {
     const { openArchive } = await import('./archive/open-archive.ts');
     found = await openArchive(await rereadable(file.source, reopen, options.signal), named, reading);
-  } else found = foundIn(format, file, named, reading);
-  return { format, items: sortOut(format, onlyAbout(found, options), reading, options) };
+  } else found = parseFile(format, file, named, reading);
+  return { format, items: deduplicate(format, filterByPeople(found, options), reading, options) };
 }
 
 /** A function that reads a file from its beginning: first from the stream that is open, then by `reopen`. */
@@ -82,14 +82,14 @@ async function chunksOf(source: ByteSource): Promise<Uint8Array[]> {
   return chunks;
 }
 
-async function* onlyAbout(
-  found: AsyncIterable<Found>,
-  { people, subject }: OpenOptions,
-): AsyncGenerator<Found> {
+async function* filterByPeople(
+  found: AsyncIterable<ParsedItem>,
+  { people, subject }: OpenRecordsOptions,
+): AsyncGenerator<ParsedItem> {
   /** Files that belong to a document of somebody else. */
   const files = new Set<unknown>();
   for await (const one of found) {
-    const about = people && one.kind === 'record' ? personOf(one.resource) : undefined;
+    const about = people && one.kind === 'record' ? subjectPatientId(one.resource) : undefined;
     // What an import writes itself is about whoever imports: its reader has sorted out whose it is.
     const isOwn = about === undefined || about === subject.replace(/^.*\//, '');
     const isFile =

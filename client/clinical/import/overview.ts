@@ -1,18 +1,18 @@
 import { RecordsError } from '../records-error.ts';
 import type { RecordsErrorCode } from '../records-error.ts';
-import type { ImportFormat, ImportItem, RejectCode, RejectFacts } from './import-item.ts';
+import type { ImportFormat, ImportItem, RejectCode, RejectDetails } from './import-item.ts';
 import type { OpenedFile } from './open-records.ts';
 import { FilePeople } from './file-people.ts';
 import type { FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
-import { storedViewOf } from './record-preview.ts';
+import { previewResource } from './record-preview.ts';
 
 /** Kinds of things that are listed by name; the rest is counted together. */
 const KINDS_MAX = 200;
 const LEFT_OUT_MAX = 200;
 
 /** All records of one kind in a file. */
-export interface KindView {
+export interface ImportKindSummary {
   readonly what: string;
   readonly unit?: string;
   readonly count: number;
@@ -21,10 +21,10 @@ export interface KindView {
   readonly last?: string;
 }
 
-export interface LeftOut {
+export interface SkippedImportItem {
   readonly line: number;
   readonly code: RejectCode;
-  readonly about?: RejectFacts;
+  readonly about?: RejectDetails;
   readonly part?: string;
 }
 
@@ -33,17 +33,17 @@ export interface ImportOverview {
   readonly format: ImportFormat;
   readonly records: number;
   readonly duplicates: number;
-  readonly kinds: readonly KindView[];
+  readonly kinds: readonly ImportKindSummary[];
   /** Of records that name their patient; empty for what a device or an app writes, which is about its owner. */
   readonly people: readonly FilePerson[];
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly SkippedImportItem[];
   /** Values and records, where `leftOut` lists reasons. */
   readonly leftOutCount: number;
   /** What ended the reading before the end of the file; what is counted here came before it. */
   readonly failure?: { readonly code: RecordsErrorCode; readonly line?: number };
 }
 
-const leftOutOf = (item: Extract<ImportItem, { kind: 'reject' }>): LeftOut => ({
+const leftOutOf = (item: Extract<ImportItem, { kind: 'reject' }>): SkippedImportItem => ({
   line: item.line,
   code: item.code,
   ...(item.about === undefined ? {} : { about: item.about }),
@@ -51,13 +51,13 @@ const leftOutOf = (item: Extract<ImportItem, { kind: 'reject' }>): LeftOut => ({
 });
 
 /** Adds up what a file holds, item by item. */
-export class OverviewCount {
+export class ImportOverviewBuilder {
   readonly people = new FilePeople();
   readonly #kinds = new Map<
     string,
     { what: string; unit?: string; count: number; first?: string; last?: string }
   >();
-  readonly #leftOut: LeftOut[] = [];
+  readonly #leftOut: SkippedImportItem[] = [];
   readonly #subject: string;
   #records = 0;
   #duplicates = 0;
@@ -76,7 +76,7 @@ export class OverviewCount {
     } else {
       this.#records += 1;
       this.people.add(item);
-      const { what, unit, time, type } = storedViewOf(item.resource);
+      const { what, unit, time, type } = previewResource(item.resource);
       const name = unit === undefined ? type : what;
       const key = `${name}|${unit ?? ''}`;
       const kind = this.#kinds.get(key) ?? { what: name, ...(unit === undefined ? {} : { unit }), count: 0 };
@@ -102,7 +102,10 @@ export class OverviewCount {
 }
 
 /** What ended the reading of a file, and where. */
-export function failureOf({ code, facts: { line } }: RecordsError): NonNullable<ImportOverview['failure']> {
+export function importFailure({
+  code,
+  facts: { line },
+}: RecordsError): NonNullable<ImportOverview['failure']> {
   return { code, ...(typeof line === 'number' ? { line } : {}) };
 }
 
@@ -111,7 +114,7 @@ export function failureOf({ code, facts: { line } }: RecordsError): NonNullable<
  * @param subject FHIR reference of whoever imports it
  * @param knownOf asked when the file names people: Patients that say whose record it goes into
  */
-export async function overviewOf(
+export async function buildImportOverview(
   { format, items }: OpenedFile,
   subject: string,
   {
@@ -122,7 +125,7 @@ export async function overviewOf(
     readonly knownOf?: () => Promise<readonly JsonObject[]>;
   } = {},
 ): Promise<ImportOverview> {
-  const count = new OverviewCount(subject);
+  const count = new ImportOverviewBuilder(subject);
   let failure: ImportOverview['failure'];
   try {
     for await (const item of items) {
@@ -131,7 +134,7 @@ export async function overviewOf(
     }
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
-    failure = failureOf(error);
+    failure = importFailure(error);
   }
   const { people } = count.view(format);
   const view = count.view(format, people.length === 0 ? [] : await knownOf());

@@ -17,7 +17,7 @@ function isPatient(person: JsonObject, known: readonly JsonObject[]): boolean | 
 }
 
 /** Of one person in a file: whether she is the patient, and whether her records are taken without being asked for. */
-export interface Standing {
+export interface PatientMatch {
   readonly isPatient: boolean | undefined;
   readonly isTaken: boolean;
 }
@@ -27,7 +27,7 @@ export interface Standing {
  * person whom a file is about; of several at most one can be she. Anybody else's need a word, at the command line
  * `--about`, on the page a tick.
  */
-export function standingsAmong(people: readonly JsonObject[], known: readonly JsonObject[]): Standing[] {
+export function matchPatients(people: readonly JsonObject[], known: readonly JsonObject[]): PatientMatch[] {
   const found = people.map((person) => isPatient(person, known));
   const [first] = people;
   const isOne =

@@ -1,11 +1,11 @@
 import { categoryOf } from '../category.ts';
 import { clinicalMonthOf } from '../clinical-month.ts';
-import { ENGLISH, lineOf, readingOf } from '../display/index.ts';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, displayResource } from '../display/index.ts';
 import { at, isObject, numberOf, objectsOf, textOf } from '../resource.ts';
 import type { Resource } from '../resource.ts';
 
 /** What a person reads of a record before it is stored: plain data, in English. */
-export interface StoredView {
+export interface ResourcePreview {
   /** `Heart rate`, `Blood pressure`, `Latex`. */
   readonly what: string;
   /** A number, `121/79` for a pressure, words for others; left out where there is none. */
@@ -19,13 +19,13 @@ export interface StoredView {
   readonly month: string;
 }
 
-export function storedViewOf(resource: Resource): StoredView {
+export function previewResource(resource: Resource): ResourcePreview {
   const { resourceType: type } = resource;
-  const reading = readingOf(resource);
-  const value = lineOf(reading.value, ENGLISH);
+  const reading = displayResource(resource);
+  const value = renderPhraseInline(reading.value, ENGLISH_DISPLAY_MESSAGES);
   const time = textOf(resource['effectiveDateTime']) ?? reading.time?.start ?? reading.time?.end ?? undefined;
   return {
-    what: lineOf(reading.statement, ENGLISH),
+    what: renderPhraseInline(reading.statement, ENGLISH_DISPLAY_MESSAGES),
     ...(measuredOf(resource) ?? (value === '' ? {} : { value })),
     ...(time === undefined ? {} : { time }),
     type,
@@ -35,7 +35,7 @@ export function storedViewOf(resource: Resource): StoredView {
 }
 
 /** Value and unit of an Observation with one quantity, or with both pressures. */
-function measuredOf(resource: Resource): Pick<StoredView, 'value' | 'unit'> | undefined {
+function measuredOf(resource: Resource): Pick<ResourcePreview, 'value' | 'unit'> | undefined {
   const quantityOf = (part: unknown) => {
     const quantity = at(part, 'valueQuantity');
     const value = numberOf(at(quantity, 'value'));

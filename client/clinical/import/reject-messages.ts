@@ -1,4 +1,4 @@
-import type { RejectCode, RejectFacts } from './import-item.ts';
+import type { RejectCode, RejectDetails } from './import-item.ts';
 
 /** Units as people call them, where UCUM has a name of its own. */
 const UNIT_NAMES: Readonly<Record<string, string>> = {
@@ -11,7 +11,7 @@ export const unitName = (ucum: string): string => UNIT_NAMES[ucum] ?? ucum;
 
 /**
  * What is wrong with a line or a column, as the command and the page say it, behind the place. Braces are filled from
- * `RejectFacts`.
+ * `RejectDetails`.
  */
 export const REJECT_TEXTS = {
   'not-json': 'is not JSON in UTF-8, or breaks off',
@@ -46,7 +46,7 @@ export const REJECT_TEXTS = {
 } as const satisfies Record<RejectCode, string>;
 
 /** The reason with its facts, in English. */
-export function rejectText(code: RejectCode, { unit = '', choices = [] }: RejectFacts = {}): string {
+export function rejectText(code: RejectCode, { unit = '', choices = [] }: RejectDetails = {}): string {
   return REJECT_TEXTS[code].replace('{unit}', unitName(unit)).replace(
     '{choices}',
     choices

@@ -1,15 +1,15 @@
-import { isStruck } from '../display/record-context.ts';
+import { isEnteredInError } from '../display/record-context.ts';
 import { at, isObject, objectsOf, textOf } from '../resource.ts';
 import type { JsonObject, Resource } from '../resource.ts';
-import { identityOf } from './fhir/bundle-entries.ts';
+import { bundleEntryKey } from './fhir/bundle-entries.ts';
 import type { ImportItem } from './import-item.ts';
 
 /** What a source took back: the type and id of a resource, with its last state as far as the file has one. */
-export type Withdrawn = Resource;
+export type RetractedResource = Resource;
 
 /** What an entry deletes; its id is all that a deletion has to say. */
-export function deletedBy(entry: JsonObject): Withdrawn | undefined {
-  const [resourceType, id] = identityOf(entry)?.split('/') ?? [];
+export function deletedResource(entry: JsonObject): RetractedResource | undefined {
+  const [resourceType, id] = bundleEntryKey(entry)?.split('/') ?? [];
   if (resourceType === undefined || id === undefined) return undefined;
   const lastUpdated = textOf(at(entry, 'response', 'lastModified'));
   return { resourceType, id, meta: lastUpdated === undefined ? {} : { lastUpdated } };
@@ -25,15 +25,15 @@ const updatedOf = (resource: Resource): number =>
  * Whether a stored resource is one that was taken back: by type and id, and by subject where both name one, since two
  * hospitals may both have an Observation/1. What was written after the withdrawal stays.
  */
-export function isWithdrawnBy(stored: Resource, withdrawn: Withdrawn): boolean {
+export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): boolean {
   if (stored.resourceType !== withdrawn.resourceType || stored['id'] !== withdrawn['id']) return false;
   const [subject, other] = [subjectOf(stored), subjectOf(withdrawn)];
   const isSame = subject === undefined || other === undefined || subject === other;
-  return isSame && !isStruck(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
+  return isSame && !isEnteredInError(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
 }
 
 /** Types that say otherwise than by `status` that they were entered in error. */
-const STRUCK: Readonly<Record<string, JsonObject>> = {
+const ENTERED_IN_ERROR_MEMBERS: Readonly<Record<string, JsonObject>> = {
   AllergyIntolerance: inError('allergyintolerance-verification'),
   Condition: inError('condition-ver-status'),
   Goal: { lifecycleStatus: 'entered-in-error' },
@@ -45,8 +45,10 @@ function inError(system: string): JsonObject {
 }
 
 /** The stored resource as it holds from now on: everybody who finds it still reads what was taken back. */
-export function struckCopyOf(stored: Resource, { meta }: Withdrawn): Resource {
-  const struck = Object.hasOwn(STRUCK, stored.resourceType) ? STRUCK[stored.resourceType] : undefined;
+export function enteredInErrorCopy(stored: Resource, { meta }: RetractedResource): Resource {
+  const struck = Object.hasOwn(ENTERED_IN_ERROR_MEMBERS, stored.resourceType)
+    ? ENTERED_IN_ERROR_MEMBERS[stored.resourceType]
+    : undefined;
   // FHIR R4, ait-2 and con-5: what was entered in error has no clinical status.
   const { clinicalStatus: _, ...kept } = stored;
   return {
@@ -57,9 +59,11 @@ export function struckCopyOf(stored: Resource, { meta }: Withdrawn): Resource {
 }
 
 /** What an item of an import takes back. */
-export function withdrawnIn(item: ImportItem): Withdrawn | undefined {
+export function retractionIn(item: ImportItem): RetractedResource | undefined {
   if (item.kind === 'reject') return item.withdraws;
-  return item.kind === 'record' && textOf(item.resource['id']) !== undefined && isStruck(item.resource)
+  return item.kind === 'record' &&
+    textOf(item.resource['id']) !== undefined &&
+    isEnteredInError(item.resource)
     ? item.resource
     : undefined;
 }

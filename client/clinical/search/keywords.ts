@@ -1,7 +1,7 @@
 import { normaliseKeyword } from '#crypto';
-import { bucketsOf } from './numeric-buckets.ts';
-import { readingOf, recordContextOf } from '../display/index.ts';
-import type { Phrase, Reading } from '../display/index.ts';
+import { numericBucketKeywords } from './numeric-buckets.ts';
+import { displayResource, createRecordContext } from '../display/index.ts';
+import type { Phrase, ResourceDisplay } from '../display/index.ts';
 import { isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 import type { JsonObject } from '../resource.ts';
@@ -128,7 +128,7 @@ const ownWords = (phrase: Phrase): string[] =>
   typeof phrase === 'string' ? [phrase] : 'length' in phrase ? phrase.flatMap(ownWords) : [];
 
 /** `flag:abnormal` is on everything that is outside the usual; the others say how. */
-const flagKeywords = ({ flags }: Reading): string[] =>
+const flagKeywords = ({ flags }: ResourceDisplay): string[] =>
   flags.length === 0 ? [] : [...new Set(['abnormal', ...flags])].map((flag) => `flag:${flag}`);
 
 /**
@@ -142,7 +142,10 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
   if (isObject(resource)) collect(resource, '', 0, found);
   const type = resourceTypeOf(resource);
   const people = context.patient === undefined ? [] : [context.patient];
-  const reading = readingOf(resource, recordContextOf([...people, resource], { nowMs: Date.now() }));
+  const reading = displayResource(
+    resource,
+    createRecordContext([...people, resource], { nowMs: Date.now() }),
+  );
   // What it is called, also where a reference or a contained resource has the name. People are not searched by theirs.
   const isNamed = reading.kind !== 'person' && reading.kind !== 'other';
   const texts = [...(isNamed ? ownWords(reading.statement) : []), ...found.texts].flatMap(wordsOf);
@@ -160,6 +163,6 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
   const room = max - named.length - Math.min(texts.length, WORDS_BESIDE_SAMPLES);
   // A value that is void, of somebody else or not understood is no value of hers.
   const isHers = reading.standing !== 'void' && reading.about === null && reading.isSafe;
-  const buckets = type === 'Observation' && isHers ? bucketsOf(resource, room) : [];
+  const buckets = type === 'Observation' && isHers ? numericBucketKeywords(resource, room) : [];
   return [...new Set([...named, ...buckets, ...texts].flatMap(normalised))].slice(0, max);
 }

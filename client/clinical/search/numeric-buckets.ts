@@ -100,7 +100,10 @@ function bucketsOfSamples({ sign, values }: { sign: VitalSign; values: number[] 
  * The buckets of an Observation's value and of its components' values, in every level: ten keywords a value. Of rows of
  * samples as many as fit into `samplesMax` keywords, shared by the components that have one.
  */
-export function bucketsOf(observation: unknown, samplesMax: number = SAMPLE_KEYWORDS_MAX): string[] {
+export function numericBucketKeywords(
+  observation: unknown,
+  samplesMax: number = SAMPLE_KEYWORDS_MAX,
+): string[] {
   const parts = partsOf(observation);
   const rows = parts.flatMap((part) => sampledOf(part) ?? []);
   const share = Math.floor(Math.min(samplesMax, SAMPLE_KEYWORDS_MAX) / Math.max(1, rows.length));

@@ -29,7 +29,7 @@ const dateOf = (year: string, ...rest: (string | undefined)[]): string =>
 const monthOf = (name: string): number => MONTHS.findIndex((names) => names.includes(name.toLowerCase())) + 1;
 
 /** A day that was typed alone and without its year is the last such day. */
-export function withYear(query: string, today: Date): string {
+export function completeQueryYear(query: string, today: Date): string {
   const [, day, name = ''] = WITHOUT_YEAR.exec(query) ?? [];
   const month = monthOf(name);
   if (month === 0) return query;
@@ -38,7 +38,7 @@ export function withYear(query: string, today: Date): string {
 }
 
 /** What a person typed, cut at white space; a date is one part, as FHIR writes it. */
-export const partsOf = (query: string): string[] =>
+export const splitQuery = (query: string): string[] =>
   query
     .replaceAll(DOTTED, (_, day: string, month: string, year: string) => dateOf(year, month, day))
     .replaceAll(SLASHED, (whole, one: string, other: string, year: string) => {
@@ -53,7 +53,7 @@ export const partsOf = (query: string): string[] =>
     .split(/\s+/u);
 
 /** A month or a day. */
-export const isDate = (part: string): boolean => DATE.test(part);
+export const isQueryDate = (part: string): boolean => DATE.test(part);
 
 /** The months of a year that was typed alone: beside words, 2000 may be a dose. Undefined for any other query. */
 export const monthsOfYear = (query: string): string[] | undefined =>

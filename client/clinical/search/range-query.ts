@@ -1,6 +1,6 @@
 import { clinicalDateOf } from '../clinical-month.ts';
 import { isInRange, rangeKeywordsOf } from './numeric-buckets.ts';
-import { isDate, partsOf } from './query-dates.ts';
+import { isQueryDate, splitQuery } from './query-dates.ts';
 import { measuredSignOf } from '../vitals/units.ts';
 
 /** Why a text that was meant as a range is none. */
@@ -10,7 +10,7 @@ export type RangeFault = 'range-form' | 'range-code' | 'range-number' | 'range-r
  * Begins like a range: a code and an operator, an operator alone or before a number, or two numbers with dots between.
  * `<name>` is a word in angle brackets.
  */
-const MEANT =
+const LOOKS_LIKE_RANGE =
   /^(?:(?:loinc:|http:\/\/loinc\.org\|)?\d{1,7}-\d\s*(?:[<>=]|\.\.)|[<>=]{1,2}(?:$|-?\d)|-?\d+(?:\.\d+)?\.\.-?\d)/i;
 const PARTS = /^(?:loinc:|http:\/\/loinc\.org\|)?(\d{1,7}-\d)(>=|<=|>|<|=)(.*)$/i;
 const NUMBER = /^-?\d{1,6}(?:\.\d{1,4})?$/;
@@ -20,8 +20,8 @@ const NUMBER = /^-?\d{1,6}(?:\.\d{1,4})?$/;
  * for as words and find nothing; undefined when all is well. White space ends a part: `8867-4 >= 100` is three.
  */
 export function rangeFaultOf(query: string): RangeFault | undefined {
-  for (const part of partsOf(query)) {
-    if (!MEANT.test(part) || rangeKeywordsOf(part)) continue;
+  for (const part of splitQuery(query)) {
+    if (!LOOKS_LIKE_RANGE.test(part) || rangeKeywordsOf(part)) continue;
     const [, code = '', operator = '', bounds = ''] = PARTS.exec(part) ?? [];
     if (operator === '') return 'range-form';
     if (!measuredSignOf(code)) return 'range-code';
@@ -40,9 +40,9 @@ export function rangeFaultOf(query: string): RangeFault | undefined {
 export function isInRangesOf(query: string | readonly string[], resource: unknown): boolean {
   return [query]
     .flat()
-    .flatMap(partsOf)
+    .flatMap(splitQuery)
     .every((part) =>
-      isDate(part)
+      isQueryDate(part)
         ? clinicalDateOf(resource).startsWith(part)
         : rangeKeywordsOf(part) === undefined || isInRange(part, resource),
     );

@@ -1,6 +1,6 @@
-import { kindsMeant } from './synonyms.ts';
+import { synonymKeywords } from './synonyms.ts';
 import { rangeKeywordsOf } from './numeric-buckets.ts';
-import { isDate, monthsOfYear, partsOf } from './query-dates.ts';
+import { isQueryDate, monthsOfYear, splitQuery } from './query-dates.ts';
 import { searchKeywordsOf } from './tokenizer.ts';
 
 /**
@@ -11,17 +11,17 @@ import { searchKeywordsOf } from './tokenizer.ts';
 export function searchTermsOf(query: string): string[][] {
   const months = monthsOfYear(query);
   if (months !== undefined) return [months.map((month) => `month:${month}`)];
-  return partsOf(query).flatMap((part) => {
-    if (isDate(part)) return [[`month:${part.slice(0, 7)}`]];
+  return splitQuery(query).flatMap((part) => {
+    if (isQueryDate(part)) return [[`month:${part.slice(0, 7)}`]];
     const range = rangeKeywordsOf(part);
-    return range ? [range] : searchKeywordsOf(part).map((keyword) => [keyword, ...kindsMeant(keyword)]);
+    return range ? [range] : searchKeywordsOf(part).map((keyword) => [keyword, ...synonymKeywords(keyword)]);
   });
 }
 
 /** The words of a query, which may be mistyped, apart from its dates, ranges and codes. */
-export function plainWordsOf(query: string): { words: string[]; others: string[] } {
-  const parts = partsOf(query).flatMap((part) =>
-    isDate(part) || rangeKeywordsOf(part) ? [part] : searchKeywordsOf(part),
+export function splitQueryWords(query: string): { words: string[]; others: string[] } {
+  const parts = splitQuery(query).flatMap((part) =>
+    isQueryDate(part) || rangeKeywordsOf(part) ? [part] : searchKeywordsOf(part),
   );
   const isWord = (part: string): boolean => !/[-:|*]/.test(part);
   return { words: [...new Set(parts.filter(isWord))], others: parts.filter((part) => !isWord(part)) };

@@ -9,7 +9,7 @@ const SIMILAR_MAX = 16;
 const LETTERS_MIN = 4;
 
 /** The words by which a resource is found, or the note whose text it is. */
-export function searchedWordsIn(resource: unknown): string[] {
+export function searchableWords(resource: unknown): string[] {
   if (!isObject(resource)) return [];
   const keywords = keywordsOf(resource, { category: '', month: '' });
   return [...keywords.filter((one) => /^[\p{L}\p{M}\p{N}]+$/u.test(one)), ...wordsOf(proseOf(resource))];
@@ -31,21 +31,21 @@ function proseOf(resource: JsonObject): string {
  * have it within; without any, those that begin one slip away. Never two: `hypotension` is not `hypertension`.
  */
 export function similarWords(typed: string, known: Iterable<string>): string[] {
-  const part = bare(typed);
+  const part = stripAccents(typed);
   const isLong = part.length >= LETTERS_MIN;
-  const all = [...known].map((word) => ({ word, text: bare(word) }));
+  const all = [...known].map((word) => ({ word, text: stripAccents(word) }));
   const within = all.filter(({ text }) => (isLong ? text.includes(part) : text.startsWith(part)));
-  const found = within.length > 0 || !isLong ? within : all.filter(({ text }) => isSlipOf(part, text));
+  const found = within.length > 0 || !isLong ? within : all.filter(({ text }) => isTypoOf(part, text));
   return found
     .map(({ word }) => word)
     .toSorted((a, b) => a.length - b.length || a.localeCompare(b))
     .slice(0, SIMILAR_MAX);
 }
 
-const bare = (word: string): string => word.normalize('NFD').replaceAll(/\p{M}/gu, '');
+const stripAccents = (word: string): string => word.normalize('NFD').replaceAll(/\p{M}/gu, '');
 
 /** Whether the word begins so, but for one letter that is wrong, too much, left out, or swapped with the next. */
-function isSlipOf(part: string, word: string): boolean {
+function isTypoOf(part: string, word: string): boolean {
   let i = 0;
   while (i < part.length && part[i] === word[i]) i++;
   const isSwapped = part[i] === word[i + 1] && part[i + 1] === word[i];

@@ -56,4 +56,5 @@ const KINDS = Map.groupBy(
 );
 
 /** Keywords of the kinds, flags and measures that a word means; empty for most words. */
-export const kindsMeant = (word: string): string[] => (KINDS.get(word) ?? []).map(({ keyword }) => keyword);
+export const synonymKeywords = (word: string): string[] =>
+  (KINDS.get(word) ?? []).map(({ keyword }) => keyword);

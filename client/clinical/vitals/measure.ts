@@ -30,7 +30,7 @@ export interface MeasureContext {
   readonly performer?: string;
 }
 
-export interface Reading {
+export interface MeasuredValue {
   readonly value: number;
   /** UCUM code or a common spelling of it; the sign's own unit when left out. */
   readonly unit?: string | undefined;
@@ -69,7 +69,7 @@ const CATEGORIES = {
   procedure: categoryConcept('procedure', 'Procedure'),
 };
 
-function frameOf(context: MeasureContext, category: keyof typeof CATEGORIES) {
+function baseObservation(context: MeasureContext, category: keyof typeof CATEGORIES) {
   return {
     resourceType: 'Observation' as const,
     ...(context.id === undefined ? {} : { id: context.id }),
@@ -83,7 +83,7 @@ function frameOf(context: MeasureContext, category: keyof typeof CATEGORIES) {
 }
 
 /** The reading in the sign's own unit. @throws RecordsError `unit-unknown`, `implausible`. */
-export function quantityOf(sign: VitalSign, { value, unit }: Reading) {
+export function toSignQuantity(sign: VitalSign, { value, unit }: MeasuredValue) {
   const converted = convertUnit(value, unit === undefined ? sign.ucum : ucumOf(unit), sign.ucum);
   if (converted === undefined) throw new RecordsError('unit-unknown');
   const [low, high] = sign.plausible;
@@ -95,25 +95,25 @@ export function quantityOf(sign: VitalSign, { value, unit }: Reading) {
  * One reading of one sign, in its own unit whatever unit it came in.
  * @throws RecordsError `unit-unknown`, `implausible`.
  */
-export function measure(sign: VitalSign, reading: Reading, context: MeasureContext): Observation {
+export function measure(sign: VitalSign, reading: MeasuredValue, context: MeasureContext): Observation {
   const category = sign === GLUCOSE ? 'laboratory' : sign === STEPS ? 'activity' : 'vital-signs';
   return {
-    ...frameOf(context, category),
+    ...baseObservation(context, category),
     code: sign === OXYGEN_SATURATION ? concept(sign, PULSE_OXIMETRY) : concept(sign),
-    valueQuantity: quantityOf(sign, reading),
+    valueQuantity: toSignQuantity(sign, reading),
   };
 }
 
 /** A blood pressure with both parts. @throws RecordsError `unit-unknown`, `implausible`. */
 export function measureBloodPressure(
-  systolic: Reading,
-  diastolic: Reading,
+  systolic: MeasuredValue,
+  diastolic: MeasuredValue,
   context: MeasureContext,
 ): Observation {
-  const [high, low] = [quantityOf(SYSTOLIC, systolic), quantityOf(DIASTOLIC, diastolic)];
+  const [high, low] = [toSignQuantity(SYSTOLIC, systolic), toSignQuantity(DIASTOLIC, diastolic)];
   if (!(high.value > low.value)) throw new RecordsError('implausible');
   return {
-    ...frameOf(context, 'vital-signs'),
+    ...baseObservation(context, 'vital-signs'),
     code: concept(BLOOD_PRESSURE_PANEL),
     component: [
       { code: concept(SYSTOLIC), valueQuantity: high },
@@ -139,7 +139,7 @@ export type BloodGroup = keyof typeof BLOOD_GROUPS;
 export function recordBloodGroup(group: BloodGroup, context: MeasureContext): Observation {
   const [code, display] = BLOOD_GROUPS[group];
   return {
-    ...frameOf(context, 'laboratory'),
+    ...baseObservation(context, 'laboratory'),
     code: concept({ code: '882-1', display: 'ABO and Rh group [Type] in Blood' }),
     valueCodeableConcept: { coding: [{ system: 'http://snomed.info/sct', code, display }], text: group },
   };
@@ -168,7 +168,7 @@ export function measureSamples(
   if (!samples.values.some(isReading)) throw new RecordsError('implausible');
   const iso = (timeMs: number): string => new Date(timeMs).toISOString();
   const endMs = samples.startMs + samples.periodMs * (samples.values.length - 1);
-  const { effectiveDateTime: effective, ...frame } = frameOf(
+  const { effectiveDateTime: effective, ...frame } = baseObservation(
     { ...context, effective: iso(samples.startMs) },
     sign === STEPS ? 'activity' : 'vital-signs',
   );
@@ -211,7 +211,7 @@ export function recordEcg(
   const isEmpty = init.leads.length === 0 || init.leads.some(({ microvolts }) => microvolts.length === 0);
   if (isEmpty || !(init.hertz > 0)) throw new RecordsError('implausible');
   return {
-    ...frameOf(context, 'procedure'),
+    ...baseObservation(context, 'procedure'),
     code: {
       coding: [
         { system: MDC, code: '131328', display: 'MDC_ECG_ELEC_POTL' },

@@ -54,7 +54,7 @@ export function encodeSamples(
 /** A row of a million samples is a month at two a second; more is not read. */
 const SAMPLES_MAX = 1_000_000;
 
-export interface Sample {
+export interface TimedSample {
   readonly timeMs: number;
   readonly value: number;
   /** The value is the sensor's limit: what was there lies below or above it. */
@@ -66,7 +66,7 @@ export interface Sample {
  * limit that the row names, marked as below or above it; an error, and a limit that nobody named, is a gap.
  * @returns nothing when it has more dimensions, no period, or more than a million samples
  */
-export function decodeSamples(startMs: number, sampled: unknown): Sample[] {
+export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] {
   if (!isObject(sampled) || sampled['dimensions'] !== 1) return [];
   const period = numberOf(sampled['period']);
   const data = textOf(sampled['data']);
@@ -80,7 +80,7 @@ export function decodeSamples(startMs: number, sampled: unknown): Sample[] {
     L: ['<', numberOf(sampled['lowerLimit'])],
     U: ['>', numberOf(sampled['upperLimit'])],
   } as const;
-  return parts.flatMap((text, i): Sample[] => {
+  return parts.flatMap((text, i): TimedSample[] => {
     const timeMs = startMs + (offsets?.[i] ?? i * period);
     if (!Number.isFinite(timeMs)) return [];
     if (text === 'L' || text === 'U') {

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { RecordsError } from '../records-error.ts';
-import { codingsOf, knownOfFrozen } from '../resource.ts';
+import { codingsOf, memoizeFrozen } from '../resource.ts';
 import type { Resource } from '../resource.ts';
 import {
   BLOOD_PRESSURE_PANEL,
@@ -31,7 +31,7 @@ const dayOrInstant = z.union([instant, z.iso.date()]);
 
 /** Most readings share these parts, as one object that never changes: it is looked into once. */
 const once = <T extends object>(schema: z.ZodMiniType<T>): z.ZodMiniType<T> =>
-  z.custom<T>(knownOfFrozen((part) => schema.safeParse(part).success));
+  z.custom<T>(memoizeFrozen((part) => schema.safeParse(part).success));
 
 const coding = (system: string, code: string) =>
   z.strictObject({
@@ -112,7 +112,7 @@ const SCHEMA_OF = new Map<string, z.ZodMiniType<VitalSignsObservation>>([
   [BLOOD_PRESSURE_PANEL.code, bloodPressureSchema],
 ]);
 /** The one schema that a code can fit: trying all of a union costs ten times as much. */
-const schemaFor = knownOfFrozen((code) => SCHEMA_OF.get(codingsOf(code)[0]?.code ?? '') ?? vitalSignsSchema);
+const schemaFor = memoizeFrozen((code) => SCHEMA_OF.get(codingsOf(code)[0]?.code ?? '') ?? vitalSignsSchema);
 export type VitalSignsObservation = z.infer<typeof vitalSignsSchema>;
 
 /**

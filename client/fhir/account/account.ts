@@ -2,13 +2,13 @@ import { fromHex, toHex } from '#crypto';
 import { ledgerRefusalOf, mapConcurrently } from '#client/sdk';
 import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
 import type { Resource } from '#client/clinical';
-import { Chart, indexed } from './chart-cache.ts';
+import { ChartCache, indexResources } from './chart-cache.ts';
 import type { ChartScope, ChartView } from './chart-cache.ts';
-import type { Asker } from '../request-response.ts';
+import type { FhirCaller } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
 import type { PatientRegistration } from './patient-registration.ts';
-import { showRecord } from './resource-view.ts';
-import type { Shown } from './resource-view.ts';
+import { buildResourceViews } from './resource-view.ts';
+import type { ResourceView } from './resource-view.ts';
 
 /** Opened records that are held in memory, of all patients together: whose nobody asked for the longest go first. */
 const OPENED_MAX = 200_000;
@@ -25,14 +25,14 @@ const FLUSH_EVERY_MS = 10_000;
 const PATIENTS_MS = 5_000;
 
 /** Whose account it is: a patient, or what there is to say of a professional. */
-export type Holder = Resource & { readonly id: string };
+export type AccountHolder = Resource & { readonly id: string };
 
 /** Whose records this server serves, and with which keys. */
-export interface Account {
+export interface FhirAccount {
   /** Undefined for a system. */
-  holder(options: CallOptions): Promise<Holder | undefined>;
+  holder(options: CallOptions): Promise<AccountHolder | undefined>;
   /** Hex ids. */
-  patients(asker: Asker): Promise<readonly string[]>;
+  patients(asker: FhirCaller): Promise<readonly string[]>;
   /** Records of these patients, by their ids. */
   views(
     patients: readonly string[],
@@ -43,13 +43,13 @@ export interface Account {
    * Must resolve before these resources leave the server: it writes their audit lines. An export always gets lines; an
    * opening does unless the record has one of the last hour.
    */
-  report(shown: readonly Shown[], action: 'open' | 'export', options: CallOptions): Promise<void>;
+  report(shown: readonly ResourceView[], action: 'open' | 'export', options: CallOptions): Promise<void>;
   /** Registers whom a new Patient describes and gives her id (hex); absent where patients do that themselves. */
   readonly register?: (resource: Resource, place: string, options: CallOptions) => Promise<string>;
   /** Writes into this patient's record. */
   clientFor(patient: string): PhrClient;
   /** What the ledger says of a record, whosever it is. */
-  entryOf(recordId: Uint8Array, options: CallOptions): Promise<RecordFacts | undefined>;
+  entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined>;
   /** Those that this patient does not have yet, named so that the ledger takes each once. */
   unanchored(
     patient: string,
@@ -63,23 +63,23 @@ export interface Account {
   close(): Promise<void>;
 }
 
-export interface RecordFacts {
+export interface LedgerRecordStatus {
   readonly patient: Uint8Array;
   readonly erasedHeight: number | null;
 }
 
 /** One's own record, or those of the patients whom a doctor is in charge of. */
-export class PersonAccount implements Account {
+export class PersonAccount implements FhirAccount {
   readonly #client: PhrClient;
-  readonly #charts = new Map<string, Chart>();
+  readonly #charts = new Map<string, ChartCache>();
 
-  readonly register?: NonNullable<Account['register']>;
+  readonly register?: NonNullable<FhirAccount['register']>;
   readonly #onFailure: (error: unknown) => void;
   #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
   readonly #closed = new AbortController();
   #flushing: Promise<void>;
   #flushTimer: NodeJS.Timeout | undefined;
-  #holder: Holder | undefined;
+  #holder: AccountHolder | undefined;
 
   constructor(client: PhrClient, onFailure: (error: unknown) => void, registration?: PatientRegistration) {
     this.#client = client;
@@ -93,7 +93,7 @@ export class PersonAccount implements Account {
       };
   }
 
-  async holder(options: CallOptions): Promise<Holder | undefined> {
+  async holder(options: CallOptions): Promise<AccountHolder | undefined> {
     if (this.#holder !== undefined) return this.#holder;
     const { keys, people, profiles } = this.#client;
     const [id, person] = [toHex(keys.id), await people.find(keys.id, options)];
@@ -109,7 +109,7 @@ export class PersonAccount implements Account {
   }
 
   /** Hex ids, as the ledger said a moment ago. */
-  async patients(asker: Asker): Promise<readonly string[]> {
+  async patients(asker: FhirCaller): Promise<readonly string[]> {
     if (performance.now() >= this.#patients.untilMs) {
       const ids = await this.#patientsNow(asker);
       this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
@@ -142,17 +142,24 @@ export class PersonAccount implements Account {
       } catch (error) {
         if (patients.length === 1 || ledgerRefusalOf(error) === undefined) throw unreported(error);
         // One patient whose audit line is refused must not close the records of the others.
-        return [patient, { ...indexed(showRecord(patient, [], Date.now())), height: 0, isComplete: false }];
+        return [
+          patient,
+          { ...indexResources(buildResourceViews(patient, [], Date.now())), height: 0, isComplete: false },
+        ];
       }
     };
     // Each of these small views waits for a block, so many go side by side.
     return new Map(await mapConcurrently(patients, viewOf, scope === 'person' ? LINES_TOGETHER : undefined));
   }
 
-  async report(shown: readonly Shown[], action: 'open' | 'export', options: CallOptions): Promise<void> {
+  async report(
+    shown: readonly ResourceView[],
+    action: 'open' | 'export',
+    options: CallOptions,
+  ): Promise<void> {
     const { keys, records } = this.#client;
     const batched = { ...options, together: LINES_TOGETHER };
-    const reportOne = async ([name, some]: [string, Shown[]]): Promise<void> => {
+    const reportOne = async ([name, some]: [string, ResourceView[]]): Promise<void> => {
       const ids = some.flatMap(({ kept }) => kept.versions.flatMap(({ recordId }) => recordId ?? []));
       if (ids.length === 0 || name === toHex(keys.id)) return;
       const patient = fromHex(name);
@@ -173,7 +180,7 @@ export class PersonAccount implements Account {
     return this.#client;
   }
 
-  async entryOf(recordId: Uint8Array, options: CallOptions): Promise<RecordFacts | undefined> {
+  async entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined> {
     return (await this.#client.records.anchored([recordId], options))[0];
   }
 
@@ -215,8 +222,8 @@ export class PersonAccount implements Account {
     }, FLUSH_EVERY_MS).unref();
   }
 
-  #chart(patient: string): Chart {
-    const chart = this.#charts.get(patient) ?? new Chart(this.#client, fromHex(patient));
+  #chart(patient: string): ChartCache {
+    const chart = this.#charts.get(patient) ?? new ChartCache(this.#client, fromHex(patient));
     this.#charts.delete(patient);
     this.#charts.set(patient, chart);
     let opened = [...this.#charts.values()].reduce((sum, { size }) => sum + size, 0);

@@ -2,17 +2,17 @@ import { fromHex, toHex } from '#crypto';
 import { CATEGORIES, exportEntriesOf, isObject, textOf } from '#client/clinical';
 import type { Resource } from '#client/clinical';
 import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
-import { parseExact } from '../format/exact-json.ts';
-import { showRecord } from './resource-view.ts';
-import type { KeptResource, Shown } from './resource-view.ts';
+import { parseExactJson } from '../format/exact-json.ts';
+import { buildResourceViews } from './resource-view.ts';
+import type { StoredResource, ResourceView } from './resource-view.ts';
 
 interface Indexed {
-  readonly all: readonly Shown[];
+  readonly all: readonly ResourceView[];
   /** With those that were deleted. */
-  readonly byKey: ReadonlyMap<string, Shown>;
-  readonly byType: ReadonlyMap<string, readonly Shown[]>;
+  readonly byKey: ReadonlyMap<string, ResourceView>;
+  readonly byType: ReadonlyMap<string, readonly ResourceView[]>;
   /** By the id that a resource had where it came from, as `Type/id`. */
-  readonly byOwnKey: ReadonlyMap<string, Shown>;
+  readonly byOwnKey: ReadonlyMap<string, ResourceView>;
 }
 
 /** What a record holds at one height of the ledger. */
@@ -46,7 +46,7 @@ interface Known {
  * One patient's record in the memory of this process, followed by its proven log: every question looks for what is new,
  * and only that is fetched and opened.
  */
-export class Chart {
+export class ChartCache {
   readonly #client: PhrClient;
   readonly #patient: Uint8Array;
   readonly #opened = new Map<string, readonly Resource[]>();
@@ -78,7 +78,7 @@ export class Chart {
 
   /** What this process wrote itself. */
   remember(recordId: Uint8Array, bytes: Uint8Array): void {
-    const resource = resourceIn(bytes);
+    const resource = tryParseStoredResource(bytes);
     if (resource !== undefined) this.#opened.set(toHex(recordId), [resource]);
     this.#known.clear();
     this.#writes += 1;
@@ -103,9 +103,9 @@ export class Chart {
       const part = await this.#client.records.openAll(fresh.slice(i, i + OPENED_TOGETHER), options);
       for (const record of part) this.#opened.set(toHex(record.hit.recordId), resourcesOf(record));
     }
-    const kept = keptIn(hits, this.#opened);
-    const all = showRecord(toHex(this.#patient), kept, Date.now());
-    const view = { ...indexed(all), height, isComplete: complete, lacksKeys: gap !== undefined };
+    const kept = groupVersions(hits, this.#opened);
+    const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
+    const view = { ...indexResources(all), height, isComplete: complete, lacksKeys: gap !== undefined };
     this.#known.set(scope, { view, mark, atMs: seenMs() });
     return view;
   }
@@ -124,7 +124,7 @@ export class Chart {
   }
 }
 
-export function indexed(whole: readonly Shown[]): Indexed {
+export function indexResources(whole: readonly ResourceView[]): Indexed {
   const all = whole.filter(({ isDeleted }) => !isDeleted);
   return {
     all,
@@ -135,23 +135,23 @@ export function indexed(whole: readonly Shown[]): Indexed {
 }
 
 /** As if the record held nothing else: no answer, condition or reference leads to the rest. */
-export function viewWithin(view: ChartView, isSeen: (type: string) => boolean): ChartView {
+export function filterChartView(view: ChartView, isSeen: (type: string) => boolean): ChartView {
   if ([...view.byType.keys()].every(isSeen)) return view;
   const seen = [...view.byKey.values()].filter(({ resource }) => isSeen(resource.resourceType));
-  return { ...view, ...indexed(seen) };
+  return { ...view, ...indexResources(seen) };
 }
 
-const ownKeysOf = ({ kept }: Shown): string[] =>
+const ownKeysOf = ({ kept }: ResourceView): string[] =>
   kept.versions.map(({ resource: { resourceType, id } }) => `${resourceType}/${textOf(id) ?? ''}`);
 
 function resourcesOf(record: OpenedRecord): Resource[] {
-  return exportEntriesOf(record).flatMap(({ bytes }) => resourceIn(bytes) ?? []);
+  return exportEntriesOf(record).flatMap(({ bytes }) => tryParseStoredResource(bytes) ?? []);
 }
 
 /** Undefined for what calls itself FHIR and is none: it must not close a whole record. */
-export function resourceIn(bytes: Uint8Array): Resource | undefined {
+export function tryParseStoredResource(bytes: Uint8Array): Resource | undefined {
   try {
-    const value = parseExact(new TextDecoder().decode(bytes));
+    const value = parseExactJson(new TextDecoder().decode(bytes));
     return isObject(value) && typeof value['resourceType'] === 'string' ? (value as Resource) : undefined;
   } catch {
     return undefined;
@@ -159,7 +159,10 @@ export function resourceIn(bytes: Uint8Array): Resource | undefined {
 }
 
 /** The resources behind these hits: records that replace one another are versions of one resource. */
-function keptIn(hits: readonly Hit[], opened: ReadonlyMap<string, readonly Resource[]>): KeptResource[] {
+function groupVersions(
+  hits: readonly Hit[],
+  opened: ReadonlyMap<string, readonly Resource[]>,
+): StoredResource[] {
   const byId = new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
   const versionsOf = (last: Hit): Hit[] => {
     const versions = [last];

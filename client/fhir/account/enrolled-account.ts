@@ -1,17 +1,17 @@
 import { DOMAIN, prf, recordIdOf, sha256, toHex } from '#crypto';
 import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
-import type { Account, RecordFacts } from './account.ts';
-import { indexed, resourceIn } from './chart-cache.ts';
+import type { FhirAccount, LedgerRecordStatus } from './account.ts';
+import { indexResources, tryParseStoredResource } from './chart-cache.ts';
 import type { ChartView } from './chart-cache.ts';
-import type { Asker } from '../request-response.ts';
-import { showRecord } from './resource-view.ts';
-import type { KeptResource } from './resource-view.ts';
+import type { FhirCaller } from '../request-response.ts';
+import { buildResourceViews } from './resource-view.ts';
+import type { StoredResource } from './resource-view.ts';
 
 /** Written here and remembered for each patient, so that the same sent again soon asks the ledger nothing. */
 const REMEMBERED_MAX = 2_000;
 
 /** A patient who has given a system writer kits. */
-export interface Enrolment {
+export interface PatientEnrolment {
   /** What the hospital calls her by. */
   readonly number: string;
   readonly patient: Uint8Array;
@@ -26,13 +26,13 @@ export const ENROLLED_SCOPES = 'system/*.c';
  * An account that writes for many patients and can read of none: what it knows of a record is what it wrote itself. Each
  * patient enrolled it with keys of its own.
  */
-export class EnrolledAccount implements Account {
-  readonly #enrolments: ReadonlyMap<string, Enrolment>;
+export class EnrolledAccount implements FhirAccount {
+  readonly #enrolments: ReadonlyMap<string, PatientEnrolment>;
   readonly #numberSystem: string | undefined;
-  readonly #written = new Map<string, Map<string, KeptResource>>();
+  readonly #written = new Map<string, Map<string, StoredResource>>();
 
   /** @param numberSystem of the identifiers that the numbers are values of */
-  constructor(enrolments: readonly Enrolment[], numberSystem?: string) {
+  constructor(enrolments: readonly PatientEnrolment[], numberSystem?: string) {
     this.#enrolments = new Map(enrolments.map((one) => [toHex(one.patient), one]));
     this.#numberSystem = numberSystem;
   }
@@ -41,7 +41,7 @@ export class EnrolledAccount implements Account {
     return Promise.resolve(undefined);
   }
 
-  patients({ access }: Asker): Promise<readonly string[]> {
+  patients({ access }: FhirCaller): Promise<readonly string[]> {
     const ids = [...this.#enrolments.keys()];
     return Promise.resolve(access.patient === undefined ? ids : ids.filter((id) => id === access.patient));
   }
@@ -62,13 +62,17 @@ export class EnrolledAccount implements Account {
         { id: patient, versions: [{ resource: person, timeMs: 0 }] },
         ...(this.#written.get(patient)?.values() ?? []),
       ];
-      const view = { ...indexed(showRecord(patient, kept, Date.now())), height: 0, isComplete: false };
+      const view = {
+        ...indexResources(buildResourceViews(patient, kept, Date.now())),
+        height: 0,
+        isComplete: false,
+      };
       return [patient, view] as const;
     });
     return Promise.resolve(new Map(views));
   }
 
-  async entryOf(recordId: Uint8Array, options: CallOptions): Promise<RecordFacts | undefined> {
+  async entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined> {
     return (await this.#anyClient.records.anchored([recordId], options))[0];
   }
 
@@ -111,9 +115,9 @@ export class EnrolledAccount implements Account {
   }
 
   remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void {
-    const resource = bytes && resourceIn(bytes);
+    const resource = bytes && tryParseStoredResource(bytes);
     if (resource === undefined) return;
-    const written = this.#written.get(patient) ?? new Map<string, KeptResource>();
+    const written = this.#written.get(patient) ?? new Map<string, StoredResource>();
     this.#written.set(patient, written);
     const id = toHex(recordId);
     written.set(id, { id, versions: [{ resource, timeMs: Date.now() }] });

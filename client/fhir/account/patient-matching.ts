@@ -1,16 +1,16 @@
 import { textOf } from '#client/clinical';
 import type { Resource } from '#client/clinical';
 import type { ChartView } from './chart-cache.ts';
-import { contentOf, identifiersOf } from '../write/resource-draft.ts';
+import { withoutServerMetadata, identifierKeys } from '../write/resource-draft.ts';
 import { canonicalJson } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
-import type { Shown } from './resource-view.ts';
+import type { ResourceView } from './resource-view.ts';
 
-export type Views = ReadonlyMap<string, ChartView>;
+export type ChartViews = ReadonlyMap<string, ChartView>;
 
 /** Whom a request means. What does not name one patient beyond doubt is refused, as it could go into a wrong record. */
-export class PatientMatching {
-  readonly #people: Views;
+export class PatientMatcher {
+  readonly #people: ChartViews;
   readonly #base: string;
   /** Serves her own record, which does not say who she is: the first to say it is believed. */
   readonly #nameless: string | undefined;
@@ -23,7 +23,7 @@ export class PatientMatching {
 
   /** @param init.own the patient whose account this is */
   constructor(
-    people: Views,
+    people: ChartViews,
     init: { base: string; own: string | undefined; registered?: ReadonlyMap<Resource, string> },
   ) {
     const { base, own, registered = new Map<Resource, string>() } = init;
@@ -33,7 +33,7 @@ export class PatientMatching {
     for (const [patient, { byType }] of people)
       for (const { resource } of byType.get('Patient') ?? []) {
         note(this.#byContent, sayingOf(resource), patient);
-        for (const number of identifiersOf(resource))
+        for (const number of identifierKeys(resource))
           for (const key of [number, number.slice(number.indexOf('|') + 1)])
             note(this.#byNumber, key, patient);
       }
@@ -52,7 +52,7 @@ export class PatientMatching {
   /** People register themselves; what others write of them is matched by their numbers. */
   person(resource: Resource, place: string): string {
     const known = this.#known(resource, place);
-    if (known !== undefined && !isBornAlike(resource, this.#shown(known)?.resource))
+    if (known !== undefined && !isSameBirthDate(resource, this.#shown(known)?.resource))
       throw new FhirError(422, {
         code: 'conflict',
         diagnostics: `${place}: the patient with this identifier was born on another day`,
@@ -68,7 +68,7 @@ export class PatientMatching {
   }
 
   /** What is known of whom a Patient turns out to be; undefined when the record does not say it yet. */
-  shownPerson(resource: Resource, place: string): Shown | undefined {
+  patientView(resource: Resource, place: string): ResourceView | undefined {
     const patient = this.person(resource, place);
     return patient === this.#nameless || (this.#registered.has(resource) && this.#isUnnamed(patient))
       ? undefined
@@ -78,8 +78,8 @@ export class PatientMatching {
   #known(resource: Resource, place: string): string | undefined {
     return (
       this.#registered.get(resource) ??
-      this.numbered(identifiersOf(resource), place) ??
-      onlyOf([...(this.#byContent.get(sayingOf(resource)) ?? [])], place)
+      this.byIdentifiers(identifierKeys(resource), place) ??
+      singlePatient([...(this.#byContent.get(sayingOf(resource)) ?? [])], place)
     );
   }
 
@@ -88,13 +88,13 @@ export class PatientMatching {
   /** By a reference such as `Patient/12` or `Patient?identifier=urn:hospital|7`. */
   at(reference: string, place: string): string | undefined {
     const [, id, query] = /^Patient(?:\/([^/?]+)|\?identifier=(.+))$/.exec(this.relative(reference)) ?? [];
-    if (query !== undefined) return this.numbered([decoded(query)], place);
+    if (query !== undefined) return this.byIdentifiers([decoded(query)], place);
     return id !== undefined && this.#people.has(id) ? id : undefined;
   }
 
   /** @throws FhirError when these are numbers of several patients */
-  numbered(numbers: readonly string[], place: string): string | undefined {
-    return onlyOf(
+  byIdentifiers(numbers: readonly string[], place: string): string | undefined {
+    return singlePatient(
       numbers.flatMap((number) => [...(this.#byNumber.get(number) ?? [])]),
       place,
     );
@@ -104,16 +104,17 @@ export class PatientMatching {
     return reference.startsWith(`${this.#base}/`) ? reference.slice(this.#base.length + 1) : reference;
   }
 
-  #shown = (patient: string): Shown | undefined => this.#people.get(patient)?.byKey.get(`Patient/${patient}`);
+  #shown = (patient: string): ResourceView | undefined =>
+    this.#people.get(patient)?.byKey.get(`Patient/${patient}`);
 }
 
 const note = (map: Map<string, Set<string>>, key: string, patient: string): void =>
   void map.set(key, (map.get(key) ?? new Set()).add(patient));
 
-const sayingOf = (resource: Resource): string => canonicalJson(contentOf(resource));
+const sayingOf = (resource: Resource): string => canonicalJson(withoutServerMetadata(resource));
 
 /** @throws FhirError when they are several */
-export function onlyOf(patients: readonly string[], place: string): string | undefined {
+export function singlePatient(patients: readonly string[], place: string): string | undefined {
   const [one, ...others] = new Set(patients);
   if (others.length === 0) return one;
   throw new FhirError(412, {
@@ -124,7 +125,7 @@ export function onlyOf(patients: readonly string[], place: string): string | und
 }
 
 /** One may know the year alone. */
-function isBornAlike(a: Resource, b: Resource | undefined): boolean {
+function isSameBirthDate(a: Resource, b: Resource | undefined): boolean {
   const [one, other] = [textOf(a['birthDate']), textOf(b?.['birthDate'])];
   return one === undefined || other === undefined || one.startsWith(other) || other.startsWith(one);
 }

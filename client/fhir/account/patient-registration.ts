@@ -4,7 +4,7 @@ import { objectsOf, textOf } from '#client/clinical';
 import type { Resource } from '#client/clinical';
 import { ClientError } from '#client/sdk';
 import type { CallOptions, PhrClient, Profile } from '#client/sdk';
-import { contentOf, identifiersOf } from '../write/resource-draft.ts';
+import { withoutServerMetadata, identifierKeys } from '../write/resource-draft.ts';
 import { canonicalJson } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
 
@@ -19,7 +19,7 @@ export interface RegisteredPatient {
   readonly recoveryCode: string;
 }
 
-export interface RegistrationInit {
+export interface PatientRegistrationInit {
   /** In charge of whoever comes. */
   readonly doctor: PhrClient;
   /** Of the doctor's institution. */
@@ -34,13 +34,13 @@ export interface RegistrationInit {
  * forgotten here as soon as the doctor has those to her record.
  */
 export class PatientRegistration {
-  readonly #init: RegistrationInit;
+  readonly #init: PatientRegistrationInit;
   /** By what they say: whoever sends it again after a failure means the same patient. */
   readonly #unfinished = new Map<string, PhrClient>();
   /** Their ids: what else the request asked for may have been refused, and nothing written of who they are. */
   readonly #registered = new Map<string, string>();
 
-  constructor(init: RegistrationInit) {
+  constructor(init: PatientRegistrationInit) {
     this.#init = init;
   }
 
@@ -48,7 +48,7 @@ export class PatientRegistration {
   async register(resource: Resource, place: string, options: CallOptions): Promise<string> {
     const { administrator, doctor } = this.#init;
     const profile = profileOf(resource, place);
-    const name = canonicalJson(contentOf(resource));
+    const name = canonicalJson(withoutServerMetadata(resource));
     const known = this.#registered.get(name);
     if (known !== undefined) return known;
     const patient = this.#unfinished.get(name) ?? this.#accountFor(profile);
@@ -139,7 +139,7 @@ function profileOf(resource: Resource, place: string): Profile {
     });
   const birthDate = textOf(resource['birthDate']) ?? '';
   const sex = (['female', 'male', 'other', 'unknown'] as const).find((one) => one === resource['gender']);
-  const [number = ''] = identifiersOf(resource).map((one) => one.slice(one.indexOf('|') + 1));
+  const [number = ''] = identifierKeys(resource).map((one) => one.slice(one.indexOf('|') + 1));
   return {
     family,
     given: other.join(' ').trim() || NO_NAME,

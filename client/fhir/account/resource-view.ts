@@ -1,11 +1,11 @@
-import { isObject, isSamePerson, objectsOf, recordContextOf, textOf } from '#client/clinical';
+import { isObject, isSamePerson, objectsOf, createRecordContext, textOf } from '#client/clinical';
 import type { JsonObject, RecordContext, Resource } from '#client/clinical';
 import type { Hit } from '#client/sdk';
-import { withReferences } from '../format/exact-json.ts';
-import { chosenIdOf, isDeleted } from '../write/meta-tags.ts';
+import { mapReferences } from '../format/exact-json.ts';
+import { clientAssignedId, isMarkedDeleted } from '../write/meta-tags.ts';
 
 /** One version of a resource, as it was kept. */
-export interface KeptVersion {
+export interface StoredResourceVersion {
   readonly resource: Resource;
   /** When it was anchored. */
   readonly timeMs: number;
@@ -16,14 +16,14 @@ export interface KeptVersion {
 }
 
 /** A resource of a record with all its versions, the oldest first. */
-export interface KeptResource {
+export interface StoredResource {
   /** Id of its first record: stays when the resource changes. */
   readonly id: string;
-  readonly versions: readonly KeptVersion[];
+  readonly versions: readonly StoredResourceVersion[];
 }
 
 /** A resource as callers see it: with the server's id, version and references. */
-export interface Shown {
+export interface ResourceView {
   /** `Type/id`. */
   readonly key: string;
   readonly resource: Resource;
@@ -33,7 +33,7 @@ export interface Shown {
   readonly updatedMs: number;
   /** It is there no more, but its id and its past are. */
   readonly isDeleted: boolean;
-  readonly kept: KeptResource;
+  readonly kept: StoredResource;
 }
 
 type Refer = (reference: string) => string;
@@ -43,9 +43,13 @@ type Refer = (reference: string) => string;
  * and what refers to another by an old id, as `urn:uuid:` or by an identifier refers to the id that it has here.
  * Whose record it is says the account: `Patient/<account>` is the patient, whatever her numbers elsewhere.
  */
-export function showRecord(patient: string, all: readonly KeptResource[], nowMs: number): Shown[] {
+export function buildResourceViews(
+  patient: string,
+  all: readonly StoredResource[],
+  nowMs: number,
+): ResourceView[] {
   const newest = all.map((kept) => [kept, newestOf(kept).resource] as const);
-  const context = recordContextOf(
+  const context = createRecordContext(
     newest.map(([, resource]) => resource),
     { nowMs },
   );
@@ -56,23 +60,23 @@ export function showRecord(patient: string, all: readonly KeptResource[], nowMs:
   const shown = standing.flatMap(([kept, resource]) => {
     const key = keys.get(kept) ?? '';
     // Several hospitals wrote down who she is: the newest word of it stands for all.
-    return key === self && resource !== context.patient ? [] : [showOne(patient, key, kept, refer)];
+    return key === self && resource !== context.patient ? [] : [buildResourceView(patient, key, kept, refer)];
   });
-  return shown.some(({ key }) => key === self) ? shown : [unnamed(patient), ...shown];
+  return shown.some(({ key }) => key === self) ? shown : [placeholderPatient(patient), ...shown];
 }
 
-const newestOf = ({ versions }: KeptResource): KeptVersion => {
+const newestOf = ({ versions }: StoredResource): StoredResourceVersion => {
   const newest = versions.at(-1);
   if (newest === undefined) throw new Error('a resource without a version');
   return newest;
 };
 
-type Standing = readonly (readonly [KeptResource, Resource])[];
+type Standing = readonly (readonly [StoredResource, Resource])[];
 
-function keysOf(standing: Standing, self: string, { patient }: RecordContext): Map<KeptResource, string> {
-  const chosen = new Map<string, KeptResource>();
+function keysOf(standing: Standing, self: string, { patient }: RecordContext): Map<StoredResource, string> {
+  const chosen = new Map<string, StoredResource>();
   for (const [kept, resource] of standing) {
-    const key = `${resource.resourceType}/${chosenIdOf(resource) ?? kept.id}`;
+    const key = `${resource.resourceType}/${clientAssignedId(resource) ?? kept.id}`;
     const other = chosen.get(key);
     // Two programs chose the same at the same time: it stays with the first.
     if (other === undefined || createdMs(kept) < createdMs(other)) chosen.set(key, kept);
@@ -87,12 +91,12 @@ function keysOf(standing: Standing, self: string, { patient }: RecordContext): M
   );
 }
 
-const createdMs = ({ versions }: KeptResource): number => versions[0]?.timeMs ?? 0;
+const createdMs = ({ versions }: StoredResource): number => versions[0]?.timeMs ?? 0;
 
 /** By whatever name the record calls its resources. */
 function referencesIn(
   standing: Standing,
-  keys: ReadonlyMap<KeptResource, string>,
+  keys: ReadonlyMap<StoredResource, string>,
   self: string,
   context: RecordContext,
 ): Refer {
@@ -117,46 +121,51 @@ function referencesIn(
 }
 
 /** A version as callers see it. */
-export function showVersion(
-  { key, kept, resource }: Pick<Shown, 'key' | 'kept' | 'resource'>,
+export function buildVersionView(
+  { key, kept, resource }: Pick<ResourceView, 'key' | 'kept' | 'resource'>,
   version: number,
 ): Resource | undefined {
   const one = kept.versions[version - 1];
   if (one === undefined) return undefined;
   if (version === kept.versions.length) return resource;
-  return dressed(one, key, version, (reference) => reference);
+  return withServerMetadata(one, key, version, (reference) => reference);
 }
 
-function showOne(patient: string, key: string, kept: KeptResource, refer: Refer): Shown {
+function buildResourceView(patient: string, key: string, kept: StoredResource, refer: Refer): ResourceView {
   const newest = newestOf(kept);
   return {
     key,
-    resource: dressed(newest, key, kept.versions.length, refer),
+    resource: withServerMetadata(newest, key, kept.versions.length, refer),
     patient,
     createdMs: createdMs(kept),
     updatedMs: newest.timeMs,
-    isDeleted: isDeleted(newest.resource),
+    isDeleted: isMarkedDeleted(newest.resource),
     kept,
   };
 }
 
-function dressed({ resource, timeMs }: KeptVersion, key: string, version: number, refer: Refer): Resource {
+function withServerMetadata(
+  { resource, timeMs }: StoredResourceVersion,
+  key: string,
+  version: number,
+  refer: Refer,
+): Resource {
   const { resourceType, id: _, meta, ...rest } = resource;
   const lastUpdated = new Date(timeMs).toISOString();
   return {
     resourceType,
     id: key.slice(resourceType.length + 1),
     meta: { ...(isObject(meta) ? meta : {}), versionId: String(version), lastUpdated },
-    ...(withReferences(rest, refer) as JsonObject),
+    ...(mapReferences(rest, refer) as JsonObject),
   };
 }
 
 /** Whose record says nothing of who she is. */
-function unnamed(patient: string): Shown {
+function placeholderPatient(patient: string): ResourceView {
   const resource = {
     resourceType: 'Patient',
     identifier: [{ system: 'urn:phr-mesh:person', value: patient }],
   };
   const kept = { id: patient, versions: [{ resource, timeMs: 0 }] };
-  return showOne(patient, `Patient/${patient}`, kept, (reference) => reference);
+  return buildResourceView(patient, `Patient/${patient}`, kept, (reference) => reference);
 }

@@ -1,7 +1,7 @@
 import { FhirError } from '../fhir-error.ts';
 
 /** What a scope can allow, by its letter: create, read, update, delete, search. */
-export type Interaction = 'c' | 'r' | 'u' | 'd' | 's';
+export type ScopeInteraction = 'c' | 'r' | 'u' | 'd' | 's';
 
 interface Scope {
   readonly level: string;
@@ -13,7 +13,7 @@ const SCOPE = /^(patient|user|system)\/(\*|[A-Z][A-Za-z]{1,63})\.(\*|read|write|
 /** How the first version of SMART says it. */
 const WORDS: Readonly<Record<string, string>> = { read: 'rs', write: 'cud', '*': 'cruds' };
 
-function scopeOf(text: string): Scope | undefined {
+function parseScope(text: string): Scope | undefined {
   const [whole, level = '', type = '', letters = ''] = SCOPE.exec(text) ?? [];
   return whole === undefined ? undefined : { level, type, letters: (WORDS[letters] ?? letters).split('') };
 }
@@ -25,9 +25,9 @@ const covers = (wide: Scope, narrow: Scope): boolean =>
 
 /** Of the scopes asked for, those at these levels that are understood, and within `most` where it is given. */
 export function grantedScopes(asked: string, levels: readonly string[], most?: string): readonly string[] {
-  const within = most?.split(' ').flatMap((text) => scopeOf(text) ?? []);
+  const within = most?.split(' ').flatMap((text) => parseScope(text) ?? []);
   return [...new Set(asked.split(/\s+/))].filter((text) => {
-    const scope = scopeOf(text);
+    const scope = parseScope(text);
     if (scope === undefined || !levels.includes(scope.level)) return false;
     return within?.some((wide) => covers(wide, scope)) ?? true;
   });
@@ -44,24 +44,24 @@ export interface Principal {
 }
 
 /** No `client_id` is empty, so this matches no registered system. */
-export const NOBODY: Principal = { kind: 'system', id: '' };
+export const UNKNOWN_PRINCIPAL: Principal = { kind: 'system', id: '' };
 
 /** What one caller may do: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
-export class Access {
+export class AccessScopes {
   /** Everything that the account may do. */
-  static readonly whole = new Access('system/*.cruds');
-  static readonly none = new Access('');
+  static readonly whole = new AccessScopes('system/*.cruds');
+  static readonly none = new AccessScopes('');
 
   /** The only patient who exists for this caller. */
   readonly patient: string | undefined;
   readonly scopes: string;
   readonly principal: Principal;
   readonly #scopes: readonly Scope[];
-  readonly #most: Access | undefined;
+  readonly #most: AccessScopes | undefined;
 
-  constructor(scopes: string, patient?: string, principal = NOBODY, most?: Access) {
+  constructor(scopes: string, patient?: string, principal = UNKNOWN_PRINCIPAL, most?: AccessScopes) {
     this.scopes = scopes;
-    this.#scopes = scopes.split(' ').flatMap((text) => scopeOf(text) ?? []);
+    this.#scopes = scopes.split(' ').flatMap((text) => parseScope(text) ?? []);
     this.patient = patient;
     this.principal = principal;
     this.#most = most;
@@ -73,12 +73,12 @@ export class Access {
   }
 
   /** As far as `most` allows it too. */
-  within(most: Access): Access {
-    return new Access(this.scopes, this.patient, this.principal, most);
+  within(most: AccessScopes): AccessScopes {
+    return new AccessScopes(this.scopes, this.patient, this.principal, most);
   }
 
   /** @param type `*` for all of them */
-  allows(type: string, interaction: Interaction): boolean {
+  allows(type: string, interaction: ScopeInteraction): boolean {
     const isHere = this.#scopes.some(
       (scope) => (scope.type === '*' || scope.type === type) && scope.letters.includes(interaction),
     );
@@ -86,7 +86,7 @@ export class Access {
   }
 
   /** @throws FhirError 403 that names the scope */
-  require(type: string, ...interactions: readonly Interaction[]): void {
+  require(type: string, ...interactions: readonly ScopeInteraction[]): void {
     const missing = interactions.filter((one) => !this.allows(type, one));
     if (missing.length === 0) return;
     const diagnostics = `this token does not have the scope ${type}.${missing.join('')}`;

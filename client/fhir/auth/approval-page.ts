@@ -1,8 +1,8 @@
 import { escapeMarkup } from '#client/clinical';
-import type { FhirAnswer } from '../request-response.ts';
+import type { FhirResponse } from '../request-response.ts';
 
 /** What the page asks for; whatever stands in the address comes back with the form. */
-export interface ApprovalAsked {
+export interface ApprovalPageInit {
   readonly appName: string;
   /** Where its code goes. */
   readonly destination: string;
@@ -14,13 +14,13 @@ export interface ApprovalAsked {
 }
 
 /** No script, no frame around it, nothing from elsewhere; the address that led here is told to nobody. */
-export const PAGE_HEADERS = {
+export const APPROVAL_PAGE_HEADERS = {
   'content-security-policy': "default-src 'none'; base-uri 'none'; frame-ancestors 'none'",
   'referrer-policy': 'no-referrer',
   'x-content-type-options': 'nosniff',
 };
 
-const pageOf = (title: string, body: string): string => `<!doctype html>
+const renderPage = (title: string, body: string): string => `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
@@ -30,17 +30,17 @@ ${body}
 </html>
 `;
 
-const answerOf = (status: number, title: string, body: string): FhirAnswer => ({
+const htmlResponse = (status: number, title: string, body: string): FhirResponse => ({
   status,
-  headers: PAGE_HEADERS,
-  text: { mediaType: 'text/html; charset=utf-8', content: pageOf(title, body) },
+  headers: APPROVAL_PAGE_HEADERS,
+  text: { mediaType: 'text/html; charset=utf-8', content: renderPage(title, body) },
 });
 
-export const refusalPage = (why: string): FhirAnswer =>
-  answerOf(400, 'This app cannot be let in', `<p>${escapeMarkup(why)}</p>`);
+export const authorizationErrorPage = (why: string): FhirResponse =>
+  htmlResponse(400, 'This app cannot be let in', `<p>${escapeMarkup(why)}</p>`);
 
 /** Where the person at this machine decides about an app. */
-export function approvalPage(asked: ApprovalAsked): FhirAnswer {
+export function approvalPage(asked: ApprovalPageInit): FhirResponse {
   const { appName, destination, scopes, approval, patients = [], isWrong = false } = asked;
   const options = patients.map(
     ({ id, name }) => `<option value="${escapeMarkup(id)}">${escapeMarkup(name)}</option>`,
@@ -51,7 +51,7 @@ export function approvalPage(asked: ApprovalAsked): FhirAnswer {
 <input type="password" name="token" autocomplete="current-password" required autofocus></label></p>`
       : `<input type="hidden" name="approval" value="${escapeMarkup(approval)}">
 <p><label>Patient<br><select name="patient" required>${options.join('')}</select></label></p>`;
-  return answerOf(
+  return htmlResponse(
     isWrong ? 403 : 200,
     `Let ${appName} in?`,
     `${isWrong ? '<p role="alert">This is not the token.</p>' : ''}

@@ -2,7 +2,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import type { CryptoKey, JWK } from 'jose';
 
 /** The algorithm that every client knows: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
-export const IDENTITY_ALGORITHM = 'RS256';
+export const ID_TOKEN_ALGORITHM = 'RS256';
 const LIFETIME = '1h';
 
 interface Keys {
@@ -11,7 +11,7 @@ interface Keys {
 }
 
 /** Tells apps who let them in, as OpenID Connect has it. The key is in memory alone and made when an app first asks. */
-export class IdentityTokens {
+export class IdTokenIssuer {
   #keys: Promise<Keys> | undefined;
 
   #made(): Promise<Keys> {
@@ -38,7 +38,7 @@ export class IdentityTokens {
       ...(nonce === undefined ? {} : { nonce }),
     };
     return await new SignJWT(claims)
-      .setProtectedHeader({ alg: IDENTITY_ALGORITHM, kid: jwk.kid ?? '' })
+      .setProtectedHeader({ alg: ID_TOKEN_ALGORITHM, kid: jwk.kid ?? '' })
       .setIssuer(issuer)
       .setSubject(subject)
       .setAudience(clientId)
@@ -49,7 +49,7 @@ export class IdentityTokens {
 }
 
 async function makeKeys(): Promise<Keys> {
-  const { privateKey, publicKey } = await generateKeyPair(IDENTITY_ALGORITHM);
+  const { privateKey, publicKey } = await generateKeyPair(ID_TOKEN_ALGORITHM);
   const jwk = await exportJWK(publicKey);
-  return { privateKey, jwk: { ...jwk, kid: crypto.randomUUID(), use: 'sig', alg: IDENTITY_ALGORITHM } };
+  return { privateKey, jwk: { ...jwk, kid: crypto.randomUUID(), use: 'sig', alg: ID_TOKEN_ALGORITHM } };
 }

@@ -1,13 +1,13 @@
 import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
 import { isLoopback } from '#client/sdk';
-import { Access, grantedScopes } from './access.ts';
+import { AccessScopes, grantedScopes } from './access.ts';
 import type { Principal } from './access.ts';
-import { approvalPage, PAGE_HEADERS, refusalPage } from './approval-page.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
-import { IDENTITY_ALGORITHM, IdentityTokens } from './id-tokens.ts';
-import { ALGORITHMS, RegisteredClients } from './registered-clients.ts';
+import { approvalPage, APPROVAL_PAGE_HEADERS, authorizationErrorPage } from './approval-page.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { ID_TOKEN_ALGORITHM, IdTokenIssuer } from './id-tokens.ts';
+import { CLIENT_ASSERTION_ALGORITHMS, RegisteredClients } from './registered-clients.ts';
 import type { RegisteredClient } from './registered-clients.ts';
-import { Tokens } from './token-store.ts';
+import { TokenStore } from './token-store.ts';
 
 const SYSTEM_TOKEN_MS = 5 * 60_000;
 const APP_TOKEN_MS = 60 * 60_000;
@@ -26,7 +26,7 @@ const CONFIGURATIONS = ['.well-known/smart-configuration', '.well-known/openid-c
 const CONTEXTS = ['openid', 'fhirUser', 'profile', 'launch/patient', 'offline_access', 'online_access'];
 
 /** What somebody let an app do. */
-interface Approved {
+interface AppApproval {
   readonly clientId: string;
   readonly scopes: readonly string[];
   readonly patient: string | undefined;
@@ -34,12 +34,12 @@ interface Approved {
   /** Shared by all tokens of this approval; renewing never moves its end. */
   readonly principal: Principal & { readonly endMs: number };
 }
-interface Code extends Approved {
+interface AuthorizationCode extends AppApproval {
   readonly redirectUri: string;
   readonly challenge: string;
 }
 
-export interface SignInInit {
+export interface OAuthServerInit {
   readonly clients: readonly RegisteredClient[];
   /** Where callers reach the server, when that is not where it listens. */
   readonly url: string | undefined;
@@ -61,56 +61,56 @@ class OAuthError extends Error {
   }
 }
 
-const jsonOf = (status: number, value: object): FhirAnswer => ({
+const jsonResponse = (status: number, value: object): FhirResponse => ({
   status,
   headers: { pragma: 'no-cache' },
   text: { mediaType: 'application/json', content: JSON.stringify(value) },
 });
 
-const isHere = (address: string): boolean => isLoopback(URL.parse(address) ?? { hostname: '' });
+const isLoopbackUrl = (address: string): boolean => isLoopback(URL.parse(address) ?? { hostname: '' });
 const withoutSlash = (address: string): string => address.replace(/\/+$/, '');
 
 /**
  * How programs get tokens of their own, short-lived and with less than all rights: systems by their keys (SMART Backend
  * Services), apps by a person who lets them in (SMART App Launch, standalone, with PKCE).
  */
-export class SignIn {
-  readonly #init: SignInInit;
+export class OAuthServer {
+  readonly #init: OAuthServerInit;
   readonly #clients: RegisteredClients;
-  readonly #systems = new Tokens<Access>(SYSTEM_TOKEN_MS);
-  readonly #apps = new Tokens<Access>(APP_TOKEN_MS);
-  readonly #codes = new Tokens<Code>(CODE_MS);
-  readonly #approvals = new Tokens<string>(APPROVAL_MS);
-  readonly #renewals = new Tokens<Approved>(RENEWAL_MS);
-  readonly #identities = new IdentityTokens();
+  readonly #systems = new TokenStore<AccessScopes>(SYSTEM_TOKEN_MS);
+  readonly #apps = new TokenStore<AccessScopes>(APP_TOKEN_MS);
+  readonly #codes = new TokenStore<AuthorizationCode>(CODE_MS);
+  readonly #approvals = new TokenStore<string>(APPROVAL_MS);
+  readonly #renewals = new TokenStore<AppApproval>(RENEWAL_MS);
+  readonly #identities = new IdTokenIssuer();
   /** Prefix of the ids of approvals, which end with this process. */
   readonly #runId = randomUUID();
   /** The access of whoever has the server's own token. */
-  readonly owner: Access;
+  readonly owner: AccessScopes;
 
-  constructor(init: SignInInit) {
+  constructor(init: OAuthServerInit) {
     this.#init = init;
     this.#clients = new RegisteredClients(init.clients);
     const id = createHash('sha256').update(`phr-fhir-owner ${init.token}`).digest('hex');
-    this.owner = new Access(Access.whole.scopes, undefined, { kind: 'owner', id });
+    this.owner = new AccessScopes(AccessScopes.whole.scopes, undefined, { kind: 'owner', id });
   }
 
   static isPublic({ path }: Pick<FhirRequest, 'path'>): boolean {
     return path === AUTHORIZE || path === TOKEN || path === KEYS || CONFIGURATIONS.includes(path);
   }
 
-  accessOf(token: string): Access | undefined {
+  accessOf(token: string): AccessScopes | undefined {
     return this.#isOwnToken(token) ? this.owner : (this.#systems.find(token) ?? this.#apps.find(token));
   }
 
   /** What is left today of access that was granted earlier; undefined when its principal is gone. */
-  remaining(granted: Access): Access | undefined {
+  remaining(granted: AccessScopes): AccessScopes | undefined {
     const { kind, id, endMs = 0 } = granted.principal;
     if (kind === 'owner') return id === this.owner.principal.id ? granted : undefined;
     if (kind === 'app') return id.startsWith(this.#runId) && Date.now() < endMs ? granted : undefined;
     const client = this.#clients.find(id);
     if (client === undefined || !RegisteredClients.isConfidential(client)) return undefined;
-    return granted.within(new Access(grantedScopes(client.scope, ['system']).join(' ')));
+    return granted.within(new AccessScopes(grantedScopes(client.scope, ['system']).join(' ')));
   }
 
   #isOwnToken(token: string): boolean {
@@ -120,22 +120,22 @@ export class SignIn {
   }
 
   /** For the paths that `isPublic` names. */
-  async answer(request: FhirRequest): Promise<FhirAnswer> {
+  async answer(request: FhirRequest): Promise<FhirResponse> {
     const { path, method } = request;
-    if (CONFIGURATIONS.includes(path)) return jsonOf(200, configurationOf(request));
-    if (path === KEYS) return jsonOf(200, await this.#identities.keySet());
+    if (CONFIGURATIONS.includes(path)) return jsonResponse(200, smartConfiguration(request));
+    if (path === KEYS) return jsonResponse(200, await this.#identities.keySet());
     if (path === AUTHORIZE) return await this.#authorize(request);
-    if (method !== 'POST') return jsonOf(405, { error: 'invalid_request' });
+    if (method !== 'POST') return jsonResponse(405, { error: 'invalid_request' });
     try {
       return await this.#token(request, new URLSearchParams(new TextDecoder().decode(request.body)));
     } catch (error) {
       if (!(error instanceof OAuthError)) throw error;
       const { code, message } = error;
-      return jsonOf(code === 'invalid_client' ? 401 : 400, { error: code, error_description: message });
+      return jsonResponse(code === 'invalid_client' ? 401 : 400, { error: code, error_description: message });
     }
   }
 
-  async #token(request: FhirRequest, form: URLSearchParams): Promise<FhirAnswer> {
+  async #token(request: FhirRequest, form: URLSearchParams): Promise<FhirResponse> {
     const asked = form.get('grant_type');
     const client = await this.#clientIn(request, form);
     if (asked === 'client_credentials') {
@@ -144,8 +144,8 @@ export class SignIn {
       const scopes = grantedScopes(form.get('scope') ?? '', ['system'], client.scope);
       if (scopes.length === 0) throw new OAuthError('invalid_scope', 'none of this was registered');
       const scope = scopes.join(' ');
-      const access = new Access(scope, undefined, { kind: 'system', id: client.client_id });
-      return tokenAnswer({ access_token: this.#systems.issue(access), scope }, SYSTEM_TOKEN_MS);
+      const access = new AccessScopes(scope, undefined, { kind: 'system', id: client.client_id });
+      return tokenResponse({ access_token: this.#systems.issue(access), scope }, SYSTEM_TOKEN_MS);
     }
     if (asked !== 'authorization_code' && asked !== 'refresh_token')
       throw new OAuthError('unsupported_grant_type', 'see grant_types_supported');
@@ -156,7 +156,7 @@ export class SignIn {
     // Apps without keys leave their name out when they renew.
     const known = this.#clients.find(approved?.clientId ?? '');
     const isNameless = isRenewal && (known === undefined || !RegisteredClients.isConfidential(known));
-    const named = client?.client_id ?? credentialsIn(request, form).id;
+    const named = client?.client_id ?? parseClientCredentials(request, form).id;
     const clientId = named === '' && isNameless ? approved?.clientId : named;
     if (approved === undefined || approved.clientId !== clientId)
       throw new OAuthError('invalid_grant', 'this is not good, or not good any more');
@@ -167,7 +167,7 @@ export class SignIn {
   async #clientIn(request: FhirRequest, form: URLSearchParams): Promise<RegisteredClient | undefined> {
     const assertion = form.get('client_assertion');
     if (assertion === null) {
-      const { id, secret } = credentialsIn(request, form);
+      const { id, secret } = parseClientCredentials(request, form);
       const named = this.#clients.find(id);
       if (
         named !== undefined &&
@@ -181,10 +181,10 @@ export class SignIn {
       return named;
     }
     // The address in a request is the caller's own word: a proof made for another server must not be good here.
-    const isOurs = this.#init.url !== undefined || isHere(request.base);
+    const isOurs = this.#init.url !== undefined || isLoopbackUrl(request.base);
     const client =
       isOurs && form.get('client_assertion_type') === ASSERTION_TYPE
-        ? await this.#clients.proven(assertion, `${request.base}/${TOKEN}`)
+        ? await this.#clients.verifyAssertion(assertion, `${request.base}/${TOKEN}`)
         : undefined;
     if (client === undefined)
       throw new OAuthError(
@@ -194,21 +194,21 @@ export class SignIn {
     return client;
   }
 
-  #approvedBy(form: URLSearchParams): Approved | undefined {
+  #approvedBy(form: URLSearchParams): AppApproval | undefined {
     const code = this.#codes.take(form.get('code') ?? '');
     const verifier = form.get('code_verifier');
     const challenge = verifier === null ? '' : createHash('sha256').update(verifier).digest('base64url');
     return code?.challenge === challenge && code.redirectUri === form.get('redirect_uri') ? code : undefined;
   }
 
-  async #appToken(approved: Approved, request: FhirRequest): Promise<FhirAnswer> {
+  async #appToken(approved: AppApproval, request: FhirRequest): Promise<FhirResponse> {
     const { clientId, scopes, patient, principal } = approved;
     const scope = scopes.join(' ');
     const isRenewed = scopes.includes('offline_access') || scopes.includes('online_access');
     const renewal = { clientId, scopes, patient, principal };
-    return tokenAnswer(
+    return tokenResponse(
       {
-        access_token: this.#apps.issue(new Access(scope, patient, principal), principal.endMs),
+        access_token: this.#apps.issue(new AccessScopes(scope, patient, principal), principal.endMs),
         scope,
         ...(patient === undefined ? {} : { patient }),
         ...(scopes.includes('openid') ? { id_token: await this.#identityToken(approved, request) } : {}),
@@ -219,7 +219,7 @@ export class SignIn {
   }
 
   async #identityToken(
-    { clientId, scopes, nonce }: Approved,
+    { clientId, scopes, nonce }: AppApproval,
     request: FhirRequest,
   ): Promise<string | undefined> {
     const holder = await this.#init.holder(request);
@@ -231,18 +231,18 @@ export class SignIn {
   }
 
   /** Shows the person who asks for what, until she has said yes; then the app has its code. */
-  async #authorize(request: FhirRequest): Promise<FhirAnswer> {
+  async #authorize(request: FhirRequest): Promise<FhirResponse> {
     const { query, body, method, base } = request;
     const clientId = query.get('client_id') ?? '';
     const redirectUri = query.get('redirect_uri') ?? '';
     const client = this.#clients.find(clientId);
-    if (!mayReturnTo(redirectUri, client))
-      return refusalPage(
+    if (!isAllowedRedirect(redirectUri, client))
+      return authorizationErrorPage(
         client === undefined
           ? 'An app that is not registered must run on this machine, and this one does not.'
           : 'This app is registered with another redirect_uri.',
       );
-    const back = (answer: Record<string, string>): FhirAnswer =>
+    const back = (answer: Record<string, string>): FhirResponse =>
       redirection(redirectUri, { ...answer, state: query.get('state') ?? '' });
     const challenge = query.get('code_challenge') ?? '';
     // Older apps have none; whoever takes their code has still to prove that it is the app.
@@ -293,11 +293,11 @@ function approvalMs(scopes: readonly string[]): number {
   return scopes.includes('online_access') ? RENEWAL_MS : CODE_MS + APP_TOKEN_MS;
 }
 
-const tokenAnswer = (answer: object, lifetimeMs: number): FhirAnswer =>
-  jsonOf(200, { ...answer, token_type: 'Bearer', expires_in: Math.floor(lifetimeMs / 1000) });
+const tokenResponse = (answer: object, lifetimeMs: number): FhirResponse =>
+  jsonResponse(200, { ...answer, token_type: 'Bearer', expires_in: Math.floor(lifetimeMs / 1000) });
 
 /** By which a client names itself, in the header (RFC 6749, 2.3.1) or the form. An app that nobody registered may send any secret. */
-function credentialsIn(request: FhirRequest, form: URLSearchParams): { id: string; secret: string } {
+function parseClientCredentials(request: FhirRequest, form: URLSearchParams): { id: string; secret: string } {
   const [, basic] = /^Basic +([\w+/=-]{1,2048})$/i.exec(request.header('authorization') ?? '') ?? [];
   if (basic === undefined)
     return { id: form.get('client_id') ?? '', secret: form.get('client_secret') ?? '' };
@@ -310,9 +310,9 @@ function credentialsIn(request: FhirRequest, form: URLSearchParams): { id: strin
 }
 
 /** An app that nobody registered gets its code only on this machine, where no other site can fetch it. */
-function mayReturnTo(redirectUri: string, client: RegisteredClient | undefined): boolean {
+function isAllowedRedirect(redirectUri: string, client: RegisteredClient | undefined): boolean {
   if (client !== undefined) return client.redirect_uris?.includes(redirectUri) ?? false;
-  return /^https?:/.test(redirectUri) && isHere(redirectUri);
+  return /^https?:/.test(redirectUri) && isLoopbackUrl(redirectUri);
 }
 
 function appScopes(asked: string, client: RegisteredClient | undefined): string[] {
@@ -321,18 +321,18 @@ function appScopes(asked: string, client: RegisteredClient | undefined): string[
   return granted.length === 0 ? [] : [...context, ...granted];
 }
 
-function redirection(to: string, parameters: Record<string, string>): FhirAnswer {
+function redirection(to: string, parameters: Record<string, string>): FhirResponse {
   const url = new URL(to);
   for (const [name, value] of Object.entries(parameters)) if (value !== '') url.searchParams.set(name, value);
-  return { status: 303, headers: { ...PAGE_HEADERS, location: url.href } };
+  return { status: 303, headers: { ...APPROVAL_PAGE_HEADERS, location: url.href } };
 }
 
 /** https://hl7.org/fhir/smart-app-launch/conformance.html */
-const configurationOf = ({ base, publicBase }: FhirRequest): object => ({
+const smartConfiguration = ({ base, publicBase }: FhirRequest): object => ({
   issuer: publicBase,
   jwks_uri: `${base}/${KEYS}`,
   subject_types_supported: ['public'],
-  id_token_signing_alg_values_supported: [IDENTITY_ALGORITHM],
+  id_token_signing_alg_values_supported: [ID_TOKEN_ALGORITHM],
   authorization_endpoint: `${base}/${AUTHORIZE}`,
   token_endpoint: `${base}/${TOKEN}`,
   grant_types_supported: ['authorization_code', 'client_credentials', 'refresh_token'],
@@ -344,7 +344,7 @@ const configurationOf = ({ base, publicBase }: FhirRequest): object => ({
     'client_secret_basic',
     'client_secret_post',
   ],
-  token_endpoint_auth_signing_alg_values_supported: ALGORITHMS,
+  token_endpoint_auth_signing_alg_values_supported: CLIENT_ASSERTION_ALGORITHMS,
   scopes_supported: [...['patient', 'user', 'system'].map((level) => `${level}/*.cruds`), ...CONTEXTS],
   capabilities: [
     'sso-openid-connect',
@@ -366,7 +366,7 @@ const configurationOf = ({ base, publicBase }: FhirRequest): object => ({
  * Where a client that reads the CapabilityStatement finds the same. Who comes with a token in the address is told of no
  * sign-in, since some clients then refuse to go on without one.
  */
-export const securityOf = (base: string, isSignedIn: boolean): object =>
+export const capabilitySecurity = (base: string, isSignedIn: boolean): object =>
   isSignedIn ? { cors: true } : { cors: true, ...signInOf(base) };
 
 const signInOf = (base: string): object => ({

@@ -1,10 +1,10 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createLocalJWKSet, decodeJwt, errors, jwtVerify } from 'jose';
 import { z } from 'zod';
-import { Tokens } from './token-store.ts';
+import { TokenStore } from './token-store.ts';
 
 /** https://hl7.org/fhir/smart-app-launch/client-confidential-asymmetric.html */
-export const ALGORITHMS = ['RS384', 'ES384'];
+export const CLIENT_ASSERTION_ALGORITHMS = ['RS384', 'ES384'];
 const ASSERTION_SECONDS_MAX = 5 * 60;
 const CLOCK_SECONDS_MAX = 30;
 
@@ -35,7 +35,7 @@ const clientsSchema = z.array(clientSchema).max(1000);
 export type RegisteredClient = z.infer<typeof clientSchema>;
 
 /** @throws SyntaxError that names the member at fault */
-export function parseClients(value: unknown): readonly RegisteredClient[] {
+export function parseRegisteredClients(value: unknown): readonly RegisteredClient[] {
   const parsed = clientsSchema.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
@@ -46,7 +46,7 @@ export function parseClients(value: unknown): readonly RegisteredClient[] {
 export class RegisteredClients {
   readonly #clients: ReadonlyMap<string, RegisteredClient>;
   /** A proof is good for one use. */
-  readonly #used = new Tokens<true>((ASSERTION_SECONDS_MAX + 2 * CLOCK_SECONDS_MAX) * 1000);
+  readonly #used = new TokenStore<true>((ASSERTION_SECONDS_MAX + 2 * CLOCK_SECONDS_MAX) * 1000);
 
   constructor(clients: readonly RegisteredClient[]) {
     this.#clients = new Map(clients.map((client) => [client.client_id, client]));
@@ -71,13 +71,13 @@ export class RegisteredClients {
   }
 
   /** Who signed this `private_key_jwt` (RFC 7523); undefined for whoever is not registered or can not prove it. */
-  async proven(assertion: string, audience: string): Promise<RegisteredClient | undefined> {
+  async verifyAssertion(assertion: string, audience: string): Promise<RegisteredClient | undefined> {
     try {
       const id = decodeJwt(assertion).iss ?? '';
       const client = this.#clients.get(id);
       if (client?.jwks === undefined) return undefined;
       const { payload } = await jwtVerify(assertion, createLocalJWKSet(client.jwks), {
-        algorithms: ALGORITHMS,
+        algorithms: CLIENT_ASSERTION_ALGORITHMS,
         audience,
         issuer: id,
         subject: id,

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 const TOKENS_MAX = 10_000;
 
 /** Random names for what is good for a while. In memory alone: a restart ends them all. */
-export class Tokens<T> {
+export class TokenStore<T> {
   readonly #lifetimeMs: number;
   readonly #kept = new Map<string, { readonly value: T; readonly untilMs: number }>();
 

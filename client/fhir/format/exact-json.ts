@@ -15,7 +15,7 @@ const exact = JSON as unknown as ExactJson;
 const HAS_INEXACT = /\d\.\d*0[\s,}\]]|\d[eE]|\d{16}|-0[\s,}\]]/;
 
 /** Keeps decimals as they were written: 5.10 says more than 5.1 (http://hl7.org/fhir/R4/datatypes.html#decimal). @throws SyntaxError */
-export function parseExact(text: string): unknown {
+export function parseExactJson(text: string): unknown {
   if (!HAS_INEXACT.test(text)) return JSON.parse(text);
   return exact.parse(text, (_, value, { source = '' }) =>
     typeof value === 'number' && String(value) !== source ? exact.rawJSON(source) : value,
@@ -23,7 +23,7 @@ export function parseExact(text: string): unknown {
 }
 
 /** A number of either form; undefined for anything else. */
-export function numberIn(value: unknown): number | undefined {
+export function exactJsonNumber(value: unknown): number | undefined {
   if (exact.isRawJSON(value)) return Number(value.rawJSON);
   return typeof value === 'number' ? value : undefined;
 }
@@ -33,13 +33,13 @@ const isReference = (name: string, text: string): boolean =>
   name === 'reference' || (name === 'url' && /^(?:urn:uuid:|Binary\/)/.test(text));
 
 /** A copy in which every text that leads to a resource is what `refer` makes of it. */
-export function withReferences(value: unknown, refer: (reference: string) => string): unknown {
-  if (Array.isArray(value)) return value.map((one) => withReferences(one, refer));
+export function mapReferences(value: unknown, refer: (reference: string) => string): unknown {
+  if (Array.isArray(value)) return value.map((one) => mapReferences(one, refer));
   if (!isObject(value) || exact.isRawJSON(value)) return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, child]) => [
       name,
-      typeof child === 'string' && isReference(name, child) ? refer(child) : withReferences(child, refer),
+      typeof child === 'string' && isReference(name, child) ? refer(child) : mapReferences(child, refer),
     ]),
   );
 }

@@ -1,8 +1,8 @@
 import { isObject, textOf } from '#client/clinical';
 import type { JsonObject, Resource } from '#client/clinical';
-import { spanOf } from '../search/element-values.ts';
-import { numberIn } from './exact-json.ts';
-import type { Issue } from '../fhir-error.ts';
+import { parseDateSpan } from '../search/element-values.ts';
+import { exactJsonNumber } from './exact-json.ts';
+import type { OutcomeIssue } from '../fhir-error.ts';
 import { STRUCTURE_TABLE } from './structure-table.ts';
 
 interface Element {
@@ -55,20 +55,20 @@ function elementsOf(type: string, part = ''): Elements | undefined {
 }
 
 /** Where the elements of something are defined: a type, or a part of one. */
-export interface PartPlace {
+export interface ElementPath {
   readonly type: string;
   readonly part: string;
 }
 
 /** The elements at a place in their order, each with the place of its own. */
-export const partsOf = ({ type, part }: PartPlace): ReadonlyMap<string, PartPlace> =>
+export const childElements = ({ type, part }: ElementPath): ReadonlyMap<string, ElementPath> =>
   new Map([...(elementsOf(type, part) ?? [])].map(([name, { type: of }]) => [name, placeWithin(type, of)]));
 
-const placeWithin = (type: string, of: string): PartPlace =>
+const placeWithin = (type: string, of: string): ElementPath =>
   of.startsWith('.') ? { type, part: of.slice(1) } : { type: of, part: '' };
 
 /** A single value where the definition has a list, as some programs write it, in a list. */
-export function withLists(value: unknown, place?: PartPlace, depth = 0): unknown {
+export function normalizeLists(value: unknown, place?: ElementPath, depth = 0): unknown {
   if (!isObject(value) || depth > DEPTH_MAX) return value;
   const { type, part } = place ?? { type: textOf(value['resourceType']) ?? '', part: '' };
   const elements = elementsOf(type, part);
@@ -77,7 +77,7 @@ export function withLists(value: unknown, place?: PartPlace, depth = 0): unknown
     const element = elements.get(name);
     if (element === undefined) return [name, member];
     const inner = placeWithin(type, element.type);
-    const inLists = (one: unknown): unknown => withLists(one, inner, depth + 1);
+    const inLists = (one: unknown): unknown => normalizeLists(one, inner, depth + 1);
     if (Array.isArray(member)) return [name, member.map(inLists)];
     return [name, element.isList ? [inLists(member)] : inLists(member)];
   });
@@ -85,12 +85,12 @@ export function withLists(value: unknown, place?: PartPlace, depth = 0): unknown
 }
 
 /** The codes that an element of a type may have, where its definition lists them. */
-export const codesOf = (type: string, element: string): readonly string[] =>
+export const allowedCodes = (type: string, element: string): readonly string[] =>
   elementsOf(type)?.get(element)?.codes ?? [];
 
 /** What is wrong with a resource by its type's definition, each with the element that is at fault. */
-export function faultsOf(resource: Resource): Issue[] {
-  const issues: Issue[] = [];
+export function validateStructure(resource: Resource): OutcomeIssue[] {
+  const issues: OutcomeIssue[] = [];
   const { resourceType: type } = resource;
   checkObject(resource, { type, part: '', path: type, depth: 0 }, issues);
   return issues.slice(0, ISSUES_MAX);
@@ -103,7 +103,7 @@ interface Place {
   readonly depth: number;
 }
 
-function checkObject(object: JsonObject, { type, part, path, depth }: Place, issues: Issue[]): void {
+function checkObject(object: JsonObject, { type, part, path, depth }: Place, issues: OutcomeIssue[]): void {
   const elements = elementsOf(type, part);
   if (elements === undefined || issues.length >= ISSUES_MAX) return;
   if (depth > DEPTH_MAX) return void issues.push(fault('structure', path, 'is nested too deeply'));
@@ -130,10 +130,15 @@ function checkObject(object: JsonObject, { type, part, path, depth }: Place, iss
   }
 }
 
-function checkValue(value: unknown, { type: of, codes }: Element, place: Place, issues: Issue[]): void {
+function checkValue(
+  value: unknown,
+  { type: of, codes }: Element,
+  place: Place,
+  issues: OutcomeIssue[],
+): void {
   const isPart = of.startsWith('.');
   if (!isPart && elementsOf(of) === undefined) {
-    const wrong = primitiveFault(of, value);
+    const wrong = primitiveError(of, value);
     if (wrong !== undefined) issues.push(fault('value', place.path, wrong));
     else if (codes !== undefined && !codes.includes(String(value)))
       issues.push(fault('value', place.path, `must be one of ${codes.join(', ')}`));
@@ -144,19 +149,19 @@ function checkValue(value: unknown, { type: of, codes }: Element, place: Place, 
   }
 }
 
-const fault = (code: 'structure' | 'required' | 'value', expression: string, what: string): Issue => ({
+const fault = (code: 'structure' | 'required' | 'value', expression: string, what: string): OutcomeIssue => ({
   code,
   diagnostics: `${expression} ${what}`,
   expression,
 });
 
 /** What a primitive is not; undefined when it is right: http://hl7.org/fhir/R4/datatypes.html#primitive */
-function primitiveFault(type: string, value: unknown): string | undefined {
+function primitiveError(type: string, value: unknown): string | undefined {
   switch (type) {
     case 'boolean':
       return typeof value === 'boolean' ? undefined : 'must be true or false';
     case 'decimal':
-      return numberIn(value) === undefined ? 'must be a number' : undefined;
+      return exactJsonNumber(value) === undefined ? 'must be a number' : undefined;
     case 'integer':
     case 'unsignedInt':
     case 'positiveInt': {
@@ -182,7 +187,7 @@ function primitiveFault(type: string, value: unknown): string | undefined {
 }
 
 function isTime(type: 'date' | 'dateTime' | 'instant', value: unknown): boolean {
-  if (typeof value !== 'string' || spanOf(value) === undefined) return false;
+  if (typeof value !== 'string' || parseDateSpan(value) === undefined) return false;
   if (type === 'date') return !value.includes('T');
   // A time of day says in which zone.
   return value.includes('T') ? /(?:Z|[+-]\d{2}:\d{2})$/.test(value) : type === 'dateTime';

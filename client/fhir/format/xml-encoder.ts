@@ -1,8 +1,8 @@
 import { SaxesParser } from 'saxes';
 import { escapeMarkup, isObject, textOf } from '#client/clinical';
 import type { JsonObject, Resource } from '#client/clinical';
-import { partsOf } from './structure.ts';
-import type { PartPlace } from './structure.ts';
+import { childElements } from './structure.ts';
+import type { ElementPath } from './structure.ts';
 
 const FIRST = [
   'id',
@@ -17,7 +17,7 @@ const FIRST = [
 const XHTML = 'http://www.w3.org/1999/xhtml';
 
 /** The form that a client asks for when it takes no JSON: http://hl7.org/fhir/R4/xml.html */
-export const encodeXml = (resource: Resource): string =>
+export const encodeFhirXml = (resource: Resource): string =>
   `<?xml version="1.0" encoding="UTF-8"?>${resourceXml(resource, ' xmlns="http://hl7.org/fhir"')}`;
 
 function resourceXml({ resourceType, ...members }: Resource, attributes = ''): string {
@@ -26,8 +26,8 @@ function resourceXml({ resourceType, ...members }: Resource, attributes = ''): s
 }
 
 /** In the order of the definition, which readers of XML may insist on. */
-function membersXml(object: JsonObject, place: PartPlace | undefined): string {
-  const parts = place === undefined ? undefined : partsOf(place);
+function membersXml(object: JsonObject, place: ElementPath | undefined): string {
+  const parts = place === undefined ? undefined : childElements(place);
   const order = [...FIRST, ...(parts?.keys() ?? [])];
   const rankOf = (name: string): number => (order.includes(name) ? order.indexOf(name) : order.length);
   const names = [...new Set(Object.keys(object).map((name) => name.replace(/^_/, '')))];
@@ -46,7 +46,7 @@ function membersXml(object: JsonObject, place: PartPlace | undefined): string {
 }
 
 /** @param rest id and extensions of a plain value, which stand beside it in JSON */
-function elementXml(name: string, value: unknown, rest: unknown, place: PartPlace | undefined): string {
+function elementXml(name: string, value: unknown, rest: unknown, place: ElementPath | undefined): string {
   if (name === 'div' && typeof value === 'string') return markupOf(value);
   const isPart = isObject(value) && !('rawJSON' in value);
   if (isPart && typeof value['resourceType'] === 'string')
@@ -88,4 +88,4 @@ const XML = /\bxml\b/i;
 const OTHERS = /json|\*\/\*|application\/\*|html/i;
 
 /** Whether a caller, by `_format` or `Accept`, takes nothing but XML. */
-export const isXmlAlone = (accepted: string): boolean => XML.test(accepted) && !OTHERS.test(accepted);
+export const acceptsOnlyXml = (accepted: string): boolean => XML.test(accepted) && !OTHERS.test(accepted);

@@ -1,14 +1,14 @@
 import { textOf } from '#client/clinical';
 import type { JsonObject, Resource } from '#client/clinical';
-import { parseBody } from '../write/resource-draft.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import { parseObjectBody } from '../write/resource-draft.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
 
 const isJson = (type: string | undefined): boolean => type === undefined || /json/i.test(type);
 
 /** A resource, or for a Binary the bytes themselves: http://hl7.org/fhir/R4/binary.html#rest */
-export function contentIn({ body, header }: FhirRequest, type: string): JsonObject {
+export function parseResourceBody({ body, header }: FhirRequest, type: string): JsonObject {
   const contentType = header('content-type');
-  if (type !== 'Binary' || contentType === undefined || isJson(contentType)) return parseBody(body);
+  if (type !== 'Binary' || contentType === undefined || isJson(contentType)) return parseObjectBody(body);
   const context = header('x-security-context');
   return {
     resourceType: 'Binary',
@@ -19,11 +19,11 @@ export function contentIn({ body, header }: FhirRequest, type: string): JsonObje
 }
 
 /** Whether the caller wants what is in a Binary, and not the resource around it. */
-export const wantsBytes = ({ header }: FhirRequest, type: string): boolean =>
+export const wantsRawBinary = ({ header }: FhirRequest, type: string): boolean =>
   type === 'Binary' && !/json|fhir/i.test(header('accept') ?? 'json');
 
 /** Whatever it is, it runs no script here and is taken for nothing else. */
-export const bytesAnswer = (resource: Resource): FhirAnswer => ({
+export const rawBinaryResponse = (resource: Resource): FhirResponse => ({
   status: 200,
   headers: {
     'content-disposition': 'attachment',

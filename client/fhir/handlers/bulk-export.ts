@@ -1,14 +1,14 @@
 import type { Resource } from '#client/clinical';
-import type { Access } from '../auth/access.ts';
-import type { Account } from '../account/account.ts';
-import { spanOf } from '../search/element-values.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
-import { FhirError, outcomeOf } from '../fhir-error.ts';
-import { operationQuery } from './operations.ts';
-import type { Reading } from './read-handlers.ts';
-import { partOf } from '../search/search.ts';
-import { isType, TYPES } from '../search/parameters.ts';
-import { Tokens } from '../auth/token-store.ts';
+import type { AccessScopes } from '../auth/access.ts';
+import type { FhirAccount } from '../account/account.ts';
+import { parseDateSpan } from '../search/element-values.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { FhirError, operationOutcome } from '../fhir-error.ts';
+import { operationParameters } from './operations.ts';
+import type { ReadHandlers } from './read-handlers.ts';
+import { subsetResource } from '../search/search.ts';
+import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
+import { TokenStore } from '../auth/token-store.ts';
 
 /** How long an export can be fetched after it was asked for. */
 const KEPT_MS = 60 * 60_000;
@@ -27,7 +27,7 @@ interface ExportFile {
   readonly lines: readonly Resource[];
 }
 
-interface Job {
+interface ExportJob {
   readonly request: string;
   readonly startedMs: number;
   /** Of who asked: nobody with another patient fetches it. */
@@ -38,7 +38,7 @@ interface Job {
   failure?: Error;
 }
 
-interface Asked {
+interface ExportParameters {
   readonly types: readonly string[] | undefined;
   readonly sinceMs: number;
   readonly elements: readonly string[];
@@ -47,24 +47,24 @@ interface Asked {
 
 /** Exports of whole records in the background, as files: https://hl7.org/fhir/uv/bulkdata/export.html */
 export class BulkExports {
-  readonly #account: Account;
-  readonly #reading: Reading;
-  readonly #jobs = new Tokens<Job>(KEPT_MS);
-  readonly #running = new Set<Job>();
+  readonly #account: FhirAccount;
+  readonly #reading: ReadHandlers;
+  readonly #jobs = new TokenStore<ExportJob>(KEPT_MS);
+  readonly #running = new Set<ExportJob>();
 
-  constructor(account: Account, reading: Reading) {
+  constructor(account: FhirAccount, reading: ReadHandlers) {
     this.#account = account;
     this.#reading = reading;
   }
 
   /** Begins one. @throws FhirError */
-  start(request: FhirRequest): FhirAnswer {
+  start(request: FhirRequest): FhirResponse {
     if (!/respond-async/.test(request.header('prefer') ?? ''))
       throw new FhirError(400, {
         code: 'invalid',
         diagnostics: 'an export takes the header Prefer: respond-async',
       });
-    const asked = askedIn(request);
+    const asked = parseExportParameters(request);
     if (this.#running.size >= RUNNING_MAX)
       throw new FhirError(
         429,
@@ -72,7 +72,7 @@ export class BulkExports {
         { 'retry-after': '30' },
       );
     const query = request.query.size === 0 ? '' : `?${request.query}`;
-    const job: Job = {
+    const job: ExportJob = {
       request: `${request.publicBase}/${request.path}${query}`,
       startedMs: Date.now(),
       patient: request.access.patient,
@@ -88,17 +88,17 @@ export class BulkExports {
     return { status: 202, headers: { 'content-location': `${request.base}/bulk/${this.#jobs.issue(job)}` } };
   }
 
-  async #run(job: Job, asked: Asked, access: Access): Promise<void> {
+  async #run(job: ExportJob, asked: ExportParameters, access: AccessScopes): Promise<void> {
     const asker = { access, signal: job.stopped.signal };
     const all = await this.#account.patients(asker);
     const patients = asked.patients.length === 0 ? all : all.filter((id) => asked.patients.includes(id));
     const byType = new Map<string, Resource[]>();
     for (const [i, patient] of patients.entries()) {
       job.progress = `${i} of ${patients.length} patients`;
-      const { all: record, isComplete } = await this.#reading.recordOf(asker, patient);
+      const { all: record, isComplete } = await this.#reading.patientChart(asker, patient);
       if (!isComplete) {
         const diagnostics = `some records of Patient/${patient} could not be read`;
-        const outcome = outcomeOf([{ severity: 'warning', code: 'incomplete', diagnostics }]);
+        const outcome = operationOutcome([{ severity: 'warning', code: 'incomplete', diagnostics }]);
         byType.set(WARNINGS, [...(byType.get(WARNINGS) ?? []), outcome]);
       }
       const exported = record.filter(
@@ -110,7 +110,9 @@ export class BulkExports {
         const { resourceType: type } = resource;
         const lines = byType.get(type) ?? [];
         byType.set(type, lines);
-        lines.push(partOf(resource, { summary: 'false', elements: elementsOf(type, asked.elements) }));
+        lines.push(
+          subsetResource(resource, { summary: 'false', elements: elementsOf(type, asked.elements) }),
+        );
       }
     }
     job.files = [...byType].flatMap(([type, lines]) =>
@@ -122,7 +124,7 @@ export class BulkExports {
   }
 
   /** Its state, one of its files, or its end. @throws FhirError 404 */
-  answer(request: FhirRequest): FhirAnswer {
+  answer(request: FhirRequest): FhirResponse {
     const [, id = '', file, ...rest] = request.path.split('/');
     const job = this.#jobs.find(id);
     if (job === undefined || job.patient !== request.access.patient || rest.length > 0)
@@ -154,7 +156,7 @@ const elementsOf = (type: string, all: readonly string[]): string[] =>
     return second === undefined ? first : first === type ? second : [];
   });
 
-function fileOf(job: Job, name: string, { access }: FhirRequest): FhirAnswer {
+function fileOf(job: ExportJob, name: string, { access }: FhirRequest): FhirResponse {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
   if (file === undefined)
     throw new FhirError(404, { code: 'not-found', diagnostics: 'there is no such file' });
@@ -163,7 +165,7 @@ function fileOf(job: Job, name: string, { access }: FhirRequest): FhirAnswer {
   return { status: 200, text: { mediaType: NDJSON, content } };
 }
 
-function manifestOf(job: Job, files: readonly ExportFile[], address: string): FhirAnswer {
+function manifestOf(job: ExportJob, files: readonly ExportFile[], address: string): FhirResponse {
   const listed = files.map(({ type, lines }, i) => ({
     type,
     url: `${address}/${i}.ndjson`,
@@ -184,8 +186,8 @@ function manifestOf(job: Job, files: readonly ExportFile[], address: string): Fh
 }
 
 /** @throws FhirError that names the parameter */
-function askedIn(request: FhirRequest): Asked {
-  const parameters = operationQuery(request);
+function parseExportParameters(request: FhirRequest): ExportParameters {
+  const parameters = operationParameters(request);
   const refuse = (name: string, diagnostics: string): never => {
     throw new FhirError(400, { code: 'not-supported', diagnostics, expression: name });
   };
@@ -198,14 +200,15 @@ function askedIn(request: FhirRequest): Asked {
     parameters.getAll(name).flatMap((text) => text.split(',').filter((one) => one !== ''));
   const types = listed('_type');
   for (const type of types) {
-    if (!isType(type)) refuse('_type', `there is no ${type.slice(0, 64)} here`);
+    if (!isSupportedType(type)) refuse('_type', `there is no ${type.slice(0, 64)} here`);
     request.access.require(type, 'r');
   }
-  if (!TYPES.some((type) => request.access.allows(type, 'r'))) request.access.require('*', 'r');
+  if (!SUPPORTED_RESOURCE_TYPES.some((type) => request.access.allows(type, 'r')))
+    request.access.require('*', 'r');
   const since = parameters.get('_since');
   return {
     types: types.length === 0 ? undefined : types,
-    sinceMs: since === null ? 0 : (spanOf(since)?.fromMs ?? refuse('_since', '_since takes a time')),
+    sinceMs: since === null ? 0 : (parseDateSpan(since)?.fromMs ?? refuse('_since', '_since takes a time')),
     elements: listed('_elements'),
     patients: listed('patient').map((reference) => reference.split('/').at(-1) ?? ''),
   };

@@ -1,13 +1,13 @@
 import type { Resource } from '#client/clinical';
-import type { Access, Interaction } from '../auth/access.ts';
+import type { AccessScopes, ScopeInteraction } from '../auth/access.ts';
 import { COMMON_PARAMETERS } from '../search/query-parser.ts';
-import { parametersOf, TYPES } from '../search/parameters.ts';
-import { TOPIC } from '../subscriptions/subscription-parser.ts';
-import { securityOf } from '../auth/oauth-server.ts';
+import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
+import { SUBSCRIPTION_TOPIC } from '../subscriptions/subscription-parser.ts';
+import { capabilitySecurity } from '../auth/oauth-server.ts';
 
-interface Capable {
+interface CapabilityInit {
   /** The most that anybody may do here. */
-  readonly most: Access;
+  readonly most: AccessScopes;
   readonly startedMs: number;
   readonly version: string;
   /** The caller has a token already. */
@@ -15,7 +15,7 @@ interface Capable {
 }
 
 /** What can be done with one resource, and the scope that it takes. */
-const INTERACTIONS: readonly (readonly [code: string, scope: Interaction, documentation?: string])[] = [
+const INTERACTIONS: readonly (readonly [code: string, scope: ScopeInteraction, documentation?: string])[] = [
   ['read', 'r'],
   ['vread', 'r'],
   ['history-instance', 'r'],
@@ -28,7 +28,10 @@ const INTERACTIONS: readonly (readonly [code: string, scope: Interaction, docume
 ];
 
 /** What this server does, and nothing else: http://hl7.org/fhir/R4/capabilitystatement.html */
-export function capabilityOf(base: string, { most, startedMs, version, isSignedIn }: Capable): Resource {
+export function capabilityStatement(
+  base: string,
+  { most, startedMs, version, isSignedIn }: CapabilityInit,
+): Resource {
   const date = new Date(startedMs).toISOString();
   const isRead = most.allows('*', 'r');
   return {
@@ -45,8 +48,11 @@ export function capabilityOf(base: string, { most, startedMs, version, isSignedI
     rest: [
       {
         mode: 'server',
-        security: securityOf(base, isSignedIn),
-        resource: [...TYPES.map((type) => resourceOf(type, most)), ...(isRead ? [SUBSCRIPTION] : [])],
+        security: capabilitySecurity(base, isSignedIn),
+        resource: [
+          ...SUPPORTED_RESOURCE_TYPES.map((type) => resourceOf(type, most)),
+          ...(isRead ? [SUBSCRIPTION] : []),
+        ],
         interaction: [
           {
             code: 'transaction',
@@ -66,7 +72,7 @@ const SUBSCRIPTION = {
   extension: [
     {
       url: 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition/capabilitystatement-subscriptiontopic-canonical',
-      valueCanonical: TOPIC,
+      valueCanonical: SUBSCRIPTION_TOPIC,
     },
   ],
   interaction: ['create', 'read', 'search-type', 'delete'].map((code) => ({ code })),
@@ -84,7 +90,7 @@ const exportOf = (level: '' | 'patient-'): object => ({
   definition: `http://hl7.org/fhir/uv/bulkdata/OperationDefinition/${level}export`,
 });
 
-function resourceOf(type: string, most: Access): object {
+function resourceOf(type: string, most: AccessScopes): object {
   const allowed = INTERACTIONS.filter(([, scope]) => most.allows(type, scope));
   return {
     type,
@@ -117,7 +123,7 @@ function resourceOf(type: string, most: Access): object {
 }
 
 function searchOf(type: string): object {
-  const parameters = [...COMMON_PARAMETERS, ...parametersOf(type).values()];
+  const parameters = [...COMMON_PARAMETERS, ...searchParametersFor(type).values()];
   const references = parameters
     .filter(({ kind }) => kind === 'reference')
     .map(({ name }) => `${type}:${name}`);

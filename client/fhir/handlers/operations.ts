@@ -1,14 +1,14 @@
 import { isObject, objectsOf, textOf } from '#client/clinical';
 import type { JsonObject } from '#client/clinical';
-import { checkedResource, parseBody } from '../write/resource-draft.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
-import { FhirError, outcomeOf } from '../fhir-error.ts';
+import { requireValidResource, parseObjectBody } from '../write/resource-draft.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { FhirError, operationOutcome } from '../fhir-error.ts';
 
 /** What an operation is asked with: in the address, and as the resource Parameters when it is sent by POST. */
-export function operationQuery({ method, query, body }: FhirRequest): URLSearchParams {
+export function operationParameters({ method, query, body }: FhirRequest): URLSearchParams {
   const parameters = new URLSearchParams(query);
   if (method !== 'POST' || body.length === 0) return parameters;
-  for (const one of objectsOf(parseBody(body)['parameter'])) {
+  for (const one of objectsOf(parseObjectBody(body)['parameter'])) {
     const value = Object.entries(one).find(([name]) => name.startsWith('value'))?.[1];
     const text = isObject(value) ? textOf(value['reference']) : textOf(value);
     const name = textOf(one['name']);
@@ -18,14 +18,14 @@ export function operationQuery({ method, query, body }: FhirRequest): URLSearchP
 }
 
 /** What would be said of a resource if it were written: http://hl7.org/fhir/R4/resource-operation-validate.html */
-export function validate({ body }: FhirRequest, type: string): FhirAnswer {
+export function validateOperation({ body }: FhirRequest, type: string): FhirResponse {
   try {
-    checkedResource(resourceIn(parseBody(body)), type);
+    requireValidResource(resourceIn(parseObjectBody(body)), type);
     const fine = { severity: 'information', code: 'informational', diagnostics: 'nothing is wrong' } as const;
-    return { status: 200, resource: outcomeOf([fine]) };
+    return { status: 200, resource: operationOutcome([fine]) };
   } catch (error) {
     if (!(error instanceof FhirError)) throw error;
-    return { status: 200, resource: outcomeOf(error.issues) };
+    return { status: 200, resource: operationOutcome(error.issues) };
   }
 }
 

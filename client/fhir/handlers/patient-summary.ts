@@ -4,7 +4,12 @@ import type { ChartView } from '../account/chart-cache.ts';
 import { FhirError } from '../fhir-error.ts';
 
 /** An International Patient Summary of a record: http://hl7.org/fhir/uv/ips/OperationDefinition/summary */
-export function summaryOf(base: string, patient: string, view: ChartView, nowMs: number): Resource {
+export function patientSummaryBundle(
+  base: string,
+  patient: string,
+  view: ChartView,
+  nowMs: number,
+): Resource {
   // A summary is read as a statement about the whole patient, and few readers look at tags.
   if (!view.isComplete)
     throw new FhirError(409, {

@@ -2,59 +2,63 @@ import { fromHex, toHex } from '#crypto';
 import type { CallOptions } from '#client/sdk';
 import { objectsOf, textOf } from '#client/clinical';
 import type { Resource } from '#client/clinical';
-import type { Account } from '../account/account.ts';
-import { bytesAnswer, wantsBytes } from './binary.ts';
+import type { FhirAccount } from '../account/account.ts';
+import { rawBinaryResponse, wantsRawBinary } from './binary.ts';
 import { historyBundle, proofTagOf, searchBundle } from './response-bundles.ts';
-import type { Past } from './response-bundles.ts';
-import type { Interaction } from '../auth/access.ts';
-import { viewWithin } from '../account/chart-cache.ts';
+import type { HistoryVersion } from './response-bundles.ts';
+import type { ScopeInteraction } from '../auth/access.ts';
+import { filterChartView } from '../account/chart-cache.ts';
 import type { ChartScope, ChartView } from '../account/chart-cache.ts';
-import { spanOf } from '../search/element-values.ts';
-import { answerWith, etagOf } from '../request-response.ts';
-import type { Asker, FhirAnswer, FhirRequest } from '../request-response.ts';
+import { parseDateSpan } from '../search/element-values.ts';
+import { resourceResponse, etagOf } from '../request-response.ts';
+import type { FhirCaller, FhirResponse, FhirRequest } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
-import { searchIn } from '../search/search.ts';
-import { isType, TYPES } from '../search/parameters.ts';
-import { parseQuery } from '../search/query-parser.ts';
-import type { Filter, Query } from '../search/query-parser.ts';
-import { showVersion } from '../account/resource-view.ts';
-import type { Shown } from '../account/resource-view.ts';
-import { summaryOf } from './patient-summary.ts';
+import { searchCharts } from '../search/search.ts';
+import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
+import { parseFhirSearch } from '../search/query-parser.ts';
+import type { FhirSearchFilter, FhirSearchQuery } from '../search/query-parser.ts';
+import { buildVersionView } from '../account/resource-view.ts';
+import type { ResourceView } from '../account/resource-view.ts';
+import { patientSummaryBundle } from './patient-summary.ts';
 
 const ID = /^[0-9a-f]{64}$/;
 
 const notFound = (key: string): FhirError =>
   new FhirError(404, { code: 'not-found', diagnostics: `there is no ${key.slice(0, 128)}` });
 
-interface Every {
-  readonly query: Query;
-  readonly found: readonly Shown[];
+interface AllMatches {
+  readonly query: FhirSearchQuery;
+  readonly found: readonly ResourceView[];
   readonly views: readonly ChartView[];
 }
 
 /** Answers that change nothing. */
-export class Reading {
-  readonly #account: Account;
+export class ReadHandlers {
+  readonly #account: FhirAccount;
 
-  constructor(account: Account) {
+  constructor(account: FhirAccount) {
     this.#account = account;
   }
 
   /** Writes the audit lines that are due before these resources go into an answer. @throws FhirError 403, ClientError */
-  async report(shown: readonly Shown[], options: CallOptions): Promise<void> {
+  async auditReads(shown: readonly ResourceView[], options: CallOptions): Promise<void> {
     await this.#account.report(shown, 'open', options);
   }
 
   /** By `Type/id`. @throws FhirError 404, 410 */
-  async find(type: string, id: string, options: Asker): Promise<Shown> {
-    const shown = await this.place(type, id, options);
+  async find(type: string, id: string, options: FhirCaller): Promise<ResourceView> {
+    const shown = await this.findIncludingDeleted(type, id, options);
     if (shown === undefined) throw notFound(`${type}/${id}`);
     if (!shown.isDeleted) return shown;
     throw new FhirError(410, { code: 'deleted', diagnostics: `${type}/${id} was deleted` });
   }
 
   /** What is there, or was until somebody deleted it. @throws FhirError 410 for what the patient has erased */
-  async place(type: string, id: string, options: Asker): Promise<Shown | undefined> {
+  async findIncludingDeleted(
+    type: string,
+    id: string,
+    options: FhirCaller,
+  ): Promise<ResourceView | undefined> {
     const key = `${type}/${id}`;
     const owner = await this.#patientOf(type, id, options);
     const patients = await this.#account.patients(options);
@@ -82,15 +86,15 @@ export class Reading {
   async #views(
     patients: readonly string[],
     scope: ChartScope,
-    asker: Asker,
-    how: Interaction = 's',
+    asker: FhirCaller,
+    how: ScopeInteraction = 's',
   ): Promise<ReadonlyMap<string, ChartView>> {
     const views = await this.#account.views(patients, scope, asker);
     const isSeen = (type: string): boolean => asker.access.allows(type, how);
-    return new Map([...views].map(([patient, view]) => [patient, viewWithin(view, isSeen)]));
+    return new Map([...views].map(([patient, view]) => [patient, filterChartView(view, isSeen)]));
   }
 
-  async read(request: FhirRequest, type: string, id: string): Promise<FhirAnswer> {
+  async read(request: FhirRequest, type: string, id: string): Promise<FhirResponse> {
     const holder =
       type === 'Practitioner' || type === 'Patient' ? await this.#account.holder(request) : undefined;
     const isHolder = holder?.resourceType === type && holder.id === id;
@@ -98,32 +102,35 @@ export class Reading {
     if (!isHolder || !request.access.knowsUser) request.access.require(type, 'r');
     if (isHolder && type === 'Practitioner') return { status: 200, resource: holder };
     const shown = await this.find(type, id, request);
-    await this.report([shown], request);
+    await this.auditReads([shown], request);
     const { resource } = shown;
-    if (wantsBytes(request, type)) return bytesAnswer(resource);
+    if (wantsRawBinary(request, type)) return rawBinaryResponse(resource);
     return request.header('if-none-match') === etagOf(resource)
       ? { status: 304, headers: { etag: etagOf(resource) } }
-      : answerWith(resource);
+      : resourceResponse(resource);
   }
 
-  async history(request: FhirRequest, [type, id]: [string, string], version?: string): Promise<FhirAnswer> {
+  async history(request: FhirRequest, [type, id]: [string, string], version?: string): Promise<FhirResponse> {
     request.access.require(type, 'r');
-    const shown = await this.place(type, id, request);
+    const shown = await this.findIncludingDeleted(type, id, request);
     if (shown === undefined) throw notFound(`${type}/${id}`);
-    await this.report([shown], request);
+    await this.auditReads([shown], request);
     if (version !== undefined) {
-      const one = /^\d{1,6}$/.test(version) ? showVersion(shown, Number(version)) : undefined;
+      const one = /^\d{1,6}$/.test(version) ? buildVersionView(shown, Number(version)) : undefined;
       if (one === undefined) throw notFound(`${shown.key}/_history/${version}`);
-      return answerWith(one);
+      return resourceResponse(one);
     }
-    return { status: 200, resource: historyBundle(request, versionsOf(shown), listQuery(request.query)) };
+    return {
+      status: 200,
+      resource: historyBundle(request, versionsOf(shown), parsePagingQuery(request.query)),
+    };
   }
 
   /** Of all resources, or those of a type: for who keeps a copy up to date. */
-  async histories(request: FhirRequest, type?: string): Promise<FhirAnswer> {
+  async histories(request: FhirRequest, type?: string): Promise<FhirResponse> {
     request.access.require(type ?? '*', 'r');
-    const query = listQuery(request.query);
-    const sinceMs = sinceIn(request.query);
+    const query = parsePagingQuery(request.query);
+    const sinceMs = parseSince(request.query);
     const views = await this.#views(await this.#account.patients(request), 'all', request, 'r');
     const all = [...views.values()]
       .flatMap(({ byKey }) => [...byKey.values()])
@@ -137,38 +144,42 @@ export class Reading {
   }
 
   /** All matches, for who chooses among them. */
-  async every(request: FhirRequest, type: string, parameters: URLSearchParams): Promise<Every> {
+  async searchAll(request: FhirRequest, type: string, parameters: URLSearchParams): Promise<AllMatches> {
     request.access.require(type, 's');
-    const query = { ...parseQuery(type, parameters, false), count: Number.POSITIVE_INFINITY, offset: 0 };
+    const query = { ...parseFhirSearch(type, parameters, false), count: Number.POSITIVE_INFINITY, offset: 0 };
     const patients = await this.#patientsFor(query, undefined, request);
     const views = await this.#views(patients, 'all', request);
-    return { query, found: searchIn(views, query).matches, views: [...views.values()] };
+    return { query, found: searchCharts(views, query).matches, views: [...views.values()] };
   }
 
   /**
    * @param type undefined for those that `_type` names, or all
    * @param within the patient of whose compartment the resources must be
    */
-  async search(request: FhirRequest, type: string | undefined, within?: string): Promise<FhirAnswer> {
+  async search(request: FhirRequest, type: string | undefined, within?: string): Promise<FhirResponse> {
     const types = type === undefined ? typesIn(request) : [type];
     for (const one of types) request.access.require(one, 's');
     const isLenient = /handling\s*=\s*lenient/.test(request.header('prefer') ?? '');
     const parameters = new URLSearchParams(request.query);
     if (type === undefined) parameters.delete('_type');
-    const [query, ...others] = types.map((one) => parseQuery(one, parameters, isLenient));
+    const [query, ...others] = types.map((one) => parseFhirSearch(one, parameters, isLenient));
     if (query === undefined) throw new FhirError(403, { code: 'forbidden', diagnostics: 'no type is left' });
     const patients = await this.#patientsFor(query, within, request);
     const isAboutOthers = query.filters.some(({ chained }) => chained !== undefined);
     const isPerson = type === 'Patient' && query.includes.length + query.reverse.length === 0;
     const scope = isPerson && !isAboutOthers ? 'person' : 'all';
     const views = await this.#views(patients, scope, request);
-    const found = searchIn(views, query, others);
-    await this.report([...found.matches, ...found.included], request);
+    const found = searchCharts(views, query, others);
+    await this.auditReads([...found.matches, ...found.included], request);
     return { status: 200, resource: searchBundle(request, query, found, views.values(), Date.now()) };
   }
 
   /** A search that names patients opens no other record. */
-  async #patientsFor(query: Query, within: string | undefined, options: Asker): Promise<readonly string[]> {
+  async #patientsFor(
+    query: FhirSearchQuery,
+    within: string | undefined,
+    options: FhirCaller,
+  ): Promise<readonly string[]> {
     const patients = await this.#account.patients(options);
     if (within !== undefined) {
       if (!patients.includes(within)) throw notFound(`Patient/${within}`);
@@ -180,11 +191,11 @@ export class Reading {
     );
   }
 
-  async summary(request: FhirRequest, patient: string): Promise<FhirAnswer> {
+  async summary(request: FhirRequest, patient: string): Promise<FhirResponse> {
     // A summary of a part would say of the rest that nothing is known.
     request.access.require('*', 'r');
-    const view = await this.recordOf(request, patient);
-    const resource = summaryOf(request.publicBase, patient, view, Date.now());
+    const view = await this.patientChart(request, patient);
+    const resource = patientSummaryBundle(request.publicBase, patient, view, Date.now());
     await this.#reportEntries(resource, [view], { ...request, base: request.publicBase });
     return { status: 200, resource };
   }
@@ -194,14 +205,14 @@ export class Reading {
     const keys = objectsOf(bundle['entry']).map(
       ({ fullUrl }) => textOf(fullUrl)?.slice(request.base.length + 1) ?? '',
     );
-    await this.report(
+    await this.auditReads(
       views.flatMap(({ byKey }) => keys.flatMap((key) => byKey.get(key) ?? [])),
       request,
     );
   }
 
   /** All of a patient's record that the caller may read. @throws FhirError 404 */
-  async recordOf(asker: Asker, patient: string): Promise<ChartView> {
+  async patientChart(asker: FhirCaller, patient: string): Promise<ChartView> {
     if (!(await this.#account.patients(asker)).includes(patient)) throw notFound(`Patient/${patient}`);
     const view = (await this.#views([patient], 'all', asker, 'r')).get(patient);
     if (view === undefined) throw notFound(`Patient/${patient}`);
@@ -212,37 +223,37 @@ export class Reading {
 /** @throws FhirError for a type that is not here */
 function typesIn({ query, access }: FhirRequest): readonly string[] {
   const named = query.get('_type')?.split(',');
-  const unknown = named?.find((one) => !isType(one));
+  const unknown = named?.find((one) => !isSupportedType(one));
   if (unknown !== undefined)
     throw new FhirError(400, {
       code: 'not-supported',
       diagnostics: `there is no ${unknown.slice(0, 64)} here`,
       expression: '_type',
     });
-  return named ?? TYPES.filter((type) => access.allows(type, 's'));
+  return named ?? SUPPORTED_RESOURCE_TYPES.filter((type) => access.allows(type, 's'));
 }
 
 /** How a list is cut into pages that is no search. */
-export function listQuery(parameters: URLSearchParams): Query {
+export function parsePagingQuery(parameters: URLSearchParams): FhirSearchQuery {
   const rest = new URLSearchParams(parameters);
   for (const name of ['_type', '_since', 'start', 'end']) rest.delete(name);
-  return parseQuery('Patient', rest, false);
+  return parseFhirSearch('Patient', rest, false);
 }
 
-export function sinceIn(parameters: URLSearchParams): number {
+export function parseSince(parameters: URLSearchParams): number {
   const since = parameters.get('_since');
-  const span = since === null ? { fromMs: 0 } : spanOf(since);
+  const span = since === null ? { fromMs: 0 } : parseDateSpan(since);
   if (span !== undefined) return span.fromMs;
   throw new FhirError(400, { code: 'value', diagnostics: '_since takes a time', expression: '_since' });
 }
 
-const versionsOf = (shown: Shown): Past[] =>
+const versionsOf = (shown: ResourceView): HistoryVersion[] =>
   shown.kept.versions.flatMap(({ timeMs }, i) => {
-    const resource = showVersion(shown, i + 1);
+    const resource = buildVersionView(shown, i + 1);
     return resource === undefined ? [] : [{ key: shown.key, version: i + 1, timeMs, resource }];
   });
 
-function namesPatients(type: string, { parameter, modifier, chained, values }: Filter): boolean {
+function namesPatients(type: string, { parameter, modifier, chained, values }: FhirSearchFilter): boolean {
   if (modifier !== undefined || chained !== undefined) return false;
   if (type === 'Patient') return parameter.name === '_id';
   const isPatient = parameter.name === 'patient' || parameter.name === 'subject';

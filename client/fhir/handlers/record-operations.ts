@@ -1,28 +1,28 @@
 import { searchBundle } from './response-bundles.ts';
-import { tokensOf } from '../search/element-values.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import { tokenValues } from '../search/element-values.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
-import { listQuery, sinceIn } from './read-handlers.ts';
-import type { Reading } from './read-handlers.ts';
-import { anyAt, testOf, valuesOf } from '../search/matchers.ts';
-import { newestMs } from '../search/search.ts';
-import { parametersOf } from '../search/parameters.ts';
-import type { Shown } from '../account/resource-view.ts';
+import { parsePagingQuery, parseSince } from './read-handlers.ts';
+import type { ReadHandlers } from './read-handlers.ts';
+import { matchesAnyValue, createMatcher, parameterValues } from '../search/matchers.ts';
+import { latestUpdateMs } from '../search/search.ts';
+import { searchParametersFor } from '../search/parameters.ts';
+import type { ResourceView } from '../account/resource-view.ts';
 
 /** Whole records: http://hl7.org/fhir/R4/patient-operation-everything.html */
-export async function everything(
-  reading: Reading,
+export async function everythingOperation(
+  reading: ReadHandlers,
   request: FhirRequest,
   patients: readonly string[],
-): Promise<FhirAnswer> {
+): Promise<FhirResponse> {
   request.access.require('Patient', 'r');
   const { query: asked } = request;
   const types = asked.get('_type')?.split(',');
-  const query = listQuery(asked);
-  const sinceMs = sinceIn(asked);
-  const views = await Promise.all(patients.map((patient) => reading.recordOf(request, patient)));
+  const query = parsePagingQuery(asked);
+  const sinceMs = parseSince(asked);
+  const views = await Promise.all(patients.map((patient) => reading.patientChart(request, patient)));
   const isCared = caredBetween(asked.get('start'), asked.get('end'));
-  const isAsked = (shown: Shown): boolean =>
+  const isAsked = (shown: ResourceView): boolean =>
     (types?.includes(shown.resource.resourceType) ?? true) &&
     shown.updatedMs >= sinceMs &&
     shown.createdMs <= (query.untilMs ?? Number.POSITIVE_INFINITY) &&
@@ -30,40 +30,40 @@ export async function everything(
   const all = views.flatMap((view) => view.all).filter(isAsked);
   const paged = asked.has('_count') ? query : { ...query, count: all.length };
   const matches = all.slice(paged.offset, paged.offset + paged.count);
-  await reading.report(matches, request);
-  const found = { matches, included: [], total: all.length, untilMs: query.untilMs ?? newestMs(all) };
+  await reading.auditReads(matches, request);
+  const found = { matches, included: [], total: all.length, untilMs: query.untilMs ?? latestUpdateMs(all) };
   return { status: 200, resource: searchBundle(request, paged, found, views, Date.now()) };
 }
 
 /** By the date that a search of its type takes; what has none is there whenever. */
-function caredBetween(start: string | null, end: string | null): (shown: Shown) => boolean {
+function caredBetween(start: string | null, end: string | null): (shown: ResourceView) => boolean {
   const bounds = [start && `ge${start}`, end && `le${end}`].filter((bound) => typeof bound === 'string');
   return ({ resource }) => {
-    const date = parametersOf(resource.resourceType).get('date');
-    if (date?.kind !== 'date' || !anyAt(resource, date, () => true)) return true;
-    return bounds.every((bound) => anyAt(resource, date, testOf(date, undefined, bound)));
+    const date = searchParametersFor(resource.resourceType).get('date');
+    if (date?.kind !== 'date' || !matchesAnyValue(resource, date, () => true)) return true;
+    return bounds.every((bound) => matchesAnyValue(resource, date, createMatcher(date, undefined, bound)));
   };
 }
 
 /** The last results of each code: http://hl7.org/fhir/R4/observation-operation-lastn.html */
-export async function lastN(reading: Reading, request: FhirRequest): Promise<FhirAnswer> {
+export async function lastNOperation(reading: ReadHandlers, request: FhirRequest): Promise<FhirResponse> {
   const parameters = new URLSearchParams(request.query);
   const max = parameters.get('max') ?? '1';
   if (!/^[1-9]\d{0,3}$/.test(max))
     throw new FhirError(400, { code: 'value', diagnostics: 'max takes a number', expression: 'max' });
   parameters.delete('max');
   if (!parameters.has('_sort')) parameters.set('_sort', '-date');
-  const { found, query, views } = await reading.every(request, 'Observation', parameters);
+  const { found, query, views } = await reading.searchAll(request, 'Observation', parameters);
   const counts = new Map<string, number>();
-  const code = parametersOf('Observation').get('code');
+  const code = searchParametersFor('Observation').get('code');
   const matches = found.filter(({ resource, patient }) => {
-    const [token] = code === undefined ? [] : valuesOf(resource, code).flatMap(tokensOf);
+    const [token] = code === undefined ? [] : parameterValues(resource, code).flatMap(tokenValues);
     const name = `${patient} ${token?.system ?? ''}|${token?.code ?? token?.texts[0] ?? ''}`;
     counts.set(name, (counts.get(name) ?? 0) + 1);
     return (counts.get(name) ?? 0) <= Number(max);
   });
-  await reading.report(matches, request);
-  const last = { matches, included: [], total: matches.length, untilMs: newestMs(matches) };
+  await reading.auditReads(matches, request);
+  const last = { matches, included: [], total: matches.length, untilMs: latestUpdateMs(matches) };
   return {
     status: 200,
     resource: searchBundle(request, { ...query, count: matches.length, offset: 0 }, last, views, Date.now()),

@@ -1,20 +1,20 @@
 import type { Resource } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest } from '../request-response.ts';
-import { outcomeOf } from '../fhir-error.ts';
-import type { Issue } from '../fhir-error.ts';
-import { isDeleted } from '../write/meta-tags.ts';
-import type { Found } from '../search/search.ts';
-import { partOf } from '../search/search.ts';
-import type { Query } from '../search/query-parser.ts';
-import type { Shown } from '../account/resource-view.ts';
+import { operationOutcome } from '../fhir-error.ts';
+import type { OutcomeIssue } from '../fhir-error.ts';
+import { isMarkedDeleted } from '../write/meta-tags.ts';
+import type { SearchMatches } from '../search/search.ts';
+import { subsetResource } from '../search/search.ts';
+import type { FhirSearchQuery } from '../search/query-parser.ts';
+import type { ResourceView } from '../account/resource-view.ts';
 
 /** How far an answer is proven, for whoever relies on what is not in it. */
 const PROOF_SYSTEM = 'urn:phr-mesh:search';
 
 type Place = Pick<FhirRequest, 'base' | 'path' | 'query'>;
 
-const entryOf = (base: string, { key }: Shown, resource: Resource, mode: 'match' | 'include') => ({
+const entryOf = (base: string, { key }: ResourceView, resource: Resource, mode: 'match' | 'include') => ({
   fullUrl: `${base}/${key}`,
   resource,
   search: { mode },
@@ -23,13 +23,13 @@ const entryOf = (base: string, { key }: Shown, resource: Resource, mode: 'match'
 /** The answer to a search: http://hl7.org/fhir/R4/bundle.html#searchset */
 export function searchBundle(
   place: Place,
-  query: Query,
-  found: Found,
+  query: FhirSearchQuery,
+  found: SearchMatches,
   views: Iterable<ChartView>,
   nowMs: number,
 ): Resource {
   const all = [...views];
-  const notes: Issue[] = query.ignored.map((name) => ({
+  const notes: OutcomeIssue[] = query.ignored.map((name) => ({
     severity: 'warning',
     code: 'not-supported',
     diagnostics: `not searched by ${name.slice(0, 64)}`,
@@ -39,9 +39,9 @@ export function searchBundle(
     notes.push({ severity: 'warning', code: 'processing', diagnostics: 'there may be more than was found' });
   const { base } = place;
   const entry = [
-    ...found.matches.map((shown) => entryOf(base, shown, partOf(shown.resource, query), 'match')),
+    ...found.matches.map((shown) => entryOf(base, shown, subsetResource(shown.resource, query), 'match')),
     ...found.included.map((shown) => entryOf(base, shown, shown.resource, 'include')),
-    ...(notes.length === 0 ? [] : [{ resource: outcomeOf(notes), search: { mode: 'outcome' } }]),
+    ...(notes.length === 0 ? [] : [{ resource: operationOutcome(notes), search: { mode: 'outcome' } }]),
   ];
   return {
     resourceType: 'Bundle',
@@ -66,8 +66,8 @@ export function proofTagOf(views: readonly ChartView[]): { tag?: readonly object
 
 function linksOf(
   { base, path, query: asked }: Place,
-  { offset, count, summary }: Query,
-  { total, untilMs }: Pick<Found, 'total' | 'untilMs'>,
+  { offset, count, summary }: FhirSearchQuery,
+  { total, untilMs }: Pick<SearchMatches, 'total' | 'untilMs'>,
 ) {
   const link = (relation: string, changes: Record<string, number> = {}) => {
     const parameters = new URLSearchParams(asked);
@@ -85,7 +85,7 @@ function linksOf(
 }
 
 /** One version of a resource, as it was. */
-export interface Past {
+export interface HistoryVersion {
   readonly key: string;
   /** From 1. */
   readonly version: number;
@@ -94,11 +94,15 @@ export interface Past {
 }
 
 /** http://hl7.org/fhir/R4/http.html#history, the newest first. */
-export function historyBundle(place: Place, all: readonly Past[], query: Query): Resource {
+export function historyBundle(
+  place: Place,
+  all: readonly HistoryVersion[],
+  query: FhirSearchQuery,
+): Resource {
   const sorted = all.toSorted((a, b) => b.timeMs - a.timeMs || b.version - a.version);
   const entry = sorted.slice(query.offset, query.offset + query.count).map(({ key, version, resource }) => {
     const fullUrl = `${place.base}/${key}`;
-    if (isDeleted(resource))
+    if (isMarkedDeleted(resource))
       return { fullUrl, request: { method: 'DELETE', url: key }, response: { status: '204' } };
     const [method, status] = version === 1 ? ['POST', '201'] : ['PUT', '200'];
     return { fullUrl, resource, request: { method, url: key }, response: { status } };

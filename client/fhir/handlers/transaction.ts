@@ -1,15 +1,15 @@
 import { isObject, textOf } from '#client/clinical';
 import type { Resource } from '#client/clinical';
-import { locationOf, statusOf } from './write-handlers.ts';
-import type { Changing } from './write-handlers.ts';
-import { parseBody, parseJson } from '../write/resource-draft.ts';
-import type { Draft } from '../write/resource-draft.ts';
-import { etagOf, isReturned } from '../request-response.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
-import { FhirError, outcomeOf } from '../fhir-error.ts';
-import type { Written } from '../write/resource-writer.ts';
+import { locationHeader, writeStatusCode } from './write-handlers.ts';
+import type { WriteHandlers } from './write-handlers.ts';
+import { parseObjectBody, parseJsonBody } from '../write/resource-draft.ts';
+import type { ResourceDraft } from '../write/resource-draft.ts';
+import { etagOf, shouldReturnResource } from '../request-response.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { FhirError, operationOutcome } from '../fhir-error.ts';
+import type { ResourceWriteResult } from '../write/resource-writer.ts';
 
-export const ENTRIES_MAX = 1_000;
+export const TRANSACTION_ENTRIES_MAX = 1_000;
 
 interface Entry {
   readonly method: string;
@@ -21,17 +21,17 @@ interface Entry {
   readonly ifNoneExist: string | undefined;
 }
 
-type Answer = (request: FhirRequest) => Promise<FhirAnswer>;
-type Outcome = Draft | FhirAnswer;
-const isDraft = (outcome: Outcome): outcome is Draft => 'place' in outcome;
+type Answer = (request: FhirRequest) => Promise<FhirResponse>;
+type Outcome = ResourceDraft | FhirResponse;
+const isDraft = (outcome: Outcome): outcome is ResourceDraft => 'place' in outcome;
 
 /** A Bundle of calls: http://hl7.org/fhir/R4/http.html#transaction */
-export class Transactions {
-  readonly #changing: Changing;
+export class TransactionHandler {
+  readonly #changing: WriteHandlers;
   /** One call of a Bundle that writes nothing new. */
   readonly #answer: Answer;
 
-  constructor(changing: Changing, answer: Answer) {
+  constructor(changing: WriteHandlers, answer: Answer) {
     this.#changing = changing;
     this.#answer = answer;
   }
@@ -40,8 +40,8 @@ export class Transactions {
    * In a transaction one fault refuses all; in a batch each entry has its own answer. What is written goes to the network
    * together, in both.
    */
-  async run(request: FhirRequest): Promise<FhirAnswer> {
-    const bundle = parseBody(request.body);
+  async run(request: FhirRequest): Promise<FhirResponse> {
+    const bundle = parseObjectBody(request.body);
     const { resourceType, type, entry = [] } = bundle;
     if (resourceType !== 'Bundle' || (type !== 'transaction' && type !== 'batch') || !Array.isArray(entry))
       throw new FhirError(400, {
@@ -49,8 +49,11 @@ export class Transactions {
         diagnostics: 'POST here takes a Bundle of the type transaction or batch',
         expression: 'Bundle.type',
       });
-    if (entry.length > ENTRIES_MAX)
-      throw new FhirError(413, { code: 'too-costly', diagnostics: `at most ${ENTRIES_MAX} entries` });
+    if (entry.length > TRANSACTION_ENTRIES_MAX)
+      throw new FhirError(413, {
+        code: 'too-costly',
+        diagnostics: `at most ${TRANSACTION_ENTRIES_MAX} entries`,
+      });
     const entries = entry.map((one, i) => entryOf(one, i, request.base));
     const isWhole = type === 'transaction';
     const outcomes: Outcome[] = [];
@@ -112,11 +115,13 @@ export class Transactions {
   }
 
   async #write(
-    drafts: readonly Draft[],
+    drafts: readonly ResourceDraft[],
     request: FhirRequest,
     isWhole: boolean,
-  ): Promise<Map<Draft, Written | FhirAnswer>> {
-    const together = async (some: readonly Draft[]): Promise<[Draft, Written | FhirAnswer][]> => {
+  ): Promise<Map<ResourceDraft, ResourceWriteResult | FhirResponse>> {
+    const together = async (
+      some: readonly ResourceDraft[],
+    ): Promise<[ResourceDraft, ResourceWriteResult | FhirResponse][]> => {
       const written = await this.#changing.write(some, request);
       return some.flatMap((draft, i) => (written[i] === undefined ? [] : [[draft, written[i]]]));
     };
@@ -130,10 +135,10 @@ export class Transactions {
         try {
           return await together([draft]);
         } catch (cause) {
-          return [[draft, refused(cause, false)] as [Draft, FhirAnswer]];
+          return [[draft, refused(cause, false)] as [ResourceDraft, FhirResponse]];
         }
       });
-      const all: [Draft, Written | FhirAnswer][] = [];
+      const all: [ResourceDraft, ResourceWriteResult | FhirResponse][] = [];
       for (const one of each) all.push(...(await one()));
       return new Map(all);
     }
@@ -163,7 +168,7 @@ function entryOf(value: unknown, i: number, base: string): Entry {
 }
 
 /** What a transaction changes or deletes, it names once: http://hl7.org/fhir/R4/http.html#trules */
-function requireOnce(drafts: readonly Draft[], entries: readonly Entry[]): void {
+function requireOnce(drafts: readonly ResourceDraft[], entries: readonly Entry[]): void {
   const keys = [
     ...drafts.flatMap(
       ({ replaces, chosenId, resource }) =>
@@ -182,7 +187,7 @@ function requireOnce(drafts: readonly Draft[], entries: readonly Entry[]): void 
 /** A patch comes in a Bundle as a Binary: http://hl7.org/fhir/R4/http.html#patch */
 function patchIn(value: unknown, place: string): unknown {
   const data = isObject(value) && value['resourceType'] === 'Binary' ? textOf(value['data']) : undefined;
-  if (data !== undefined) return parseJson(Buffer.from(data, 'base64'));
+  if (data !== undefined) return parseJsonBody(Buffer.from(data, 'base64'));
   throw new FhirError(400, {
     code: 'required',
     diagnostics: `${place} must be a Binary with a JSON Patch in it`,
@@ -191,9 +196,9 @@ function patchIn(value: unknown, place: string): unknown {
 }
 
 /** A fault of one entry; of a transaction it is everybody's. */
-function refused(error: unknown, isWhole: boolean): FhirAnswer {
+function refused(error: unknown, isWhole: boolean): FhirResponse {
   if (isWhole || !(error instanceof FhirError)) throw error;
-  return { status: error.status, resource: outcomeOf(error.issues) };
+  return { status: error.status, resource: operationOutcome(error.issues) };
 }
 
 function callOf(request: FhirRequest, { method, url, ifMatch }: Entry): FhirRequest {
@@ -211,24 +216,28 @@ function callOf(request: FhirRequest, { method, url, ifMatch }: Entry): FhirRequ
   };
 }
 
-function writtenEntry(request: FhirRequest, draft: Draft, written: Written | FhirAnswer | undefined): object {
+function writtenEntry(
+  request: FhirRequest,
+  draft: ResourceDraft,
+  written: ResourceWriteResult | FhirResponse | undefined,
+): object {
   if (written === undefined) throw new Error('nothing came of a draft');
   if ('status' in written) return answeredEntry(written);
   const { shown } = written;
-  const status = statusOf(draft, written);
+  const status = writeStatusCode(draft, written);
   return {
     fullUrl: `${request.base}/${shown.key}`,
-    ...(isReturned(request, shown.resource.resourceType) ? { resource: shown.resource } : {}),
+    ...(shouldReturnResource(request, shown.resource.resourceType) ? { resource: shown.resource } : {}),
     response: {
       status: status === 201 ? '201 Created' : '200 OK',
-      location: locationOf(request.base, shown),
+      location: locationHeader(request.base, shown),
       etag: etagOf(shown.resource),
       lastModified: new Date(shown.updatedMs).toISOString(),
     },
   };
 }
 
-function answeredEntry({ status, resource }: FhirAnswer): object {
+function answeredEntry({ status, resource }: FhirResponse): object {
   const isFault = status >= 400;
   const response = {
     status: String(status),

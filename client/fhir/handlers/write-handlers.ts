@@ -1,45 +1,45 @@
 import { fromHex, toHex } from '#crypto';
-import type { Account } from '../account/account.ts';
-import { contentIn } from './binary.ts';
-import { checkedResource, parseJson } from '../write/resource-draft.ts';
-import type { Draft } from '../write/resource-draft.ts';
-import { answerWith, etagOf, isReturned } from '../request-response.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import type { FhirAccount } from '../account/account.ts';
+import { parseResourceBody } from './binary.ts';
+import { requireValidResource, parseJsonBody } from '../write/resource-draft.ts';
+import type { ResourceDraft } from '../write/resource-draft.ts';
+import { resourceResponse, etagOf, shouldReturnResource } from '../request-response.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
-import { patched } from '../write/json-patch.ts';
-import { deleted } from '../write/meta-tags.ts';
-import type { Reading } from './read-handlers.ts';
-import type { Shown } from '../account/resource-view.ts';
-import { withLists } from '../format/structure.ts';
-import { Writing } from '../write/resource-writer.ts';
-import type { Written } from '../write/resource-writer.ts';
+import { applyJsonPatch } from '../write/json-patch.ts';
+import { markDeleted } from '../write/meta-tags.ts';
+import type { ReadHandlers } from './read-handlers.ts';
+import type { ResourceView } from '../account/resource-view.ts';
+import { normalizeLists } from '../format/structure.ts';
+import { ResourceWriter } from '../write/resource-writer.ts';
+import type { ResourceWriteResult } from '../write/resource-writer.ts';
 
 /** What a write asks of what is there: `If-Match` and `If-None-Exist`, of a header or of an entry of a Bundle. */
-export interface Conditions {
+export interface WritePreconditions {
   readonly ifMatch?: string | undefined;
   readonly ifNoneExist?: string | undefined;
 }
 
 /** What a resource is to be changed into, or how. */
-export type Change = { readonly value: unknown } | { readonly operations: unknown };
+export type ResourceChange = { readonly value: unknown } | { readonly operations: unknown };
 
 /** Calls that write. */
-export class Changing {
-  readonly #account: Account;
-  readonly #reading: Reading;
-  readonly #writing: Writing;
+export class WriteHandlers {
+  readonly #account: FhirAccount;
+  readonly #reading: ReadHandlers;
+  readonly #writing: ResourceWriter;
 
-  constructor(account: Account, reading: Reading) {
+  constructor(account: FhirAccount, reading: ReadHandlers) {
     this.#account = account;
     this.#reading = reading;
-    this.#writing = new Writing(account);
+    this.#writing = new ResourceWriter(account);
   }
 
-  async create(request: FhirRequest, type: string): Promise<FhirAnswer> {
+  async create(request: FhirRequest, type: string): Promise<FhirResponse> {
     const conditions = { ifNoneExist: request.header('if-none-exist') };
     const draft = await this.newDraft(request, {
       type,
-      value: contentIn(request, type),
+      value: parseResourceBody(request, type),
       place: type,
       ...conditions,
     });
@@ -47,11 +47,11 @@ export class Changing {
   }
 
   /** PUT and PATCH. */
-  async update(request: FhirRequest, type: string, id?: string): Promise<FhirAnswer> {
+  async update(request: FhirRequest, type: string, id?: string): Promise<FhirResponse> {
     const change =
       request.method === 'PATCH'
-        ? { operations: parseJson(request.body) }
-        : { value: contentIn(request, type) };
+        ? { operations: parseJsonBody(request.body) }
+        : { value: parseResourceBody(request, type) };
     const draft = await this.changedDraft(request, {
       type,
       id,
@@ -63,31 +63,32 @@ export class Changing {
     return await this.#answer(request, draft);
   }
 
-  async #answer(request: FhirRequest, draft: Draft): Promise<FhirAnswer> {
+  async #answer(request: FhirRequest, draft: ResourceDraft): Promise<FhirResponse> {
     const [written] = await this.#writing.write([draft], request);
     if (written === undefined) throw new Error('nothing came of a draft');
     const { resource } = written.shown;
-    const location = locationOf(request.base, written.shown);
-    const answer = answerWith(resource, statusOf(draft, written), { location });
-    if (isReturned(request, resource.resourceType)) return answer;
+    const location = locationHeader(request.base, written.shown);
+    const answer = resourceResponse(resource, writeStatusCode(draft, written), { location });
+    if (shouldReturnResource(request, resource.resourceType)) return answer;
     return { status: answer.status, headers: answer.headers ?? {} };
   }
 
-  write(drafts: readonly Draft[], request: FhirRequest): Promise<Written[]> {
+  write(drafts: readonly ResourceDraft[], request: FhirRequest): Promise<ResourceWriteResult[]> {
     return this.#writing.write(drafts, request);
   }
 
   /** @throws FhirError 412 when more than one fits the condition */
   async newDraft(
     request: FhirRequest,
-    init: { type: string; value: unknown; place: string; fullUrl?: string } & Conditions,
-  ): Promise<Draft> {
+    init: { type: string; value: unknown; place: string; fullUrl?: string } & WritePreconditions,
+  ): Promise<ResourceDraft> {
     const { type, value, place, fullUrl, ifNoneExist } = init;
     request.access.require(type, 'c');
-    const resource = checkedResource(withLists(value), type, place);
+    const resource = requireValidResource(normalizeLists(value), type, place);
     const existing =
       ifNoneExist === undefined ? undefined : await this.#one(request, type, ifNoneExist, place);
-    if (existing !== undefined && isReturned(request, type)) await this.#reading.report([existing], request);
+    if (existing !== undefined && shouldReturnResource(request, type))
+      await this.#reading.auditReads([existing], request);
     return {
       resource,
       place,
@@ -103,22 +104,22 @@ export class Changing {
       type: string;
       id: string | undefined;
       query: string;
-      change: Change;
+      change: ResourceChange;
       place: string;
       fullUrl?: string;
-    } & Conditions,
-  ): Promise<Draft> {
+    } & WritePreconditions,
+  ): Promise<ResourceDraft> {
     const { type, id, query, change, place, fullUrl, ifMatch } = init;
     const isPatch = 'operations' in change;
     // Operations can ask what is there.
     request.access.require(type, 'u', ...(isPatch ? (['r'] as const) : []));
-    const given = isPatch ? undefined : checkedResource(withLists(change.value), type, place);
+    const given = isPatch ? undefined : requireValidResource(normalizeLists(change.value), type, place);
     const replaces =
       id === undefined
         ? await this.#one(request, type, query, place)
-        : await this.#reading[isPatch ? 'find' : 'place'](type, id, request);
-    if (isPatch && replaces !== undefined) await this.#reading.report([replaces], request);
-    const resource = given ?? checkedResource(patchedBy(change, replaces, place), type, place);
+        : await this.#reading[isPatch ? 'find' : 'findIncludingDeleted'](type, id, request);
+    if (isPatch && replaces !== undefined) await this.#reading.auditReads([replaces], request);
+    const resource = given ?? requireValidResource(patchedBy(change, replaces, place), type, place);
     if (replaces === undefined) request.access.require(type, 'c');
     if (id !== undefined && resource['id'] !== id)
       throw new FhirError(400, {
@@ -137,11 +138,16 @@ export class Changing {
     };
   }
 
-  async #one(request: FhirRequest, type: string, query: string, place: string): Promise<Shown | undefined> {
+  async #one(
+    request: FhirRequest,
+    type: string,
+    query: string,
+    place: string,
+  ): Promise<ResourceView | undefined> {
     const parameters = new URLSearchParams(query.replace(/^[^?]*\?/, ''));
     if (parameters.size === 0)
       throw new FhirError(412, { code: 'invalid', diagnostics: `${place}: the condition is empty` });
-    const { found } = await this.#reading.every(request, type, parameters);
+    const { found } = await this.#reading.searchAll(request, type, parameters);
     if (found.length > 1)
       throw new FhirError(412, {
         code: 'multiple-matches',
@@ -151,7 +157,7 @@ export class Changing {
   }
 
   /** Erased for good by the patient; others mark it as entered in error, and it is seen here no more. */
-  async remove(request: FhirRequest, type: string, id: string): Promise<FhirAnswer> {
+  async remove(request: FhirRequest, type: string, id: string): Promise<FhirResponse> {
     const { patient, records, draft } = await this.removable(request, type, id);
     if (draft !== undefined) await this.#writing.write([draft], request);
     if (records.length > 0)
@@ -164,7 +170,7 @@ export class Changing {
     request: FhirRequest,
     type: string,
     id: string,
-  ): Promise<{ patient: string; records: Uint8Array[]; draft?: Draft }> {
+  ): Promise<{ patient: string; records: Uint8Array[]; draft?: ResourceDraft }> {
     request.access.require(type, 'd');
     const shown = await this.#reading.find(type, id, request).catch((error: unknown) => {
       if (error instanceof FhirError && error.status === 410) return undefined;
@@ -176,7 +182,7 @@ export class Changing {
     const { patient } = shown;
     if (patient === toHex(this.#account.clientFor(patient).keys.id) && records.length > 0)
       return { patient, records };
-    const resource = deleted(shown.resource);
+    const resource = markDeleted(shown.resource);
     if (resource !== undefined)
       return { patient, records: [], draft: { resource, replaces: shown, place: type } };
     throw new FhirError(403, {
@@ -187,15 +193,15 @@ export class Changing {
 }
 
 /** @throws FhirError 404 when there is nothing to patch */
-function patchedBy(change: Change, replaces: Shown | undefined, place: string): unknown {
+function patchedBy(change: ResourceChange, replaces: ResourceView | undefined, place: string): unknown {
   if (!('operations' in change)) return change.value;
   if (replaces === undefined)
     throw new FhirError(404, { code: 'not-found', diagnostics: `${place}: there is nothing to change` });
-  return patched(replaces.resource, change.operations);
+  return applyJsonPatch(replaces.resource, change.operations);
 }
 
 /** @throws FhirError when the caller knows another version than what is there */
-function requireVersion(ifMatch: string | undefined, shown: Shown | undefined, place: string): void {
+function requireVersion(ifMatch: string | undefined, shown: ResourceView | undefined, place: string): void {
   if (ifMatch === undefined) return;
   const version = shown && etagOf(shown.resource);
   if (version !== undefined && ifMatch.replace(/^W\//, '').replaceAll('"', '') === version.slice(3, -1))
@@ -206,8 +212,8 @@ function requireVersion(ifMatch: string | undefined, shown: Shown | undefined, p
   });
 }
 
-export const statusOf = ({ replaces }: Draft, { isKnown }: Written): 200 | 201 =>
+export const writeStatusCode = ({ replaces }: ResourceDraft, { isKnown }: ResourceWriteResult): 200 | 201 =>
   replaces !== undefined || isKnown ? 200 : 201;
 
-export const locationOf = (base: string, { key, resource }: Shown): string =>
+export const locationHeader = (base: string, { key, resource }: ResourceView): string =>
   `${base}/${key}/_history/${etagOf(resource).slice(3, -1)}`;

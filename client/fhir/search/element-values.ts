@@ -2,7 +2,7 @@ import { isObject, textOf } from '#client/clinical';
 import type { JsonObject } from '#client/clinical';
 
 /** Every value at a path of element names; lists are gone through, and `effective` finds `effectiveDateTime`. */
-export function valuesAt(resource: JsonObject, path: string): unknown[] {
+export function valuesAtPath(resource: JsonObject, path: string): unknown[] {
   // Who has no word of it lives: the one parameter that is no element.
   if (path === 'deceased()') return [isDeceased(resource)];
   let here: unknown[] = [resource];
@@ -34,13 +34,13 @@ export interface TokenValue {
 }
 
 /** Codes of a concept, coding, identifier, contact, code or boolean. */
-export function tokensOf(value: unknown): TokenValue[] {
+export function tokenValues(value: unknown): TokenValue[] {
   if (typeof value === 'string' || typeof value === 'boolean')
     return [{ system: undefined, code: String(value), texts: [] }];
   if (!isObject(value)) return [];
   const text = textOf(value['text']);
   if (Array.isArray(value['coding']) || text !== undefined) {
-    const codings = [value['coding']].flat().flatMap(tokensOf);
+    const codings = [value['coding']].flat().flatMap(tokenValues);
     return text === undefined ? codings : [...codings, { system: undefined, code: undefined, texts: [text] }];
   }
   const display = textOf(value['display']);
@@ -49,7 +49,7 @@ export function tokensOf(value: unknown): TokenValue[] {
 }
 
 /** Texts of a name, address or plain string. */
-export function textsOf(value: unknown): string[] {
+export function stringValues(value: unknown): string[] {
   if (typeof value === 'string') return [value];
   if (!isObject(value)) return [];
   return Object.entries(value).flatMap(([name, child]) =>
@@ -69,7 +69,7 @@ const WRITTEN =
   /^(\d{4})(?:-(\d{2})(?:-(\d{2})(?:T(\d{2}):(\d{2})(?::(\d{2})(?:\.(\d{1,9}))?)?(Z|[+-]\d{2}:\d{2})?)?)?)?$/;
 
 /** As precise as it was written: a day is a whole day. Without a zone it is UTC. Undefined for what is no date. */
-export function spanOf(text: string): TimeSpan | undefined {
+export function parseDateSpan(text: string): TimeSpan | undefined {
   const [, year, month, day, hour, minute, second, fraction, zone = 'Z'] = WRITTEN.exec(text) ?? [];
   if (year === undefined) return undefined;
   if (hour === undefined) {
@@ -87,18 +87,18 @@ export function spanOf(text: string): TimeSpan | undefined {
 }
 
 /** Of a date, period or timing; open ends are infinite. */
-export function spansOf(value: unknown): TimeSpan[] {
-  if (typeof value === 'string') return [spanOf(value)].flatMap((span) => span ?? []);
+export function dateSpans(value: unknown): TimeSpan[] {
+  if (typeof value === 'string') return [parseDateSpan(value)].flatMap((span) => span ?? []);
   if (!isObject(value)) return [];
   const [start, end] = [textOf(value['start']), textOf(value['end'])];
   if (start === undefined && end === undefined)
     return [value['event'], isObject(value['repeat']) ? value['repeat']['boundsPeriod'] : []]
       .flat()
-      .flatMap(spansOf);
+      .flatMap(dateSpans);
   return [
     {
-      fromMs: (start === undefined ? undefined : spanOf(start)?.fromMs) ?? Number.NEGATIVE_INFINITY,
-      toMs: (end === undefined ? undefined : spanOf(end)?.toMs) ?? Number.POSITIVE_INFINITY,
+      fromMs: (start === undefined ? undefined : parseDateSpan(start)?.fromMs) ?? Number.NEGATIVE_INFINITY,
+      toMs: (end === undefined ? undefined : parseDateSpan(end)?.toMs) ?? Number.POSITIVE_INFINITY,
     },
   ];
 }

@@ -1,18 +1,18 @@
 import { isObject, textOf } from '#client/clinical';
 import type { JsonObject } from '#client/clinical';
-import { spanOf, spansOf, textsOf, tokensOf, valuesAt } from './element-values.ts';
+import { parseDateSpan, dateSpans, stringValues, tokenValues, valuesAtPath } from './element-values.ts';
 import type { TimeSpan, TokenValue } from './element-values.ts';
-import { numberIn } from '../format/exact-json.ts';
+import { exactJsonNumber } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
-import type { ParameterKind, SearchParameter } from './parameters.ts';
+import type { SearchParameterKind, SearchParameter } from './parameters.ts';
 
 /** One value of a parameter, ready to be compared with what is at its elements. */
-export type Test = (value: unknown) => boolean;
+export type ValueMatcher = (value: unknown) => boolean;
 
 const PREFIXES = ['eq', 'ne', 'gt', 'lt', 'ge', 'le', 'sa', 'eb', 'ap'] as const;
 type Prefix = (typeof PREFIXES)[number];
 
-export const MODIFIERS: Readonly<Record<ParameterKind, readonly string[]>> = {
+export const SEARCH_MODIFIERS: Readonly<Record<SearchParameterKind, readonly string[]>> = {
   composite: [],
   date: ['missing'],
   number: ['missing'],
@@ -24,13 +24,16 @@ export const MODIFIERS: Readonly<Record<ParameterKind, readonly string[]>> = {
 };
 
 /** Whether any value at the parameter's elements passes. */
-export const anyAt = (resource: JsonObject, parameter: SearchParameter, test: Test): boolean =>
-  valuesOf(resource, parameter).some(test);
+export const matchesAnyValue = (
+  resource: JsonObject,
+  parameter: SearchParameter,
+  test: ValueMatcher,
+): boolean => parameterValues(resource, parameter).some(test);
 
 /** What stands at the parameter's elements. */
-export const valuesOf = (resource: JsonObject, { paths, target }: SearchParameter): unknown[] =>
+export const parameterValues = (resource: JsonObject, { paths, target }: SearchParameter): unknown[] =>
   paths
-    .flatMap((path) => (path === '' ? [resource] : valuesAt(resource, path)))
+    .flatMap((path) => (path === '' ? [resource] : valuesAtPath(resource, path)))
     .filter((value) => target === undefined || mayBe(value, target));
 
 /** What does not say where it leads may lead there. */
@@ -41,28 +44,32 @@ function mayBe(reference: unknown, type: string): boolean {
 }
 
 /** @throws FhirError for a value that is none of its kind */
-export function testOf(parameter: SearchParameter, modifier: string | undefined, text: string): Test {
+export function createMatcher(
+  parameter: SearchParameter,
+  modifier: string | undefined,
+  text: string,
+): ValueMatcher {
   const { kind, name } = parameter;
   switch (kind) {
     case 'composite':
-      return compositeTest(parameter, text);
+      return compositeMatcher(parameter, text);
     case 'token':
-      return modifier === 'text' ? saysTest(text) : tokenTest(text);
+      return modifier === 'text' ? textMatcher(text) : tokenMatcher(text);
     case 'string':
-      return stringTest(text, modifier);
+      return stringMatcher(text, modifier);
     case 'uri':
       return (value) => value === text;
     case 'reference':
-      return modifier === 'identifier' ? identifierTest(text) : referenceTest(text);
+      return modifier === 'identifier' ? identifierMatcher(text) : referenceMatcher(text);
     case 'date':
-      return dateTest(name, text);
+      return dateMatcher(name, text);
     case 'number':
     case 'quantity':
-      return quantityTest(name, text);
+      return quantityMatcher(name, text);
   }
 }
 
-function compositeTest({ name, parts = [] }: SearchParameter, text: string): Test {
+function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): ValueMatcher {
   const values = text.split('$');
   if (values.length !== parts.length)
     throw new FhirError(400, {
@@ -70,13 +77,13 @@ function compositeTest({ name, parts = [] }: SearchParameter, text: string): Tes
       diagnostics: `${name} takes ${parts.map((part) => part.name).join('$')}, such as 8480-6$gt140`,
       expression: name,
     });
-  const tests = parts.map((part, i) => [part, testOf(part, undefined, values[i] ?? '')] as const);
-  return (value) => isObject(value) && tests.every(([part, test]) => anyAt(value, part, test));
+  const tests = parts.map((part, i) => [part, createMatcher(part, undefined, values[i] ?? '')] as const);
+  return (value) => isObject(value) && tests.every(([part, test]) => matchesAnyValue(value, part, test));
 }
 
 const folded = (text: string): string => text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
 
-function tokenTest(text: string): Test {
+function tokenMatcher(text: string): ValueMatcher {
   const bar = text.indexOf('|');
   const [system, code] = bar < 0 ? [undefined, text] : [text.slice(0, bar), text.slice(bar + 1)];
   const isIt = (token: TokenValue): boolean => {
@@ -85,24 +92,25 @@ function tokenTest(text: string): Test {
     return system === undefined || token.system === undefined || token.system === system;
   };
   const isBare = ({ system: own }: TokenValue): boolean => own === undefined;
-  return (value) => tokensOf(value).some((token) => isIt(token) && (system !== '' || isBare(token)));
+  return (value) => tokenValues(value).some((token) => isIt(token) && (system !== '' || isBare(token)));
 }
 
-function saysTest(text: string): Test {
+function textMatcher(text: string): ValueMatcher {
   const wanted = folded(text);
-  return (value) => tokensOf(value).some(({ texts }) => texts.some((one) => folded(one).includes(wanted)));
+  return (value) => tokenValues(value).some(({ texts }) => texts.some((one) => folded(one).includes(wanted)));
 }
 
-function stringTest(text: string, modifier: string | undefined): Test {
-  if (modifier === 'exact') return (value) => textsOf(value).includes(text);
+function stringMatcher(text: string, modifier: string | undefined): ValueMatcher {
+  if (modifier === 'exact') return (value) => stringValues(value).includes(text);
   const wanted = folded(text);
-  if (modifier === 'contains') return (value) => textsOf(value).some((one) => folded(one).includes(wanted));
+  if (modifier === 'contains')
+    return (value) => stringValues(value).some((one) => folded(one).includes(wanted));
   const begins = (one: string, word: string): boolean =>
     folded(one).startsWith(word) || folded(one).includes(` ${word}`);
   // A name is typed as it is said, `luna mccullough`, and lies in parts.
   const words = wanted.split(/\s+/).filter((word) => word !== '');
   return (value) => {
-    const texts = textsOf(value);
+    const texts = stringValues(value);
     return isObject(value)
       ? words.every((word) => texts.some((one) => begins(one, word)))
       : texts.some((one) => begins(one, wanted));
@@ -112,7 +120,7 @@ function stringTest(text: string, modifier: string | undefined): Test {
 /** `Type/id` at the end of a reference, wherever its server is. */
 const placeOf = (reference: string): string => reference.split('/').slice(-2).join('/');
 
-function referenceTest(text: string): Test {
+function referenceMatcher(text: string): ValueMatcher {
   const wanted = text.includes('/') ? placeOf(text) : undefined;
   return (value) => {
     const reference = isObject(value) ? textOf(value['reference']) : textOf(value);
@@ -123,8 +131,8 @@ function referenceTest(text: string): Test {
   };
 }
 
-function identifierTest(text: string): Test {
-  const isIt = tokenTest(text);
+function identifierMatcher(text: string): ValueMatcher {
+  const isIt = tokenMatcher(text);
   return (value) => isObject(value) && value['identifier'] !== undefined && isIt(value['identifier']);
 }
 
@@ -133,21 +141,21 @@ function prefixed(text: string): [Prefix, string] {
   return prefix === undefined ? ['eq', text] : [prefix, text.slice(2)];
 }
 
-function dateTest(name: string, text: string): Test {
+function dateMatcher(name: string, text: string): ValueMatcher {
   const [prefix, written] = prefixed(text);
   // The plus of a time zone is a space where somebody forgot to encode it.
-  const wanted = spanOf(written.replace(' ', '+'));
+  const wanted = parseDateSpan(written.replace(' ', '+'));
   if (wanted === undefined)
     throw new FhirError(400, {
       code: 'value',
       diagnostics: `${name} takes a date such as ge2026-12-11 or 2026-12-11T08:30:00Z`,
       expression: name,
     });
-  return (value) => spansOf(value).some((span) => isDated(prefix, span, wanted));
+  return (value) => dateSpans(value).some((span) => compareDate(prefix, span, wanted));
 }
 
 /** http://hl7.org/fhir/R4/search.html#prefix */
-function isDated(prefix: Prefix, { fromMs, toMs }: TimeSpan, wanted: TimeSpan): boolean {
+function compareDate(prefix: Prefix, { fromMs, toMs }: TimeSpan, wanted: TimeSpan): boolean {
   const isWithin = fromMs >= wanted.fromMs && toMs <= wanted.toMs;
   switch (prefix) {
     case 'eq':
@@ -174,7 +182,7 @@ function isDated(prefix: Prefix, { fromMs, toMs }: TimeSpan, wanted: TimeSpan): 
   }
 }
 
-function quantityTest(name: string, text: string): Test {
+function quantityMatcher(name: string, text: string): ValueMatcher {
   const [prefix, written] = prefixed(text);
   const [number = '', system = '', unit = ''] = written.split('|');
   const wanted = /^[+-]?\d{1,20}(?:\.\d{1,20})?(?:[eE][+-]?\d{1,3})?$/.test(number)
@@ -190,15 +198,15 @@ function quantityTest(name: string, text: string): Test {
   const [mantissa = '', exponent = '0'] = number.toLowerCase().split('e');
   const half = 10 ** (Number(exponent) - (mantissa.split('.')[1] ?? '').length) / 2;
   return (value) => {
-    const actual = numberIn(value) ?? (isObject(value) ? numberIn(value['value']) : undefined);
-    if (actual === undefined || !isNumbered(prefix, actual, wanted, half)) return false;
+    const actual = exactJsonNumber(value) ?? (isObject(value) ? exactJsonNumber(value['value']) : undefined);
+    if (actual === undefined || !compareNumber(prefix, actual, wanted, half)) return false;
     if (unit === '' || !isObject(value)) return true;
     const isUnit = value['code'] === unit || (system === '' && value['unit'] === unit);
     return isUnit && (system === '' || value['system'] === system);
   };
 }
 
-function isNumbered(prefix: Prefix, actual: number, wanted: number, half: number): boolean {
+function compareNumber(prefix: Prefix, actual: number, wanted: number, half: number): boolean {
   const isEqual = Math.abs(actual - wanted) <= half;
   switch (prefix) {
     case 'eq':

@@ -7,7 +7,7 @@
  * A table of paths, and neither `@medplum/fhir-router` nor `fhirpath`: the first brings 100 MB of definitions into a package that
  * may have 60 MB, the second evaluates expressions of which these all are the simplest kind.
  */
-export const SEARCH_TABLE: Readonly<Record<string, string>> = {
+export const SEARCH_PARAMETER_TABLE: Readonly<Record<string, string>> = {
   Account:
     'date period=servicePeriod; reference owner patient=subject subject; string name; token identifier status type',
   AdverseEvent:

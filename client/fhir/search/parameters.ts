@@ -1,6 +1,6 @@
-import { SEARCH_TABLE } from './parameter-table.ts';
+import { SEARCH_PARAMETER_TABLE } from './parameter-table.ts';
 
-export type ParameterKind =
+export type SearchParameterKind =
   | 'composite'
   | 'date'
   | 'number'
@@ -12,7 +12,7 @@ export type ParameterKind =
 
 export interface SearchParameter {
   readonly name: string;
-  readonly kind: ParameterKind;
+  readonly kind: SearchParameterKind;
   /** Elements, as `component.code`; `telecom[phone]` stands for those of that system. */
   readonly paths: readonly string[];
   /** Of a reference whose element may lead to other types too. */
@@ -45,22 +45,22 @@ const TARGETS: Readonly<Record<string, string>> = {
 
 const parsed = new Map<string, ReadonlyMap<string, SearchParameter>>();
 
-export const TYPES: readonly string[] = Object.keys(SEARCH_TABLE);
+export const SUPPORTED_RESOURCE_TYPES: readonly string[] = Object.keys(SEARCH_PARAMETER_TABLE);
 
-export const isType = (type: string): boolean => Object.hasOwn(SEARCH_TABLE, type);
+export const isSupportedType = (type: string): boolean => Object.hasOwn(SEARCH_PARAMETER_TABLE, type);
 
 /** What resources of a type can be searched by, besides what all types have. */
-export function parametersOf(type: string): ReadonlyMap<string, SearchParameter> {
+export function searchParametersFor(type: string): ReadonlyMap<string, SearchParameter> {
   const known = parsed.get(type);
   if (known !== undefined) return known;
-  const groups = (SEARCH_TABLE[type] ?? '').split('; ').filter((group) => group !== '');
+  const groups = (SEARCH_PARAMETER_TABLE[type] ?? '').split('; ').filter((group) => group !== '');
   const parameters = new Map<string, SearchParameter>(
     groups.flatMap((group) => {
       const [kind, ...words] = group.split(' ');
       return words.map((word) => {
         const [name = '', paths = name] = word.split('=');
         const target = kind === 'reference' && paths !== name ? TARGETS[name] : undefined;
-        const parameter = { name, kind: kind as ParameterKind, paths: paths.split('|') };
+        const parameter = { name, kind: kind as SearchParameterKind, paths: paths.split('|') };
         return [name, target === undefined ? parameter : { ...parameter, target }] as const;
       });
     }),

@@ -1,10 +1,10 @@
 import { FhirError } from '../fhir-error.ts';
-import { MODIFIERS } from './matchers.ts';
-import { isType, parametersOf } from './parameters.ts';
+import { SEARCH_MODIFIERS } from './matchers.ts';
+import { isSupportedType, searchParametersFor } from './parameters.ts';
 import type { SearchParameter } from './parameters.ts';
 
 const COUNT_DEFAULT = 100;
-export const COUNT_MAX = 1_000;
+export const SEARCH_COUNT_MAX = 1_000;
 const PARAMETERS_MAX = 64;
 const VALUES_MAX = 256;
 const CHAIN_MAX = 3;
@@ -21,7 +21,7 @@ export const COMMON_PARAMETERS: readonly SearchParameter[] = [
 const COMMON = new Map(COMMON_PARAMETERS.map((one) => [one.name, one]));
 
 /** One condition: any of its values is enough. */
-export interface Filter {
+export interface FhirSearchFilter {
   readonly parameter: SearchParameter;
   readonly modifier?: string;
   /** Of `subject:Patient`: what is referred to must be one. */
@@ -33,23 +33,23 @@ export interface Filter {
   readonly values: readonly string[];
 }
 
-export interface Include {
+export interface FhirSearchInclude {
   readonly source: string;
   readonly parameter: string;
   readonly target: string | undefined;
   readonly isRepeated: boolean;
 }
 
-export interface Query {
+export interface FhirSearchQuery {
   readonly type: string;
-  readonly filters: readonly Filter[];
+  readonly filters: readonly FhirSearchFilter[];
   readonly count: number;
   readonly offset: number;
   /** Of the first page: later ones leave out what was created since. */
   readonly untilMs: number | undefined;
   readonly sort: readonly { readonly parameter: SearchParameter; readonly isDescending: boolean }[];
-  readonly includes: readonly Include[];
-  readonly reverse: readonly Include[];
+  readonly includes: readonly FhirSearchInclude[];
+  readonly reverse: readonly FhirSearchInclude[];
   readonly summary: 'true' | 'false' | 'text' | 'data' | 'count';
   readonly elements: readonly string[];
   /** Asked for, and not understood: the answer says so. Only when the caller wants it that way. */
@@ -69,14 +69,18 @@ const listOf = (value: string): string[] =>
   (value.match(/(?:\\.|[^,\\])+/g) ?? []).map((one) => one.replaceAll(/\\([$,|\\])/g, '$1'));
 
 /** @throws FhirError that names the parameter */
-export function parseQuery(type: string, parameters: URLSearchParams, isLenient: boolean): Query {
+export function parseFhirSearch(
+  type: string,
+  parameters: URLSearchParams,
+  isLenient: boolean,
+): FhirSearchQuery {
   if (parameters.size > PARAMETERS_MAX) refuse('', `at most ${PARAMETERS_MAX} parameters`);
-  const filters: Filter[] = [];
+  const filters: FhirSearchFilter[] = [];
   const ignored: string[] = [];
   const one = (name: string): string | undefined => parameters.get(name) ?? undefined;
   for (const [key, value] of parameters) {
     if (FORM.has(key) || CONTROLS.has(key) || value === '') continue;
-    const filter = filterOf(type, key, value);
+    const filter = parseSearchFilter(type, key, value);
     if (filter !== undefined) filters.push(filter);
     else if (isLenient) ignored.push(key);
     else refuse(key, `${type} is not searched by ${key.slice(0, 64)}; metadata lists what it is searched by`);
@@ -113,14 +117,19 @@ const CONTROLS = new Set([
 function numberOf(name: string, text: string | undefined, otherwise: number): number {
   if (text === undefined) return otherwise;
   if (!/^\d{1,15}$/.test(text)) refuse(name, `${name} takes a whole number`);
-  return name === '_count' ? Math.min(Number(text), COUNT_MAX) : Number(text);
+  return name === '_count' ? Math.min(Number(text), SEARCH_COUNT_MAX) : Number(text);
 }
 
 const parameterOf = (type: string, name: string): SearchParameter | undefined =>
-  COMMON.get(name) ?? parametersOf(type).get(name);
+  COMMON.get(name) ?? searchParametersFor(type).get(name);
 
 /** Undefined for a parameter that the type does not have. @throws FhirError for a modifier that it does not take */
-export function filterOf(type: string, key: string, value: string, depth = 0): Filter | undefined {
+export function parseSearchFilter(
+  type: string,
+  key: string,
+  value: string,
+  depth = 0,
+): FhirSearchFilter | undefined {
   if (key.startsWith('_has:')) return reverseFilter(key, value, depth);
   const [head = '', ...rest] = key.split('.');
   const [name = '', modifier] = head.split(':');
@@ -128,7 +137,7 @@ export function filterOf(type: string, key: string, value: string, depth = 0): F
   if (parameter === undefined) return undefined;
   const values = listOf(value);
   if (values.length > VALUES_MAX) refuse(key, `at most ${VALUES_MAX} values`);
-  const target = modifier !== undefined && isType(modifier) ? modifier : undefined;
+  const target = modifier !== undefined && isSupportedType(modifier) ? modifier : undefined;
   if (target !== undefined && parameter.kind !== 'reference') refuse(key, `${name} refers to nothing`);
   if (rest.length > 0) {
     if (parameter.kind !== 'reference' || depth === CHAIN_MAX) refuse(key, `${name} cannot be followed`);
@@ -137,25 +146,25 @@ export function filterOf(type: string, key: string, value: string, depth = 0): F
   }
   if (target !== undefined) return { parameter, values, target };
   if (modifier === undefined) return { parameter, values };
-  if (!MODIFIERS[parameter.kind].includes(modifier))
+  if (!SEARCH_MODIFIERS[parameter.kind].includes(modifier))
     refuse(
       key,
-      `${name} takes no modifier ${modifier.slice(0, 32)}, but ${MODIFIERS[parameter.kind].join(', ')}`,
+      `${name} takes no modifier ${modifier.slice(0, 32)}, but ${SEARCH_MODIFIERS[parameter.kind].join(', ')}`,
     );
   if (modifier === 'missing' && value !== 'true' && value !== 'false')
     refuse(key, `${key} takes true or false`);
   return { parameter, values, modifier };
 }
 
-function reverseFilter(key: string, value: string, depth: number): Filter {
+function reverseFilter(key: string, value: string, depth: number): FhirSearchFilter {
   const [, from = '', name = '', ...rest] = key.split(':');
-  const parameter = isType(from) ? parametersOf(from).get(name) : undefined;
+  const parameter = isSupportedType(from) ? searchParametersFor(from).get(name) : undefined;
   if (parameter?.kind !== 'reference' || rest.length === 0 || depth === CHAIN_MAX)
     return refuse(key, '_has takes Type:reference:parameter, such as _has:Observation:patient:code');
   return { parameter, from, chained: { name: rest.join(':'), value }, values: [] };
 }
 
-function sortOf(type: string, word: string): Query['sort'][number] {
+function sortOf(type: string, word: string): FhirSearchQuery['sort'][number] {
   const isDescending = word.startsWith('-');
   const name = isDescending ? word.slice(1) : word;
   const parameter = parameterOf(type, name);
@@ -164,14 +173,19 @@ function sortOf(type: string, word: string): Query['sort'][number] {
   return { parameter, isDescending };
 }
 
-function includesOf(type: string, parameters: URLSearchParams, name: '_include' | '_revinclude'): Include[] {
+function includesOf(
+  type: string,
+  parameters: URLSearchParams,
+  name: '_include' | '_revinclude',
+): FhirSearchInclude[] {
   const words = ['', ':iterate', ':recurse'].flatMap((suffix) =>
     parameters.getAll(name + suffix).map((text) => ({ text, isRepeated: suffix !== '' })),
   );
   return words.map(({ text, isRepeated }) => {
     const [source = '', parameter = '', target] = text === '*' ? [type, '*'] : text.split(':');
     const isKnown =
-      isType(source) && (parameter === '*' || parametersOf(source).get(parameter)?.kind === 'reference');
+      isSupportedType(source) &&
+      (parameter === '*' || searchParametersFor(source).get(parameter)?.kind === 'reference');
     if (!isKnown) refuse(name, `${name} takes Type:parameter, such as Observation:encounter`);
     return { source, parameter, target, isRepeated };
   });

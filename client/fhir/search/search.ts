@@ -1,57 +1,60 @@
 import type { JsonObject, Resource } from '#client/clinical';
-import { spansOf, tokensOf, textsOf } from './element-values.ts';
+import { dateSpans, tokenValues, stringValues } from './element-values.ts';
 import type { ChartView } from '../account/chart-cache.ts';
-import { anyAt, testOf, valuesOf } from './matchers.ts';
-import { filterOf } from './query-parser.ts';
-import type { Filter, Include, Query } from './query-parser.ts';
-import { parametersOf } from './parameters.ts';
+import { matchesAnyValue, createMatcher, parameterValues } from './matchers.ts';
+import { parseSearchFilter } from './query-parser.ts';
+import type { FhirSearchFilter, FhirSearchInclude, FhirSearchQuery } from './query-parser.ts';
+import { searchParametersFor } from './parameters.ts';
 import type { SearchParameter } from './parameters.ts';
 import { FhirError } from '../fhir-error.ts';
-import type { Shown } from '../account/resource-view.ts';
+import type { ResourceView } from '../account/resource-view.ts';
 
 /** What one answer includes beside its matches. */
 const INCLUDED_MAX = 5_000;
 const ROUNDS_MAX = 5;
 
-export interface Found {
-  readonly matches: readonly Shown[];
-  readonly included: readonly Shown[];
+export interface SearchMatches {
+  readonly matches: readonly ResourceView[];
+  readonly included: readonly ResourceView[];
   readonly total: number;
   /** What was created later is on none of the pages that follow. */
   readonly untilMs: number;
 }
 
-type Test = (shown: Shown) => boolean;
+type ResourcePredicate = (shown: ResourceView) => boolean;
 
 /**
  * Searches what these records hold, as http://hl7.org/fhir/R4/search.html says.
  * @param others the same question about further types @throws FhirError
  */
-export function searchIn(
+export function searchCharts(
   views: ReadonlyMap<string, ChartView>,
-  query: Query,
-  others: readonly Query[] = [],
-): Found {
+  query: FhirSearchQuery,
+  others: readonly FhirSearchQuery[] = [],
+): SearchMatches {
   const all = [query, ...others];
   const found = all.flatMap((one) => matchesOf(views, one));
   const sorted = found.toSorted(orderOf(new Map(all.map(({ type, sort }) => [type, sort]))));
   const isCounted = query.summary === 'count';
   const matches = isCounted ? [] : sorted.slice(query.offset, query.offset + query.count);
   const included = includedBy(views, matches, query);
-  return { matches, included, total: found.length, untilMs: query.untilMs ?? newestMs(found) };
+  return { matches, included, total: found.length, untilMs: query.untilMs ?? latestUpdateMs(found) };
 }
 
-function matchesOf(views: ReadonlyMap<string, ChartView>, { type, filters, untilMs }: Query): Shown[] {
-  const tests = filters.map((filter) => testOfFilter(views, filter));
+function matchesOf(
+  views: ReadonlyMap<string, ChartView>,
+  { type, filters, untilMs }: FhirSearchQuery,
+): ResourceView[] {
+  const tests = filters.map((filter) => filterPredicate(views, filter));
   const all = [...views.values()].flatMap(({ byType }) => byType.get(type) ?? []);
-  return (views.size > 1 ? onceEach(all) : all).filter(
+  return (views.size > 1 ? uniqueResources(all) : all).filter(
     (shown) => shown.createdMs <= (untilMs ?? Number.POSITIVE_INFINITY) && tests.every((test) => test(shown)),
   );
 }
 
 /** What is about nobody can lie in several records under one id: the newest counts. */
-function onceEach(all: readonly Shown[]): Shown[] {
-  const byKey = new Map<string, Shown>();
+function uniqueResources(all: readonly ResourceView[]): ResourceView[] {
+  const byKey = new Map<string, ResourceView>();
   for (const shown of all) {
     const other = byKey.get(shown.key);
     if (other === undefined || other.updatedMs < shown.updatedMs) byKey.set(shown.key, shown);
@@ -59,15 +62,15 @@ function onceEach(all: readonly Shown[]): Shown[] {
   return [...byKey.values()];
 }
 
-export const newestMs = (all: readonly Shown[]): number =>
+export const latestUpdateMs = (all: readonly ResourceView[]): number =>
   all.reduce((max, { createdMs }) => Math.max(max, createdMs), 0);
 
 /** The resource that a reference of this record leads to. */
-const followed = (
+const resolveReference = (
   views: ReadonlyMap<string, ChartView>,
-  from: Shown,
+  from: ResourceView,
   reference: unknown,
-): Shown | undefined => {
+): ResourceView | undefined => {
   const key =
     typeof reference === 'object' && reference !== null && 'reference' in reference
       ? reference.reference
@@ -76,37 +79,42 @@ const followed = (
   return there?.isDeleted === true ? undefined : there;
 };
 
-const referencesOf = ({ resource }: Shown, parameter: SearchParameter): unknown[] =>
-  valuesOf(resource, parameter);
+const referencesOf = ({ resource }: ResourceView, parameter: SearchParameter): unknown[] =>
+  parameterValues(resource, parameter);
 
-function testOfFilter(views: ReadonlyMap<string, ChartView>, filter: Filter): Test {
+function filterPredicate(views: ReadonlyMap<string, ChartView>, filter: FhirSearchFilter): ResourcePredicate {
   const { parameter, modifier, target, chained, values } = filter;
   if (modifier === 'missing') {
     const isWanted = values[0] === 'true';
-    return ({ resource }) => anyAt(resource, parameter, () => true) !== isWanted;
+    return ({ resource }) => matchesAnyValue(resource, parameter, () => true) !== isWanted;
   }
   if (chained !== undefined)
     return filter.from === undefined
-      ? chainTest(views, parameter, target, chained)
-      : reverseTest(views, parameter, filter.from, chained);
+      ? chainPredicate(views, parameter, target, chained)
+      : reverseChainPredicate(views, parameter, filter.from, chained);
   const tests = values.map((value) =>
-    testOf(parameter, modifier, target === undefined || value.includes('/') ? value : `${target}/${value}`),
+    createMatcher(
+      parameter,
+      modifier,
+      target === undefined || value.includes('/') ? value : `${target}/${value}`,
+    ),
   );
-  const isMet: Test = ({ resource }) => tests.some((test) => anyAt(resource, parameter, test));
+  const isMet: ResourcePredicate = ({ resource }) =>
+    tests.some((test) => matchesAnyValue(resource, parameter, test));
   return modifier === 'not' ? (shown) => !isMet(shown) : isMet;
 }
 
-function chainTest(
+function chainPredicate(
   views: ReadonlyMap<string, ChartView>,
   parameter: SearchParameter,
   target: string | undefined,
   { name, value }: { name: string; value: string },
-): Test {
-  const byType = new Map<string, Test | undefined>();
-  const testFor = (type: string): Test | undefined => {
+): ResourcePredicate {
+  const byType = new Map<string, ResourcePredicate | undefined>();
+  const testFor = (type: string): ResourcePredicate | undefined => {
     if (!byType.has(type)) {
-      const filter = filterOf(type, name, value, 1);
-      byType.set(type, filter && testOfFilter(views, filter));
+      const filter = parseSearchFilter(type, name, value, 1);
+      byType.set(type, filter && filterPredicate(views, filter));
     }
     return byType.get(type);
   };
@@ -117,7 +125,7 @@ function chainTest(
     });
   return (shown) =>
     referencesOf(shown, parameter).some((reference) => {
-      const other = followed(views, shown, reference);
+      const other = resolveReference(views, shown, reference);
       if (other === undefined) return false;
       const { resourceType } = other.resource;
       return (target === undefined || target === resourceType) && testFor(resourceType)?.(other) === true;
@@ -125,32 +133,35 @@ function chainTest(
 }
 
 /** Whether something of the type `from` that refers to a resource passes. */
-function reverseTest(
+function reverseChainPredicate(
   views: ReadonlyMap<string, ChartView>,
   parameter: SearchParameter,
   from: string,
   { name, value }: { name: string; value: string },
-): Test {
-  const filter = filterOf(from, name, value, 1);
+): ResourcePredicate {
+  const filter = parseSearchFilter(from, name, value, 1);
   if (filter === undefined)
     throw new FhirError(400, {
       code: 'invalid',
       diagnostics: `${from} is not searched by ${name.slice(0, 64)}`,
     });
-  const test = testOfFilter(views, filter);
+  const test = filterPredicate(views, filter);
   const referred = [...views.values()]
     .flatMap(({ byType }) => byType.get(from) ?? [])
     .filter(test)
-    .flatMap((shown) => referencesOf(shown, parameter).map((to) => followed(views, shown, to)));
+    .flatMap((shown) => referencesOf(shown, parameter).map((to) => resolveReference(views, shown, to)));
   const found = new Set(referred);
   return (shown) => found.has(shown);
 }
 
 /** The newest first, unless something else is asked for; always the same order for the same record. */
-function orderOf(sorts: ReadonlyMap<string, Query['sort']>): (a: Shown, b: Shown) => number {
-  const sortOf = ({ resource }: Shown): Query['sort'] => sorts.get(resource.resourceType) ?? [];
-  const keys = new Map<Shown, (number | string)[]>();
-  const keysOf = (shown: Shown): (number | string)[] => {
+function orderOf(
+  sorts: ReadonlyMap<string, FhirSearchQuery['sort']>,
+): (a: ResourceView, b: ResourceView) => number {
+  const sortOf = ({ resource }: ResourceView): FhirSearchQuery['sort'] =>
+    sorts.get(resource.resourceType) ?? [];
+  const keys = new Map<ResourceView, (number | string)[]>();
+  const keysOf = (shown: ResourceView): (number | string)[] => {
     const known = keys.get(shown);
     if (known !== undefined) return known;
     const made = sortOf(shown).map(({ parameter, isDescending }) =>
@@ -174,23 +185,27 @@ function orderOf(sorts: ReadonlyMap<string, Query['sort']>): (a: Shown, b: Shown
 
 function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending: boolean): number | string {
   const { kind } = parameter;
-  const values = valuesOf(resource, parameter);
+  const values = parameterValues(resource, parameter);
   if (kind === 'date') {
-    const times = values.flatMap(spansOf).map(({ fromMs, toMs }) => (isDescending ? toMs : fromMs));
+    const times = values.flatMap(dateSpans).map(({ fromMs, toMs }) => (isDescending ? toMs : fromMs));
     return times.length === 0 ? '' : isDescending ? Math.max(...times) : Math.min(...times);
   }
   const texts = values.flatMap((value) =>
-    kind === 'token' ? tokensOf(value).flatMap(({ code }) => code ?? []) : textsOf(value),
+    kind === 'token' ? tokenValues(value).flatMap(({ code }) => code ?? []) : stringValues(value),
   );
   return texts.toSorted()[0]?.toLowerCase() ?? '';
 }
 
-function includedBy(views: ReadonlyMap<string, ChartView>, matches: readonly Shown[], query: Query): Shown[] {
+function includedBy(
+  views: ReadonlyMap<string, ChartView>,
+  matches: readonly ResourceView[],
+  query: FhirSearchQuery,
+): ResourceView[] {
   const seen = new Set(matches);
-  const included: Shown[] = [];
+  const included: ResourceView[] = [];
   let fresh = matches;
   for (let round = 0; round < ROUNDS_MAX && fresh.length > 0; round += 1) {
-    const isAsked = ({ isRepeated }: Include): boolean => round === 0 || isRepeated;
+    const isAsked = ({ isRepeated }: FhirSearchInclude): boolean => round === 0 || isRepeated;
     const next = [
       ...fresh.flatMap((shown) => referred(views, shown, query.includes.filter(isAsked))),
       ...referring(views, fresh, query.reverse.filter(isAsked)),
@@ -207,31 +222,31 @@ function includedBy(views: ReadonlyMap<string, ChartView>, matches: readonly Sho
   return included;
 }
 
-const parametersFor = ({ source, parameter }: Include): SearchParameter[] =>
-  [...parametersOf(source).values()].filter(
+const parametersFor = ({ source, parameter }: FhirSearchInclude): SearchParameter[] =>
+  [...searchParametersFor(source).values()].filter(
     ({ name, kind }) => kind === 'reference' && (parameter === '*' || parameter === name),
   );
 
 function referred(
   views: ReadonlyMap<string, ChartView>,
-  shown: Shown,
-  includes: readonly Include[],
-): Shown[] {
+  shown: ResourceView,
+  includes: readonly FhirSearchInclude[],
+): ResourceView[] {
   return includes
     .filter(({ source }) => source === shown.resource.resourceType)
     .flatMap((include) =>
       parametersFor(include)
         .flatMap((parameter) => referencesOf(shown, parameter))
-        .flatMap((reference) => followed(views, shown, reference) ?? [])
+        .flatMap((reference) => resolveReference(views, shown, reference) ?? [])
         .filter(({ resource }) => include.target === undefined || resource.resourceType === include.target),
     );
 }
 
 function referring(
   views: ReadonlyMap<string, ChartView>,
-  to: readonly Shown[],
-  includes: readonly Include[],
-): Shown[] {
+  to: readonly ResourceView[],
+  includes: readonly FhirSearchInclude[],
+): ResourceView[] {
   const wanted = new Set(to);
   return includes.flatMap((include) => {
     const parameters = parametersFor(include);
@@ -240,7 +255,7 @@ function referring(
       .filter((shown) =>
         parameters.some((parameter) =>
           referencesOf(shown, parameter).some((reference) => {
-            const other = followed(views, shown, reference);
+            const other = resolveReference(views, shown, reference);
             return other !== undefined && wanted.has(other);
           }),
         ),
@@ -249,9 +264,9 @@ function referring(
 }
 
 /** A part of a resource; marked, so that nobody takes it for the whole and writes it back. */
-export function partOf(
+export function subsetResource(
   resource: Resource,
-  { summary, elements }: Pick<Query, 'summary' | 'elements'>,
+  { summary, elements }: Pick<FhirSearchQuery, 'summary' | 'elements'>,
 ): Resource {
   if (summary === 'false' && elements.length === 0) return resource;
   const meta = resource['meta'] as JsonObject;

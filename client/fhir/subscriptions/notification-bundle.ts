@@ -1,11 +1,11 @@
 import type { Resource } from '#client/clinical';
-import type { Shown } from '../account/resource-view.ts';
-import { TOPIC } from './subscription-parser.ts';
-import type { SubscriptionPlan } from './subscription-parser.ts';
+import type { ResourceView } from '../account/resource-view.ts';
+import { SUBSCRIPTION_TOPIC } from './subscription-parser.ts';
+import type { SubscriptionSettings } from './subscription-parser.ts';
 
 const PROFILE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
 
-export interface Notified {
+export interface SubscriptionState {
   /** Address of the Subscription. */
   readonly subscription: string;
   readonly status: 'requested' | 'active' | 'error' | 'off';
@@ -13,12 +13,12 @@ export interface Notified {
   readonly count: number;
 }
 
-export type NotificationKind = 'handshake' | 'event-notification' | 'query-status';
+export type SubscriptionNotificationKind = 'handshake' | 'event-notification' | 'query-status';
 
 /** http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition/backport-subscription-status-r4 */
-export function statusOf(
-  { subscription, status, count }: Notified,
-  kind: NotificationKind,
+export function subscriptionStatus(
+  { subscription, status, count }: SubscriptionState,
+  kind: SubscriptionNotificationKind,
   events: readonly object[] = [],
 ): Resource {
   return {
@@ -27,7 +27,7 @@ export function statusOf(
     meta: { profile: [`${PROFILE}/backport-subscription-status-r4`] },
     parameter: [
       { name: 'subscription', valueReference: { reference: subscription } },
-      { name: 'topic', valueCanonical: TOPIC },
+      { name: 'topic', valueCanonical: SUBSCRIPTION_TOPIC },
       { name: 'status', valueCode: status },
       { name: 'type', valueCode: kind },
       { name: 'events-since-subscription-start', valueString: String(count) },
@@ -37,11 +37,11 @@ export function statusOf(
 }
 
 /** What is sent to a subscriber: its state first, then as much of each event as it asked for. */
-export function notificationOf(
+export function notificationBundle(
   base: string,
-  notified: Notified,
-  kind: NotificationKind,
-  { content, changed = [] }: { content: SubscriptionPlan['content']; changed?: readonly Shown[] },
+  notified: SubscriptionState,
+  kind: SubscriptionNotificationKind,
+  { content, changed = [] }: { content: SubscriptionSettings['content']; changed?: readonly ResourceView[] },
 ): Resource {
   const first = notified.count - changed.length + 1;
   const events = changed.map(({ key, updatedMs }, i) => ({
@@ -52,8 +52,8 @@ export function notificationOf(
       ...(content === 'empty' ? [] : [{ name: 'focus', valueReference: { reference: `${base}/${key}` } }]),
     ],
   }));
-  const status = statusOf(notified, kind, events);
-  const entryOf = ({ key, resource, kept }: Shown): object => ({
+  const status = subscriptionStatus(notified, kind, events);
+  const entryOf = ({ key, resource, kept }: ResourceView): object => ({
     fullUrl: `${base}/${key}`,
     ...(content === 'full-resource' ? { resource } : {}),
     request:

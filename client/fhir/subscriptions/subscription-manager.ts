@@ -1,21 +1,21 @@
 import { randomUUID } from 'node:crypto';
 import { isObject } from '#client/clinical';
 import type { Resource } from '#client/clinical';
-import { Access } from '../auth/access.ts';
-import type { Account } from '../account/account.ts';
-import { parseBody } from '../write/resource-draft.ts';
-import { answerWith } from '../request-response.ts';
-import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import { AccessScopes } from '../auth/access.ts';
+import type { FhirAccount } from '../account/account.ts';
+import { parseObjectBody } from '../write/resource-draft.ts';
+import { resourceResponse } from '../request-response.ts';
+import type { FhirResponse, FhirRequest } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
-import { notificationOf, statusOf } from './notification-bundle.ts';
-import type { Notified } from './notification-bundle.ts';
-import type { Reading } from '../handlers/read-handlers.ts';
-import { searchIn } from '../search/search.ts';
-import type { Shown } from '../account/resource-view.ts';
-import { planOf, requestedEndMs } from './subscription-parser.ts';
-import type { SubscriptionPlan } from './subscription-parser.ts';
+import { notificationBundle, subscriptionStatus } from './notification-bundle.ts';
+import type { SubscriptionState } from './notification-bundle.ts';
+import type { ReadHandlers } from '../handlers/read-handlers.ts';
+import { searchCharts } from '../search/search.ts';
+import type { ResourceView } from '../account/resource-view.ts';
+import { parseSubscription, requestedEndMs } from './subscription-parser.ts';
+import type { SubscriptionSettings } from './subscription-parser.ts';
 import { readSubscriptions } from './subscription-store.ts';
-import type { Kept, SubscriptionStore } from './subscription-store.ts';
+import type { StoredSubscription, SubscriptionStore } from './subscription-store.ts';
 
 const SUBSCRIPTIONS_MAX = 100;
 const LIFETIME_MS_MAX = 365 * 24 * 60 * 60_000;
@@ -26,18 +26,18 @@ const ANSWER_MS_MAX_AT_END = 2_000;
 const EVENTS_MAX = 100;
 
 /** Knows who is still allowed in. */
-export interface Authority {
-  readonly owner: Access;
+export interface SubscriptionAuthorizer {
+  readonly owner: AccessScopes;
   /** What is left today of access that was granted earlier; undefined when its principal is gone. */
-  remaining(granted: Access): Access | undefined;
+  remaining(granted: AccessScopes): AccessScopes | undefined;
 }
 
 /** Why a subscription gets no more notifications. */
 type OffReason = 'ended' | 'subscriber-removed' | 'endpoint-not-allowed';
 
-export interface SubscriptionsInit {
-  readonly account: Account;
-  readonly reading: Reading;
+export interface SubscriptionManagerInit {
+  readonly account: FhirAccount;
+  readonly reading: ReadHandlers;
   /** To which notifications may go, besides this machine. */
   readonly origins?: readonly string[] | undefined;
   readonly store?: SubscriptionStore | undefined;
@@ -48,25 +48,25 @@ export interface SubscriptionsInit {
 }
 
 /** Tells other programs what is new in the records, each thing until it is taken. */
-export class Subscriptions {
-  readonly #init: SubscriptionsInit;
-  readonly #all = new Map<string, Kept>();
+export class SubscriptionManager {
+  readonly #init: SubscriptionManagerInit;
+  readonly #all = new Map<string, StoredSubscription>();
   readonly #stopped = new AbortController();
   readonly #cut = new AbortController();
   /** Subscriptions for which `onOff` was called. */
-  readonly #reported = new WeakSet<Kept>();
-  #authority: Authority | undefined;
+  readonly #reported = new WeakSet<StoredSubscription>();
+  #authority: SubscriptionAuthorizer | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Block time at which there was nothing more to tell. */
   #seenMs = 0;
   #turn: Promise<void> = Promise.resolve();
 
-  constructor(init: SubscriptionsInit) {
+  constructor(init: SubscriptionManagerInit) {
     this.#init = init;
   }
 
   /** Loads what was stored and starts delivering. */
-  start(authority: Authority): void {
+  start(authority: SubscriptionAuthorizer): void {
     const { store } = this.#init;
     this.#authority = authority;
     const stored = store && readSubscriptions(store, authority.owner.principal, Date.now() + LIFETIME_MS_MAX);
@@ -76,7 +76,7 @@ export class Subscriptions {
   }
 
   /** http://hl7.org/fhir/R4/subscription.html: created, read, listed and deleted. @throws FhirError */
-  async answer(request: FhirRequest): Promise<FhirAnswer> {
+  async answer(request: FhirRequest): Promise<FhirResponse> {
     const { method, access, path, base } = request;
     const [, id, what, ...rest] = path.split('/');
     if (method === 'POST' && id === undefined) return await this.#create(request);
@@ -108,16 +108,19 @@ export class Subscriptions {
         code: 'not-supported',
         diagnostics: 'a subscription is created, read and deleted',
       });
-    if (what === undefined) return answerWith(this.#shown(kept));
-    const resource = statusOf({ ...notifiedOf(kept), status: this.#statusOf(kept) }, 'query-status');
+    if (what === undefined) return resourceResponse(this.#shown(kept));
+    const resource = subscriptionStatus(
+      { ...notifiedOf(kept), status: this.#statusOf(kept) },
+      'query-status',
+    );
     const entry = [{ fullUrl: `urn:uuid:${String(resource['id'])}`, resource, search: { mode: 'match' } }];
     return { status: 200, resource: { resourceType: 'Bundle', type: 'searchset', total: 1, entry } };
   }
 
-  async #create(request: FhirRequest): Promise<FhirAnswer> {
+  async #create(request: FhirRequest): Promise<FhirResponse> {
     request.access.require('Subscription', 'c', 'r');
-    const resource = { ...parseBody(request.body), resourceType: 'Subscription' as const };
-    const plan = planOf(resource, this.#init.origins ?? []);
+    const resource = { ...parseObjectBody(request.body), resourceType: 'Subscription' as const };
+    const plan = parseSubscription(resource, this.#init.origins ?? []);
     const { principal } = request.access;
     const endMs = Math.min(requestedEndMs(resource), principal.endMs ?? Date.now() + LIFETIME_MS_MAX);
     if (this.#all.size >= SUBSCRIPTIONS_MAX)
@@ -125,7 +128,7 @@ export class Subscriptions {
         code: 'throttled',
         diagnostics: `at most ${SUBSCRIPTIONS_MAX} subscriptions`,
       });
-    const kept: Kept = {
+    const kept: StoredSubscription = {
       id: randomUUID(),
       resource,
       base: request.publicBase,
@@ -142,7 +145,7 @@ export class Subscriptions {
     kept.status = (await this.#send(kept, plan, [])) ? 'active' : 'error';
     this.#all.set(kept.id, kept);
     this.#keep();
-    return answerWith(this.#shown(kept), 201, { location: addressOf(request.base, kept) });
+    return resourceResponse(this.#shown(kept), 201, { location: addressOf(request.base, kept) });
   }
 
   /** Ends with the process; what was not taken is sent when the next one starts. */
@@ -181,12 +184,12 @@ export class Subscriptions {
   }
 
   /** What may be delivered to a subscription now, or why nothing may. */
-  #allowed(kept: Kept): { plan: SubscriptionPlan; access: Access } | OffReason {
+  #allowed(kept: StoredSubscription): { plan: SubscriptionSettings; access: AccessScopes } | OffReason {
     if (Date.now() >= kept.endMs) return 'ended';
-    const access = this.#authority?.remaining(new Access(kept.scopes, kept.patient, kept.principal));
+    const access = this.#authority?.remaining(new AccessScopes(kept.scopes, kept.patient, kept.principal));
     if (!access?.allows('Subscription', 'c')) return 'subscriber-removed';
     try {
-      return { plan: planOf(kept.resource, this.#init.origins ?? []), access };
+      return { plan: parseSubscription(kept.resource, this.#init.origins ?? []), access };
     } catch (error) {
       if (error instanceof FhirError) return 'endpoint-not-allowed';
       throw error;
@@ -194,7 +197,7 @@ export class Subscriptions {
   }
 
   /** Whether a subscription is still on. Reports it if not, and deletes it if it can never resume. */
-  #review(kept: Kept): boolean {
+  #review(kept: StoredSubscription): boolean {
     const allowed = this.#allowed(kept);
     if (typeof allowed !== 'string') return true;
     if (!this.#reported.has(kept)) this.#init.onOff?.(kept.id, allowed);
@@ -206,12 +209,12 @@ export class Subscriptions {
     return false;
   }
 
-  #statusOf(kept: Kept): Notified['status'] {
+  #statusOf(kept: StoredSubscription): SubscriptionState['status'] {
     return typeof this.#allowed(kept) === 'string' ? 'off' : kept.status;
   }
 
   /** Without the headers: a receiver's password is not for whoever lists subscriptions. */
-  #shown(kept: Kept): Resource {
+  #shown(kept: StoredSubscription): Resource {
     const { id, resource, sinceMs } = kept;
     const { header: _, ...channel } = isObject(resource['channel']) ? resource['channel'] : {};
     const meta = { versionId: '1', lastUpdated: new Date(sinceMs).toISOString() };
@@ -219,14 +222,14 @@ export class Subscriptions {
     return { ...resource, id, meta, status: this.#statusOf(kept), end, channel };
   }
 
-  async #tell(kept: Kept): Promise<void> {
+  async #tell(kept: StoredSubscription): Promise<void> {
     const { account, reading } = this.#init;
     const allowed = this.#allowed(kept);
     if (typeof allowed === 'string') return;
     const { plan, access } = allowed;
     const asker = { access, signal: this.#stopped.signal };
     for (const patient of await account.patients(asker)) {
-      const view = await reading.recordOf(asker, patient).catch(unlessRefused);
+      const view = await reading.patientChart(asker, patient).catch(unlessRefused);
       // What may be missing now would be older than what was told by then.
       if (view === undefined || !(view.isComplete || view.lacksKeys === true)) continue;
       const sinceMs = kept.told[patient] ?? kept.sinceMs;
@@ -234,7 +237,8 @@ export class Subscriptions {
         plan.filters.length === 0
           ? view.all
           : plan.filters.flatMap(
-              (query) => searchIn(new Map([[patient, view]]), { ...query, count: view.all.length }).matches,
+              (query) =>
+                searchCharts(new Map([[patient, view]]), { ...query, count: view.all.length }).matches,
             );
       const changed = [...new Set(fits)]
         .filter(({ updatedMs }) => updatedMs > sinceMs)
@@ -242,7 +246,7 @@ export class Subscriptions {
       for (const some of blocksOf(changed)) {
         // It can end or be deleted while earlier notifications are on their way.
         if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return;
-        const isReported = await reading.report(some, asker).then(() => true, unlessRefused);
+        const isReported = await reading.auditReads(some, asker).then(() => true, unlessRefused);
         if (isReported !== true) break;
         kept.count += some.length;
         const isTaken = await this.#send(kept, plan, some);
@@ -255,9 +259,13 @@ export class Subscriptions {
     }
   }
 
-  async #send(kept: Kept, plan: SubscriptionPlan, changed: readonly Shown[]): Promise<boolean> {
+  async #send(
+    kept: StoredSubscription,
+    plan: SubscriptionSettings,
+    changed: readonly ResourceView[],
+  ): Promise<boolean> {
     const kind = changed.length === 0 ? 'handshake' : 'event-notification';
-    const body = notificationOf(kept.base, notifiedOf(kept), kind, { content: plan.content, changed });
+    const body = notificationBundle(kept.base, notifiedOf(kept), kind, { content: plan.content, changed });
     try {
       const answer = await fetch(plan.endpoint, {
         method: 'POST',
@@ -285,8 +293,8 @@ function unlessRefused(error: unknown): undefined {
 }
 
 /** What came in one block has one time, so it is told together. */
-function blocksOf(changed: readonly Shown[]): Shown[][] {
-  const parts: Shown[][] = [];
+function blocksOf(changed: readonly ResourceView[]): ResourceView[][] {
+  const parts: ResourceView[][] = [];
   for (const shown of changed) {
     const part = parts.at(-1);
     const isFull =
@@ -297,13 +305,13 @@ function blocksOf(changed: readonly Shown[]): Shown[][] {
   return parts;
 }
 
-const addressOf = (base: string, { id }: Kept): string => `${base}/Subscription/${id}`;
-const notifiedOf = (kept: Kept): Notified => ({
+const addressOf = (base: string, { id }: StoredSubscription): string => `${base}/Subscription/${id}`;
+const notifiedOf = (kept: StoredSubscription): SubscriptionState => ({
   subscription: addressOf(kept.base, kept),
   status: kept.status,
   count: kept.count,
 });
 
 /** The holder of the server's token manages all subscriptions; everybody else sees only their own. */
-const belongsTo = ({ principal }: Kept, { principal: caller }: Access): boolean =>
+const belongsTo = ({ principal }: StoredSubscription, { principal: caller }: AccessScopes): boolean =>
   caller.kind === 'owner' || (caller.kind === principal.kind && caller.id === principal.id);

@@ -1,14 +1,14 @@
 import { isLoopback } from '#client/sdk';
 import { isObject, objectsOf, textOf } from '#client/clinical';
 import type { JsonObject, Resource } from '#client/clinical';
-import { spanOf } from '../search/element-values.ts';
+import { parseDateSpan } from '../search/element-values.ts';
 import { FhirError } from '../fhir-error.ts';
-import { isType } from '../search/parameters.ts';
-import { parseQuery } from '../search/query-parser.ts';
-import type { Query } from '../search/query-parser.ts';
+import { isSupportedType } from '../search/parameters.ts';
+import { parseFhirSearch } from '../search/query-parser.ts';
+import type { FhirSearchQuery } from '../search/query-parser.ts';
 
 /** What is new in a record, or has a new version: the one topic that there is. */
-export const TOPIC = 'urn:phr-mesh:topic:record-changed';
+export const SUBSCRIPTION_TOPIC = 'urn:phr-mesh:topic:record-changed';
 const GUIDE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
 const CONTENTS = ['empty', 'id-only', 'full-resource'] as const;
 const FILTERS_MAX = 16;
@@ -17,12 +17,12 @@ const HEADERS_MAX = 8;
 const HEADER = /^(authorization|x-[a-z0-9-]{1,64}): ?([\x21-\x7e][\x20-\x7e]{0,2047})$/i;
 
 /** What a program wants to be told, and where. */
-export interface SubscriptionPlan {
+export interface SubscriptionSettings {
   readonly endpoint: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly content: (typeof CONTENTS)[number];
   /** Any of them is enough; none means everything. */
-  readonly filters: readonly Query[];
+  readonly filters: readonly FhirSearchQuery[];
 }
 
 const refuse = (expression: string, diagnostics: string): never => {
@@ -34,9 +34,9 @@ const refuse = (expression: string, diagnostics: string): never => {
  * @param origins to which notifications may go, besides this machine
  * @throws FhirError 422 that names the element
  */
-export function planOf(resource: Resource, origins: readonly string[]): SubscriptionPlan {
+export function parseSubscription(resource: Resource, origins: readonly string[]): SubscriptionSettings {
   const channel = isObject(resource['channel']) ? resource['channel'] : {};
-  if (resource['criteria'] !== TOPIC) refuse('criteria', `the topic is ${TOPIC}`);
+  if (resource['criteria'] !== SUBSCRIPTION_TOPIC) refuse('criteria', `the topic is ${SUBSCRIPTION_TOPIC}`);
   if (channel['type'] !== 'rest-hook') refuse('channel.type', 'notifications go to a rest-hook');
   const content = extensionsOf(channel['_payload'], 'backport-payload-content')[0] ?? 'id-only';
   const criteria = extensionsOf(resource['_criteria'], 'backport-filter-criteria');
@@ -55,7 +55,7 @@ export function planOf(resource: Resource, origins: readonly string[]): Subscrip
 export function requestedEndMs(resource: Resource): number {
   const end = textOf(resource['end']);
   if (end === undefined) return Number.POSITIVE_INFINITY;
-  return spanOf(end)?.fromMs ?? refuse('end', 'end is an instant');
+  return parseDateSpan(end)?.fromMs ?? refuse('end', 'end is an instant');
 }
 
 const extensionsOf = (element: unknown, name: string): string[] =>
@@ -85,8 +85,9 @@ function headersOf(value: unknown): Record<string, string> {
   );
 }
 
-function filterIn(criterion: string): Query {
+function filterIn(criterion: string): FhirSearchQuery {
   const [type = '', query = ''] = criterion.split('?');
-  if (!isType(type)) refuse('criteria', 'a filter is a search, such as Observation?category=laboratory');
-  return parseQuery(type, new URLSearchParams(query), false);
+  if (!isSupportedType(type))
+    refuse('criteria', 'a filter is a search, such as Observation?category=laboratory');
+  return parseFhirSearch(type, new URLSearchParams(query), false);
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { Access, NOBODY } from '../auth/access.ts';
+import { AccessScopes, UNKNOWN_PRINCIPAL } from '../auth/access.ts';
 import type { Principal } from '../auth/access.ts';
 import { requestedEndMs } from './subscription-parser.ts';
 
@@ -29,7 +29,7 @@ const keptSchema = z.object({
   count: z.number(),
   status: z.enum(['requested', 'active', 'error']),
 });
-export type Kept = z.infer<typeof keptSchema>;
+export type StoredSubscription = z.infer<typeof keptSchema>;
 
 const storedSchema = z.array(keptSchema.partial({ principal: true, endMs: true }));
 
@@ -37,13 +37,21 @@ const storedSchema = z.array(keptSchema.partial({ principal: true, endMs: true }
  * Reads the stored subscriptions. Those of release 0.1.0 name no principal and no end, and can have a token in their base.
  * The ones with all rights go to `owner`; nothing says whose the others are, so they belong to nobody.
  */
-export function readSubscriptions(store: SubscriptionStore, owner: Principal, endMsMax: number): Kept[] {
+export function readSubscriptions(
+  store: SubscriptionStore,
+  owner: Principal,
+  endMsMax: number,
+): StoredSubscription[] {
   const stored = storedSchema.parse(store.read() ?? []);
   const all = stored.map(({ principal, ...rest }) => {
     const kept = { ...rest, endMs: rest.endMs ?? Math.min(requestedEndMs(rest.resource), endMsMax) };
     if (principal !== undefined) return { ...kept, principal };
     const base = kept.base.replace(/(?<!\/)\/[^/]{32,256}\/fhir$/, '/fhir');
-    return { ...kept, base, principal: kept.scopes === Access.whole.scopes ? owner : NOBODY };
+    return {
+      ...kept,
+      base,
+      principal: kept.scopes === AccessScopes.whole.scopes ? owner : UNKNOWN_PRINCIPAL,
+    };
   });
   if (stored.some(({ principal }) => principal === undefined)) store.write(all);
   return all;

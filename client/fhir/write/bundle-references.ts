@@ -1,17 +1,17 @@
 import { textOf } from '#client/clinical';
 import type { JsonObject, Resource } from '#client/clinical';
-import { contentOf, contentUuid, identifiersOf, subjectsOf } from './resource-draft.ts';
-import type { Draft } from './resource-draft.ts';
-import { canonicalJson, withReferences } from '../format/exact-json.ts';
+import { withoutServerMetadata, contentUuid, identifierKeys, subjectReferences } from './resource-draft.ts';
+import type { ResourceDraft } from './resource-draft.ts';
+import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
-import { chosenIdOf, withChosenId } from './meta-tags.ts';
-import { onlyOf } from '../account/patient-matching.ts';
-import type { PatientMatching } from '../account/patient-matching.ts';
-import { parametersOf } from '../search/parameters.ts';
-import type { Shown } from '../account/resource-view.ts';
+import { clientAssignedId, withClientAssignedId } from './meta-tags.ts';
+import { singlePatient } from '../account/patient-matching.ts';
+import type { PatientMatcher } from '../account/patient-matching.ts';
+import { searchParametersFor } from '../search/parameters.ts';
+import type { ResourceView } from '../account/resource-view.ts';
 
 /** What is about nobody: sent alone, it is written into all records, so that results in any of them can refer to it. */
-const EVERYBODYS = new Set([
+const SHARED_TYPES = new Set([
   'Location',
   'Medication',
   'Organization',
@@ -22,16 +22,16 @@ const EVERYBODYS = new Set([
 const EVERYBODY_MAX = 16;
 
 /** A draft for one patient, as it will lie in her record. */
-export interface Planned {
+export interface PlannedWrite {
   readonly patient: string;
   readonly resource: Resource;
-  readonly replaces: Shown | undefined;
+  readonly replaces: ResourceView | undefined;
 }
 
 /** Whose the resources of one request are, and what they refer to among themselves. */
-export class BundleLinks {
-  readonly #matching: PatientMatching;
-  readonly #linked: ReadonlyMap<string, Draft>;
+export class BundleReferences {
+  readonly #matching: PatientMatcher;
+  readonly #linked: ReadonlyMap<string, ResourceDraft>;
   /** Whose record has what is about nobody, such as a laboratory. */
   readonly #all: readonly string[];
   /** Whose a result is that names nobody. */
@@ -40,23 +40,23 @@ export class BundleLinks {
   readonly #isForEverybody: boolean;
 
   /** @param only the patient whose account this is, or the only one that the caller may see */
-  constructor(drafts: readonly Draft[], matching: PatientMatching, only: string | undefined) {
+  constructor(drafts: readonly ResourceDraft[], matching: PatientMatcher, only: string | undefined) {
     this.#matching = matching;
     this.#linked = new Map(drafts.flatMap((one) => namesOf(one).map((name) => [name, one] as const)));
     const named = [...new Set(drafts.flatMap((draft) => this.#patientOf(draft) ?? []))];
     const isSingle = matching.all.length === 1;
     this.#isForEverybody =
       !isSingle &&
-      drafts.every(({ resource }) => EVERYBODYS.has(resource.resourceType)) &&
+      drafts.every(({ resource }) => SHARED_TYPES.has(resource.resourceType)) &&
       matching.all.length <= EVERYBODY_MAX;
     this.#all = named.length > 0 ? named : isSingle || this.#isForEverybody ? matching.all : [];
     this.#implied = named.length > 1 ? undefined : (named[0] ?? only);
   }
 
   /** One, or for what is about nobody one for each patient of the request. */
-  plansOf(draft: Draft): Planned[] {
+  plansOf(draft: ResourceDraft): PlannedWrite[] {
     if (draft.existing !== undefined || this.personOf(draft) !== undefined) return [];
-    const isAboutSomebody = parametersOf(draft.resource.resourceType).has('patient');
+    const isAboutSomebody = searchParametersFor(draft.resource.resourceType).has('patient');
     const own = this.#patientOf(draft) ?? (isAboutSomebody ? this.#implied : undefined);
     const patients = own === undefined && !isAboutSomebody ? this.#all : [own ?? []].flat();
     if (patients.length === 0)
@@ -67,40 +67,40 @@ export class BundleLinks {
       });
     return patients.map((patient) => {
       const { replaces, resource } = draft;
-      const content = withReferences(contentOf(resource), (to) => this.#refer(to, patient, draft));
+      const content = mapReferences(withoutServerMetadata(resource), (to) => this.#refer(to, patient, draft));
       const before = replaces?.kept.versions.at(-1)?.resource;
       const id = textOf(before?.['id']) ?? this.#uuidOf(draft, patient);
       const planned = { ...(content as JsonObject), resourceType: resource.resourceType, id };
-      const isChosen = before === undefined ? this.#chosenId(draft) : chosenIdOf(before);
+      const isChosen = before === undefined ? this.#chosenId(draft) : clientAssignedId(before);
       return {
         patient,
         replaces,
-        resource: isChosen === undefined ? planned : withChosenId(planned, isChosen),
+        resource: isChosen === undefined ? planned : withClientAssignedId(planned, isChosen),
       };
     });
   }
 
   /** In every record the same, so that any of them can refer to it. */
-  #chosenId({ chosenId, ...draft }: Draft): string | undefined {
+  #chosenId({ chosenId, ...draft }: ResourceDraft): string | undefined {
     return chosenId ?? (this.#isForEverybody ? this.#uuidOf(draft, '') : undefined);
   }
 
   /** The patient whom a new Patient turns out to be. */
-  personOf({ resource, replaces, place }: Draft): Shown | undefined {
+  personOf({ resource, replaces, place }: ResourceDraft): ResourceView | undefined {
     if (resource.resourceType !== 'Patient' || replaces !== undefined) return undefined;
-    return this.#matching.shownPerson(resource, place);
+    return this.#matching.patientView(resource, place);
   }
 
-  #uuidOf = (draft: Draft, patient: string): string => contentUuid(patient, draft, this.#linked);
+  #uuidOf = (draft: ResourceDraft, patient: string): string => contentUuid(patient, draft, this.#linked);
 
-  #patientOf(draft: Draft): string | undefined {
+  #patientOf(draft: ResourceDraft): string | undefined {
     const { resource, place, replaces } = draft;
     if (resource.resourceType === 'Patient')
       return replaces?.patient ?? this.#matching.person(resource, place);
-    const subjects = subjectsOf(resource);
+    const subjects = subjectReferences(resource);
     const patient = this.#subjectOf(draft);
     if (replaces !== undefined) {
-      const isUnchanged = canonicalJson(subjects) === canonicalJson(subjectsOf(replaces.resource));
+      const isUnchanged = canonicalJson(subjects) === canonicalJson(subjectReferences(replaces.resource));
       if (patient === replaces.patient || subjects.length === 0 || isUnchanged) return replaces.patient;
       throw new FhirError(422, {
         code: 'processing',
@@ -120,9 +120,9 @@ export class BundleLinks {
    * All that a subject says of a patient, by address and by number, must lead to the same one.
    * @param isNear whether what is about a device or a result of this request is of that one's patient
    */
-  #subjectOf(draft: Draft, isNear = true): string | undefined {
+  #subjectOf(draft: ResourceDraft, isNear = true): string | undefined {
     const place = subjectPlace(draft);
-    const patients = subjectsOf(draft.resource).flatMap(({ reference, identifier }) => {
+    const patients = subjectReferences(draft.resource).flatMap(({ reference, identifier }) => {
       const linked = this.#linked.get(textOf(reference) ?? '');
       const there =
         linked === undefined
@@ -130,12 +130,12 @@ export class BundleLinks {
           : linked.resource.resourceType === 'Patient'
             ? this.#patientOf(linked)
             : isNear && this.#subjectOf(linked, false);
-      return [there || [], this.#matching.numbered(identifiersOf({ identifier }), place) ?? []].flat();
+      return [there || [], this.#matching.byIdentifiers(identifierKeys({ identifier }), place) ?? []].flat();
     });
-    return onlyOf(patients, place);
+    return singlePatient(patients, place);
   }
 
-  #refer(reference: string, patient: string, { place }: Draft): string {
+  #refer(reference: string, patient: string, { place }: ResourceDraft): string {
     const linked = this.#linked.get(reference);
     if (linked === undefined) {
       const relative = this.#matching.relative(reference);
@@ -158,11 +158,11 @@ export class BundleLinks {
   }
 }
 
-const subjectPlace = ({ resource: { resourceType }, place }: Draft): string =>
-  `${place}.${parametersOf(resourceType).get('patient')?.paths[0] ?? 'subject'}`;
+const subjectPlace = ({ resource: { resourceType }, place }: ResourceDraft): string =>
+  `${place}.${searchParametersFor(resourceType).get('patient')?.paths[0] ?? 'subject'}`;
 
 /** What others of the same Bundle call it: by its address there, or as it was called on the server that it comes from. */
-const namesOf = ({ fullUrl, resource }: Draft): string[] => {
+const namesOf = ({ fullUrl, resource }: ResourceDraft): string[] => {
   const id = textOf(resource['id']);
   return [fullUrl, id && `${resource.resourceType}/${id}`].flatMap((name) => name ?? []);
 };

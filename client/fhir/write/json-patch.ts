@@ -15,19 +15,19 @@ const refuse = (diagnostics: string, status = 422): never => {
  * change, and a decimal that is kept as it was written does not survive that.
  * @throws FhirError that names the operation
  */
-export function patched(document: JsonObject, operations: unknown): unknown {
+export function applyJsonPatch(document: JsonObject, operations: unknown): unknown {
   if (!Array.isArray(operations) || operations.length > OPERATIONS_MAX)
     return refuse(`PATCH takes a JSON Patch: a list of at most ${OPERATIONS_MAX} operations`, 400);
   return operations.reduce<unknown>((value, operation, i) => {
     const place = `operation ${i}`;
-    return isObject(operation) ? applied(value, operation, place) : refuse(`${place} is none`, 400);
+    return isObject(operation) ? applyOperation(value, operation, place) : refuse(`${place} is none`, 400);
   }, document);
 }
 
-function applied(document: unknown, operation: JsonObject, place: string): unknown {
+function applyOperation(document: unknown, operation: JsonObject, place: string): unknown {
   const { op, value } = operation;
-  const to = stepsOf(operation['path'], place);
-  const from = (): string[] => stepsOf(operation['from'], place);
+  const to = parsePointer(operation['path'], place);
+  const from = (): string[] => parsePointer(operation['from'], place);
   switch (op) {
     case 'add':
       return added(document, to, value, place);
@@ -51,7 +51,7 @@ const isSame = (a: unknown, b: unknown): boolean =>
   canonicalJson(JSON.parse(JSON.stringify(a))) === canonicalJson(JSON.parse(JSON.stringify(b ?? null)));
 
 /** A JSON pointer (RFC 6901). */
-function stepsOf(pointer: unknown, place: string): string[] {
+function parsePointer(pointer: unknown, place: string): string[] {
   const text = textOf(pointer);
   if (text === undefined || !text.startsWith('/')) return refuse(`${place} has no path such as /status`, 400);
   return text

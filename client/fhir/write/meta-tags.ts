@@ -1,6 +1,6 @@
 import { isObject, objectsOf, textOf } from '#client/clinical';
 import type { JsonObject, Resource } from '#client/clinical';
-import { codesOf } from '../format/structure.ts';
+import { allowedCodes } from '../format/structure.ts';
 
 /** What this server notes on resources, in `meta.tag`, so that it lies in the record and not here. */
 const SYSTEM = 'urn:phr-mesh:fhir';
@@ -22,14 +22,14 @@ function marked(resource: Resource, mark: Mark): Resource {
  * The id that a program gave a resource when it wrote it here. Other ids come from many systems and are not unique, so those
  * resources have the id of their record.
  */
-export const chosenIdOf = (resource: Resource): string | undefined =>
+export const clientAssignedId = (resource: Resource): string | undefined =>
   isMarked(resource, 'chosen-id') ? textOf(resource['id']) : undefined;
 
-export const withChosenId = (resource: Resource, id: string): Resource =>
+export const withClientAssignedId = (resource: Resource, id: string): Resource =>
   marked({ ...resource, id }, 'chosen-id');
 
 /** Whether somebody who may not erase it has deleted it. */
-export const isDeleted = (resource: Resource): boolean => isMarked(resource, 'deleted');
+export const isMarkedDeleted = (resource: Resource): boolean => isMarked(resource, 'deleted');
 
 const VERIFIED: Readonly<Record<string, string>> = {
   AllergyIntolerance: 'http://terminology.hl7.org/CodeSystem/allergyintolerance-verification',
@@ -37,13 +37,13 @@ const VERIFIED: Readonly<Record<string, string>> = {
 };
 
 /** As entered in error, which every reader of the record understands; undefined for a type that can not say so. */
-export function deleted(resource: Resource): Resource | undefined {
+export function markDeleted(resource: Resource): Resource | undefined {
   const code = 'entered-in-error';
   const system = VERIFIED[resource.resourceType];
   if (system !== undefined) {
     const { clinicalStatus: _, ...rest } = resource;
     return marked({ ...rest, verificationStatus: { coding: [{ system, code }] } } as Resource, 'deleted');
   }
-  const isSaid = codesOf(resource.resourceType, 'status').includes(code);
+  const isSaid = allowedCodes(resource.resourceType, 'status').includes(code);
   return isSaid ? marked({ ...resource, status: code }, 'deleted') : undefined;
 }

@@ -1,80 +1,80 @@
 import { sha256, toHex, utf8 } from '#crypto';
 import { isObject, objectsOf, textOf } from '#client/clinical';
 import type { JsonObject, Resource } from '#client/clinical';
-import { valuesAt } from '../search/element-values.ts';
-import { canonicalJson, parseExact, withReferences } from '../format/exact-json.ts';
+import { valuesAtPath } from '../search/element-values.ts';
+import { canonicalJson, parseExactJson, mapReferences } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
-import type { Issue } from '../fhir-error.ts';
-import { isType, parametersOf } from '../search/parameters.ts';
-import { faultsOf } from '../format/structure.ts';
-import type { Shown } from '../account/resource-view.ts';
+import type { OutcomeIssue } from '../fhir-error.ts';
+import { isSupportedType, searchParametersFor } from '../search/parameters.ts';
+import { validateStructure } from '../format/structure.ts';
+import type { ResourceView } from '../account/resource-view.ts';
 
 /** A resource that somebody wants to have written. */
-export interface Draft {
+export interface ResourceDraft {
   readonly resource: Resource;
   /** By which others of the same Bundle refer to it. */
   readonly fullUrl?: string;
   /** Of a new one that was sent by PUT: it keeps this id. */
   readonly chosenId?: string;
   /** What it is a new version of. */
-  readonly replaces?: Shown;
+  readonly replaces?: ResourceView;
   /** What is there in its place: nothing is written. */
-  readonly existing?: Shown;
+  readonly existing?: ResourceView;
   /** Where it stands in the request, for what is wrong with it. */
   readonly place: string;
 }
 
 /** @throws FhirError */
-export function parseJson(body: Uint8Array): unknown {
+export function parseJsonBody(body: Uint8Array): unknown {
   try {
-    return parseExact(new TextDecoder('utf-8', { fatal: true }).decode(body));
+    return parseExactJson(new TextDecoder('utf-8', { fatal: true }).decode(body));
   } catch {
     throw new FhirError(400, { code: 'structure', diagnostics: 'the body is no JSON' });
   }
 }
 
 /** @throws FhirError */
-export function parseBody(body: Uint8Array): JsonObject {
-  const value = parseJson(body);
+export function parseObjectBody(body: Uint8Array): JsonObject {
+  const value = parseJsonBody(body);
   if (!isObject(value))
     throw new FhirError(400, { code: 'structure', diagnostics: 'the body is no resource' });
   return value;
 }
 
 /** @throws FhirError 400 for another type, 422 for what the type's definition does not allow */
-export function checkedResource(value: unknown, type: string, place = type): Resource {
+export function requireValidResource(value: unknown, type: string, place = type): Resource {
   const actual = isObject(value) ? textOf(value['resourceType']) : undefined;
-  if (actual !== type || !isType(type))
+  if (actual !== type || !isSupportedType(type))
     throw new FhirError(400, {
       code: 'invalid',
       diagnostics: `${place} must be of the type ${type}`,
       expression: `${place}.resourceType`,
     });
   const resource = value as Resource;
-  const faults = faultsOf(resource).map((issue) => moved(issue, type, place));
+  const faults = validateStructure(resource).map((issue) => moved(issue, type, place));
   if (faults.length > 0) throw new FhirError(422, faults);
   return resource;
 }
 
-function moved(issue: Issue, type: string, place: string): Issue {
+function moved(issue: OutcomeIssue, type: string, place: string): OutcomeIssue {
   const expression = place + (issue.expression ?? type).slice(type.length);
   return { ...issue, expression, diagnostics: issue.diagnostics.replace(issue.expression ?? '', expression) };
 }
 
 /** Whom a resource is about, as it says: nobody, as a laboratory, or among others, as an appointment. */
-export function subjectsOf(resource: Resource): JsonObject[] {
-  const { paths = ['securityContext'] } = parametersOf(resource.resourceType).get('patient') ?? {};
-  return paths.flatMap((path) => valuesAt(resource, path)).filter(isObject);
+export function subjectReferences(resource: Resource): JsonObject[] {
+  const { paths = ['securityContext'] } = searchParametersFor(resource.resourceType).get('patient') ?? {};
+  return paths.flatMap((path) => valuesAtPath(resource, path)).filter(isObject);
 }
 
 /** `system|value` of all identifiers. */
-export const identifiersOf = (resource: JsonObject): string[] =>
+export const identifierKeys = (resource: JsonObject): string[] =>
   objectsOf(resource['identifier']).flatMap(({ system, value }) =>
     typeof value === 'string' ? [`${textOf(system) ?? ''}|${value}`] : [],
   );
 
 /** Without what a server writes itself. */
-export const contentOf = (resource: Resource): JsonObject => {
+export const withoutServerMetadata = (resource: Resource): JsonObject => {
   const { id: _, meta, ...rest } = resource;
   const { versionId: _version, lastUpdated: _time, ...kept } = isObject(meta) ? meta : {};
   return Object.keys(kept).length === 0 ? rest : { ...rest, meta: kept };
@@ -84,10 +84,14 @@ export const contentOf = (resource: Resource): JsonObject => {
  * A UUID of version 8 (RFC 9562) out of whose it is and what it says: who sends the same again means the same record.
  * References within a Bundle count by what they lead to, since their UUIDs are drawn anew whenever it is made.
  */
-export function contentUuid(patient: string, draft: Draft, linked: ReadonlyMap<string, Draft>): string {
-  const bare = (one: Draft): string =>
-    canonicalJson(withReferences(contentOf(one.resource), (to) => (linked.has(to) ? '' : to)));
-  const content = withReferences(contentOf(draft.resource), (to) => {
+export function contentUuid(
+  patient: string,
+  draft: ResourceDraft,
+  linked: ReadonlyMap<string, ResourceDraft>,
+): string {
+  const bare = (one: ResourceDraft): string =>
+    canonicalJson(mapReferences(withoutServerMetadata(one.resource), (to) => (linked.has(to) ? '' : to)));
+  const content = mapReferences(withoutServerMetadata(draft.resource), (to) => {
     const other = linked.get(to);
     return other === undefined ? to : toHex(sha256(utf8(bare(other))));
   });

@@ -3,34 +3,34 @@ import { categoryOf, clinicalMonthOf, keywordsOf, textOf } from '#client/clinica
 import type { Resource } from '#client/clinical';
 import { isLedgerRefusal } from '#client/sdk';
 import type { CallOptions, UploadRecord } from '#client/sdk';
-import type { Account } from '../account/account.ts';
-import { BundleLinks } from './bundle-references.ts';
-import type { Planned } from './bundle-references.ts';
-import { contentOf } from './resource-draft.ts';
-import type { Draft } from './resource-draft.ts';
-import { canonicalJson, parseExact } from '../format/exact-json.ts';
-import type { Asker, FhirRequest } from '../request-response.ts';
+import type { FhirAccount } from '../account/account.ts';
+import { BundleReferences } from './bundle-references.ts';
+import type { PlannedWrite } from './bundle-references.ts';
+import { withoutServerMetadata } from './resource-draft.ts';
+import type { ResourceDraft } from './resource-draft.ts';
+import { canonicalJson, parseExactJson } from '../format/exact-json.ts';
+import type { FhirCaller, FhirRequest } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
-import { chosenIdOf } from './meta-tags.ts';
-import { PatientMatching } from '../account/patient-matching.ts';
-import type { Views } from '../account/patient-matching.ts';
-import type { Shown } from '../account/resource-view.ts';
+import { clientAssignedId } from './meta-tags.ts';
+import { PatientMatcher } from '../account/patient-matching.ts';
+import type { ChartViews } from '../account/patient-matching.ts';
+import type { ResourceView } from '../account/resource-view.ts';
 
 const ATTEMPTS_MAX = 4;
 
 type Bases = Pick<FhirRequest, 'base' | 'publicBase'>;
 
-export interface Written {
-  readonly shown: Shown;
+export interface ResourceWriteResult {
+  readonly shown: ResourceView;
   /** Nothing was written: the record had it already. */
   readonly isKnown: boolean;
 }
 
 /** Writes resources as records: each once, whoever sends it how often. */
-export class Writing {
-  readonly #account: Account;
+export class ResourceWriter {
+  readonly #account: FhirAccount;
 
-  constructor(account: Account) {
+  constructor(account: FhirAccount) {
     this.#account = account;
   }
 
@@ -39,14 +39,14 @@ export class Writing {
    * @returns what each became, in their order
    * @throws FhirError that names the element, ClientError. What was written before stays, and is known when it comes again.
    */
-  async write(drafts: readonly Draft[], options: Asker & Bases): Promise<Written[]> {
+  async write(drafts: readonly ResourceDraft[], options: FhirCaller & Bases): Promise<ResourceWriteResult[]> {
     const { people, matching, own } = await this.#people(drafts, options.base, options);
-    const bundle = new BundleLinks(drafts, matching, options.access.patient ?? own);
+    const bundle = new BundleReferences(drafts, matching, options.access.patient ?? own);
     const plans = drafts.map((draft) => bundle.plansOf(draft).map((one) => withoutToken(one, options)));
     const touched = [...new Set(plans.flat().map(({ patient }) => patient))];
     const before = await this.#account.views(touched, 'all', options);
     const planned = plans.map((group) => group.map((one) => afterDeletion(one, before)));
-    const fresh = planned.flat().filter((one) => knownAs(one, before) === undefined);
+    const fresh = planned.flat().filter((one) => findExisting(one, before) === undefined);
     for (const [patient, group] of Map.groupBy(fresh, (one) => one.patient))
       await this.#upload(patient, group, people, options);
     const after = fresh.length === 0 ? before : await this.#account.views(touched, 'all', options);
@@ -66,14 +66,14 @@ export class Writing {
 
   /** Who there is, with those whom a new Patient of the request has registered. */
   async #people(
-    drafts: readonly Draft[],
+    drafts: readonly ResourceDraft[],
     base: string,
-    options: Asker,
-  ): Promise<{ people: Views; matching: PatientMatching; own: string | undefined }> {
+    options: FhirCaller,
+  ): Promise<{ people: ChartViews; matching: PatientMatcher; own: string | undefined }> {
     const patients = await this.#account.patients(options);
     const people = await this.#account.views(patients, 'person', options);
     const own = patients.find((patient) => patient === toHex(this.#account.clientFor(patient).keys.id));
-    const matching = new PatientMatching(people, { base, own });
+    const matching = new PatientMatcher(people, { base, own });
     const { register } = this.#account;
     // Who may see one patient alone creates no other.
     if (register === undefined || options.access.patient !== undefined) return { people, matching, own };
@@ -85,13 +85,13 @@ export class Writing {
     }
     if (registered.size === 0) return { people, matching, own };
     const all = await this.#account.views(await this.#account.patients(options), 'person', options);
-    return { people: all, matching: new PatientMatching(all, { base, own, registered }), own };
+    return { people: all, matching: new PatientMatcher(all, { base, own, registered }), own };
   }
 
   async #upload(
     patient: string,
-    group: readonly Planned[],
-    people: Views,
+    group: readonly PlannedWrite[],
+    people: ChartViews,
     options: CallOptions,
   ): Promise<void> {
     const { records, keys } = this.#account.clientFor(patient);
@@ -125,35 +125,37 @@ export class Writing {
 }
 
 /** A caller copies links from its answers into resources, such as an attachment's `url`. Its token must not be stored. */
-function withoutToken(planned: Planned, { base, publicBase }: Bases): Planned {
+function withoutToken(planned: PlannedWrite, { base, publicBase }: Bases): PlannedWrite {
   if (base === publicBase) return planned;
   const text = JSON.stringify(planned.resource).replaceAll(base, () => publicBase);
-  return { ...planned, resource: parseExact(text) as Resource };
+  return { ...planned, resource: parseExactJson(text) as Resource };
 }
 
-function placeOf({ patient, resource, replaces }: Planned, views: Views): Shown | undefined {
+function placeOf({ patient, resource, replaces }: PlannedWrite, views: ChartViews): ResourceView | undefined {
   const view = views.get(patient);
   if (replaces !== undefined) return view?.byKey.get(replaces.key);
   const key = `${resource.resourceType}/${textOf(resource['id'])}`;
-  return chosenIdOf(resource) === undefined ? view?.byOwnKey.get(key) : view?.byKey.get(key);
+  return clientAssignedId(resource) === undefined ? view?.byOwnKey.get(key) : view?.byKey.get(key);
 }
 
 /** The ledger takes a record once, so what was deleted comes back as its next version. */
-function afterDeletion(planned: Planned, views: Views): Planned {
+function afterDeletion(planned: PlannedWrite, views: ChartViews): PlannedWrite {
   const there = planned.replaces === undefined ? placeOf(planned, views) : undefined;
   return there?.isDeleted === true ? { ...planned, replaces: there } : planned;
 }
 
 /** What the record has of it already: the same statement, or this very version. */
-function knownAs(planned: Planned, views: Views): Shown | undefined {
+function findExisting(planned: PlannedWrite, views: ChartViews): ResourceView | undefined {
   const now = placeOf(planned, views);
   if (now === undefined || planned.replaces === undefined) return now;
-  const isSame = canonicalJson(contentOf(now.resource)) === canonicalJson(contentOf(planned.resource));
+  const isSame =
+    canonicalJson(withoutServerMetadata(now.resource)) ===
+    canonicalJson(withoutServerMetadata(planned.resource));
   return isSame ? now : undefined;
 }
 
 function uploadOf(
-  { resource, replaces }: Planned,
+  { resource, replaces }: PlannedWrite,
   about: { author: string; patient: unknown },
 ): UploadRecord {
   const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];

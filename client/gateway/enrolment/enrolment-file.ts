@@ -12,31 +12,31 @@ import {
 } from '#crypto';
 import type { Backend, PersonKeys } from '#crypto';
 import {
-  answerOf,
+  encodeDeviceAnswer,
   API_PREFIX,
   ClientError,
   createClient,
   emptyVault,
   genesisSchema,
-  isPrivateWay,
+  isSecureOrigin,
   openVault,
   readEnrolmentCode,
   sealVault,
 } from '#client/sdk';
 import type { EnrolmentCode, PhrClient, Vault } from '#client/sdk';
 import { z } from 'zod';
-import { ENROLMENTS_MAX, enrolmentDirectory, enrolmentNames, HOME_FILE } from './folders.ts';
+import { ENROLMENTS_MAX, enrolmentDirectory, enrolmentNames, ENROLMENT_FILE } from './folders.ts';
 import { GatewayError } from '../gateway-error.ts';
-import { FIRST_ENROLMENT } from '../intake/source-secrets.ts';
+import { DEFAULT_ENROLMENT } from '../intake/source-secrets.ts';
 
-const HOME_BYTES_MAX = 4 * 1024 * 1024;
+const ENROLMENT_FILE_BYTES_MAX = 4 * 1024 * 1024;
 const GENESIS_TEXT_MAX = 4 * 1024 * 1024;
 const GENESIS_TIMEOUT_MS = 15_000;
 
 const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 
 /** Keys and vault are sealed under the passphrase; the rest is public. */
-const homeSchema = z.strictObject({
+const enrolmentFileSchema = z.strictObject({
   version: z.literal(1),
   patient: hex32,
   nodeId: hex32,
@@ -47,7 +47,7 @@ const homeSchema = z.strictObject({
 });
 
 /** What an enrolled gateway is. */
-export interface GatewayHome {
+export interface GatewayEnrolment {
   /** The enrolment's name at this gateway. */
   readonly name: string;
   /** Where its own files are. */
@@ -64,7 +64,7 @@ export interface GatewayHome {
   readonly members?: string | undefined;
 }
 
-interface Asked {
+interface EnrolmentOptions {
   readonly backend: Backend;
   /** Of the gateway. */
   readonly directory: string;
@@ -79,25 +79,25 @@ interface Asked {
  * @throws GatewayError `already-enrolled`, `transport-insecure`, `other-network`, ClientError `input-invalid` for a bad or expired code
  */
 export async function enrolGateway(
-  init: Asked & { readonly code: string; readonly nowMs: number; readonly fetch?: typeof fetch },
+  init: EnrolmentOptions & { readonly code: string; readonly nowMs: number; readonly fetch?: typeof fetch },
 ): Promise<string> {
-  const { backend, passphrase, name = FIRST_ENROLMENT } = init;
+  const { backend, passphrase, name = DEFAULT_ENROLMENT } = init;
   const code = readEnrolmentCode(init.code);
   const directory = enrolmentDirectory(init.directory, name);
-  const file = join(directory, HOME_FILE);
+  const file = join(directory, ENROLMENT_FILE);
   const others = enrolmentNames(init.directory);
   if (others.includes(name)) throw new GatewayError('already-enrolled', { enrolment: name });
   if (others.length >= ENROLMENTS_MAX)
     throw new GatewayError('sources-full', { enrolmentsMax: ENROLMENTS_MAX });
-  requirePrivateWay(code.nodeUrl);
+  requireSecureTransport(code.nodeUrl);
   if (init.nowMs >= code.expiresAtMs)
     throw new ClientError('input-invalid', { what: 'enrolment code expired' });
-  const genesis = await genesisOf(code, backend, init.fetch ?? fetch);
+  const genesis = await fetchVerifiedGenesis(code, backend, init.fetch ?? fetch);
   const first =
-    others[0] === undefined ? undefined : readHomeFile(enrolmentDirectory(init.directory, others[0]));
+    others[0] === undefined ? undefined : readEnrolmentFile(enrolmentDirectory(init.directory, others[0]));
   if (first !== undefined && first.genesis !== toBase64Url(genesis)) throw new GatewayError('other-network');
   const keys = derivePersonKeys(backend, backend.random(ROOT_BYTES));
-  const home: z.infer<typeof homeSchema> = {
+  const home: z.infer<typeof enrolmentFileSchema> = {
     version: 1,
     patient: toHex(code.patient),
     nodeId: toHex(code.nodeId),
@@ -114,18 +114,21 @@ export async function enrolGateway(
   } finally {
     rmSync(draft, { force: true });
   }
-  return answerOf(backend, code, keys);
+  return encodeDeviceAnswer(backend, code, keys);
 }
 
 /** @throws GatewayError `not-enrolled`, `disk-damaged`, `transport-insecure`, CryptoError `open-failed` for a wrong passphrase */
-export async function openGatewayHome(init: Asked & Pick<GatewayHome, 'members'>): Promise<GatewayHome> {
-  const { backend, passphrase, name = FIRST_ENROLMENT } = init;
+export async function openGatewayEnrolment(
+  init: EnrolmentOptions & Pick<GatewayEnrolment, 'members'>,
+): Promise<GatewayEnrolment> {
+  const { backend, passphrase, name = DEFAULT_ENROLMENT } = init;
   const directory = enrolmentDirectory(init.directory, name);
-  if (!existsSync(join(directory, HOME_FILE))) throw new GatewayError('not-enrolled', { enrolment: name });
-  const file = readHomeFile(directory);
-  if (file === undefined) throw new GatewayError('disk-damaged', { enrolment: name, file: HOME_FILE });
+  if (!existsSync(join(directory, ENROLMENT_FILE)))
+    throw new GatewayError('not-enrolled', { enrolment: name });
+  const file = readEnrolmentFile(directory);
+  if (file === undefined) throw new GatewayError('disk-damaged', { enrolment: name, file: ENROLMENT_FILE });
   const { patient, nodeId, nodeUrl, genesis, vault: sealed } = file;
-  requirePrivateWay(nodeUrl);
+  requireSecureTransport(nodeUrl);
   const { keys, vault } = await openVault(backend, { sealed, passphrase }).catch((cause: unknown) => {
     if (!(cause instanceof CryptoError) || cause.code !== 'open-failed') throw cause;
     throw new CryptoError('open-failed', `enrolment ${name} does not open with this passphrase`, { cause });
@@ -145,14 +148,18 @@ export async function openGatewayHome(init: Asked & Pick<GatewayHome, 'members'>
 }
 
 /** The file of an enrolment; undefined when it has not the shape of one. */
-export function readHomeFile(directory: string): z.infer<typeof homeSchema> | undefined {
-  const file = join(directory, HOME_FILE);
-  if (statSync(file).size > HOME_BYTES_MAX) return undefined;
-  return homeSchema.safeParse(jsonOf(readFileSync(file, 'utf8'))).data;
+export function readEnrolmentFile(directory: string): z.infer<typeof enrolmentFileSchema> | undefined {
+  const file = join(directory, ENROLMENT_FILE);
+  if (statSync(file).size > ENROLMENT_FILE_BYTES_MAX) return undefined;
+  return enrolmentFileSchema.safeParse(jsonOf(readFileSync(file, 'utf8'))).data;
 }
 
 /** The gateway's own client: a device's. */
-export function clientOf(home: GatewayHome, backend: Backend, fetchFunction?: typeof fetch): PhrClient {
+export function createGatewayClient(
+  home: GatewayEnrolment,
+  backend: Backend,
+  fetchFunction?: typeof fetch,
+): PhrClient {
   return createClient({
     baseUrl: home.nodeUrl,
     genesis: home.genesis,
@@ -166,7 +173,7 @@ export function clientOf(home: GatewayHome, backend: Backend, fetchFunction?: ty
 }
 
 /** The genesis as the node tells it, and only if it is the one of the code. @throws GatewayError `other-network` */
-async function genesisOf(
+async function fetchVerifiedGenesis(
   code: EnrolmentCode,
   backend: Backend,
   fetchFunction: typeof fetch,
@@ -185,9 +192,9 @@ async function genesisOf(
 }
 
 /** Readings are sealed; the session of the gateway is not, and who has it can read what the node tells the gateway. */
-function requirePrivateWay(nodeUrl: string): void {
+function requireSecureTransport(nodeUrl: string): void {
   const url = URL.parse(nodeUrl);
-  if (url === null || !isPrivateWay(url)) throw new GatewayError('transport-insecure');
+  if (url === null || !isSecureOrigin(url)) throw new GatewayError('transport-insecure');
 }
 
 function jsonOf(text: string): unknown {

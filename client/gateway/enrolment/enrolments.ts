@@ -8,16 +8,16 @@ import {
   ENROLMENTS_MAX,
   markWithdrawn,
   removeEnrolment,
-  withdrawalOf,
+  readWithdrawalMode,
 } from './folders.ts';
-import type { Withdrawal } from './folders.ts';
+import type { WithdrawalMode } from './folders.ts';
 import { GatewayError } from '../gateway-error.ts';
-import { openGatewayHome, readHomeFile } from './enrolment-file.ts';
-import type { GatewayHome } from './enrolment-file.ts';
-import { enrolmentOfLane, QUEUE_FILE, QueueFile } from '../queue/database.ts';
+import { openGatewayEnrolment, readEnrolmentFile } from './enrolment-file.ts';
+import type { GatewayEnrolment } from './enrolment-file.ts';
+import { enrolmentOfLane, QUEUE_FILE, QueueDatabase } from '../queue/database.ts';
 
 /** What can be said of an enrolment without its passphrase. */
-export interface EnrolmentFacts {
+export interface EnrolmentInfo {
   readonly name: string;
   /** Hex; null when the file is damaged. */
   readonly patient: string | null;
@@ -26,11 +26,11 @@ export interface EnrolmentFacts {
   readonly isWithdrawn: boolean;
 }
 
-export function listEnrolments(directory: string): EnrolmentFacts[] {
+export function listEnrolments(directory: string): EnrolmentInfo[] {
   return enrolmentNames(directory).map((name) => {
     const own = enrolmentDirectory(directory, name);
-    const facts = readHomeFile(own);
-    const isWithdrawn = withdrawalOf(own) !== null;
+    const facts = readEnrolmentFile(own);
+    const isWithdrawn = readWithdrawalMode(own) !== null;
     return { name, patient: facts?.patient ?? null, nodeUrl: facts?.nodeUrl ?? null, isWithdrawn };
   });
 }
@@ -45,14 +45,14 @@ export async function openEnrolments(init: {
   readonly directory: string;
   readonly passphrase: string;
   readonly members?: string | undefined;
-}): Promise<{ homes: GatewayHome[]; leftOut: { name: string; error: Error }[] }> {
-  const homes: GatewayHome[] = [];
+}): Promise<{ homes: GatewayEnrolment[]; leftOut: { name: string; error: Error }[] }> {
+  const homes: GatewayEnrolment[] = [];
   const leftOut: { name: string; error: Error }[] = [];
   for (const name of enrolmentNames(init.directory)) {
     try {
       if (homes.length >= ENROLMENTS_MAX)
         throw new GatewayError('sources-full', { enrolmentsMax: ENROLMENTS_MAX });
-      const home = await openGatewayHome({ ...init, name });
+      const home = await openGatewayEnrolment({ ...init, name });
       // Times of blocks set the clock for all lanes: they come from one network.
       if (homes[0] !== undefined && !equalBytes(homes[0].genesis, home.genesis))
         throw new GatewayError('other-network', { enrolment: name });
@@ -67,7 +67,7 @@ export async function openEnrolments(init: {
 }
 
 /** What a withdrawal came to. */
-export type Withdrawn =
+export type EnrolmentWithdrawalResult =
   /** The keys are destroyed; so many readings were given up. */
   | { readonly kind: 'ended'; readonly givenUp: number }
   /** So many readings are to be sent first: the gateway does that at its next run, and destroys the keys then. */
@@ -83,8 +83,8 @@ export type Withdrawn =
 export function withdrawEnrolment(
   directory: string,
   name: string,
-  how: Withdrawal = 'send-first',
-): Withdrawn {
+  how: WithdrawalMode = 'send-first',
+): EnrolmentWithdrawalResult {
   if (!enrolmentNames(directory).includes(name)) throw new GatewayError('not-enrolled', { enrolment: name });
   markWithdrawn(enrolmentDirectory(directory, name), how);
   const queue = join(directory, QUEUE_FILE);
@@ -93,14 +93,19 @@ export function withdrawEnrolment(
     return { kind: 'ended', givenUp: 0 };
   }
   try {
-    return withdrawFrom(new QueueFile(queue), directory, name, how);
+    return withdrawFrom(new QueueDatabase(queue), directory, name, how);
   } catch (error) {
     if (error instanceof GatewayError && error.code === 'already-running') return { kind: 'running' };
     throw error;
   }
 }
 
-function withdrawFrom(file: QueueFile, directory: string, name: string, how: Withdrawal): Withdrawn {
+function withdrawFrom(
+  file: QueueDatabase,
+  directory: string,
+  name: string,
+  how: WithdrawalMode,
+): EnrolmentWithdrawalResult {
   try {
     const lanes = file.lanes().filter((lane) => enrolmentOfLane(lane) === name);
     const unsent = lanes.map((lane) => file.unsentOf(lane));

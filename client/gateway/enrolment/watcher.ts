@@ -1,19 +1,19 @@
-import { enrolmentDirectory, enrolmentNames, homeStamp } from './folders.ts';
+import { enrolmentDirectory, enrolmentNames, enrolmentFileStamp } from './folders.ts';
 import { GatewayError } from '../gateway-error.ts';
-import type { GatewayHome } from './enrolment-file.ts';
+import type { GatewayEnrolment } from './enrolment-file.ts';
 
 /** Instead of a stamp: there was no room for it. */
 const FULL = 'full';
 
-export interface EnrolmentWatchInit {
+export interface EnrolmentWatcherInit {
   /** Of the gateway. */
   readonly directory: string;
   readonly enrolmentsMax: number;
-  readonly open: (name: string) => Promise<GatewayHome>;
+  readonly open: (name: string) => Promise<GatewayEnrolment>;
   /** Names of those that the gateway serves. */
   readonly served: () => ReadonlySet<string>;
   /** @throws GatewayError when it does not fit the others */
-  readonly take: (home: GatewayHome) => void;
+  readonly take: (home: GatewayEnrolment) => void;
   /** Enrolments that were there when the gateway started, and did not open. */
   readonly leftOut: readonly string[];
   readonly onLeftOut: (name: string, error: unknown) => void;
@@ -23,13 +23,13 @@ export interface EnrolmentWatchInit {
  * Takes up enrolments that come while a gateway runs. One that does not open is reported once, holds up nobody, and is
  * tried again when its file has changed.
  */
-export class EnrolmentWatch {
-  readonly #init: EnrolmentWatchInit;
+export class EnrolmentWatcher {
+  readonly #init: EnrolmentWatcherInit;
   readonly #leftOut: Map<string, string | null>;
   #looking: Promise<void> | undefined;
   #isEnded = false;
 
-  constructor(init: EnrolmentWatchInit) {
+  constructor(init: EnrolmentWatcherInit) {
     this.#init = init;
     this.#leftOut = new Map(init.leftOut.map((name) => [name, this.#stampOf(name)]));
   }
@@ -40,7 +40,7 @@ export class EnrolmentWatch {
   }
 
   /** Looks once; whoever asks meanwhile waits for the same look. */
-  async look(): Promise<void> {
+  async scan(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = undefined;
     });
@@ -78,6 +78,6 @@ export class EnrolmentWatch {
   }
 
   #stampOf(name: string): string | null {
-    return homeStamp(enrolmentDirectory(this.#init.directory, name));
+    return enrolmentFileStamp(enrolmentDirectory(this.#init.directory, name));
   }
 }

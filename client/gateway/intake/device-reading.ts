@@ -10,21 +10,21 @@ import type { VitalSign } from '#client/clinical';
 import { z } from 'zod';
 import { GatewayError } from '../gateway-error.ts';
 
-export const MESSAGE_BYTES_MAX = 256 * 1024;
+export const DEVICE_MESSAGE_BYTES_MAX = 256 * 1024;
 export const MESSAGE_READINGS_MAX = 1_000;
 /** A value beyond this is no measurement of anything that a body has. */
 const VALUE_MAX = 1e9;
 /** Device times from 1970 to 9999: a wrong clock is flagged, but it must be a time. */
 const TIME_MS_MAX = 253_402_300_799_999;
 /** How far ahead of the gateway a device's clock may be, and how old what it buffered may be. */
-export const AHEAD_MS_MAX = 5 * 60_000;
-export const BEHIND_MS_MAX = 31 * 24 * 3_600_000;
+export const READING_AHEAD_MS_MAX = 5 * 60_000;
+export const READING_BEHIND_MS_MAX = 31 * 24 * 3_600_000;
 
 export const READING_FLAGS = ['clock', 'implausible'] as const;
 export type ReadingFlag = (typeof READING_FLAGS)[number];
 
 /** A reading as its source sent it. */
-export interface Reading {
+export interface DeviceReading {
   /** Counter of the source: rises with every reading, whatever its clock does. */
   readonly n: number;
   /** When it was measured, by the source's clock, Unix milliseconds. */
@@ -36,7 +36,7 @@ export interface Reading {
 }
 
 /** A reading that was accepted, with what the gateway noticed. */
-export interface JudgedReading extends Reading {
+export interface FlaggedReading extends DeviceReading {
   /** The claimed time of a reading whose clock is wrong; `timeMs` is then the time of arrival. */
   readonly claimedMs: number | null;
   readonly flags: readonly ReadingFlag[];
@@ -59,7 +59,7 @@ const messageSchema = z.strictObject({
 });
 
 /** The measured quantities behind a code, in the order of a reading's values; undefined when it is not known. */
-export function signsOf(code: string): readonly VitalSign[] | undefined {
+export function vitalSignsForCode(code: string): readonly VitalSign[] | undefined {
   if (code === BLOOD_PRESSURE_PANEL.code) return [SYSTOLIC, DIASTOLIC];
   const sign = vitalSignOf(code);
   return sign === undefined ? undefined : [sign];
@@ -72,9 +72,9 @@ export function signsOf(code: string): readonly VitalSign[] | undefined {
  * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`, `unit-mismatch`,
  * `out-of-order`
  */
-export function decodeMessage(bytes: Uint8Array, patient: string): Reading[] {
-  if (bytes.length > MESSAGE_BYTES_MAX)
-    throw new GatewayError('message-too-large', { bytesMax: MESSAGE_BYTES_MAX });
+export function decodeDeviceMessage(bytes: Uint8Array, patient: string): DeviceReading[] {
+  if (bytes.length > DEVICE_MESSAGE_BYTES_MAX)
+    throw new GatewayError('message-too-large', { bytesMax: DEVICE_MESSAGE_BYTES_MAX });
   const parsed = messageSchema.safeParse(jsonOf(bytes));
   if (!parsed.success)
     throw new GatewayError('message-malformed', { field: parsed.error.issues[0]?.path.join('.') ?? '' });
@@ -84,7 +84,7 @@ export function decodeMessage(bytes: Uint8Array, patient: string): Reading[] {
     throw new GatewayError('message-too-large', { readingsMax: MESSAGE_READINGS_MAX });
   let before = 0;
   return readings.map(({ n, timeMs, code, unit, value: single, values }, index) => {
-    const signs = signsOf(code);
+    const signs = vitalSignsForCode(code);
     if (signs === undefined) throw new GatewayError('code-unknown', { index });
     const given = values ?? (single === undefined ? [] : [single]);
     if (given.length !== signs.length) throw new GatewayError('message-malformed', { index });
@@ -114,7 +114,7 @@ function jsonOf(bytes: Uint8Array): unknown {
 }
 
 /** A value outside what is usual for an adult at rest. */
-export interface Unusual {
+export interface AbnormalValue {
   /** LOINC. */
   readonly sign: string;
   readonly side: 'low' | 'high';
@@ -122,14 +122,14 @@ export interface Unusual {
 }
 
 /** What of a reading belongs on a doctor's list; a value that nobody believes does not. */
-export function outsideOf({
+export function abnormalValues({
   code,
   values,
   flags,
-}: Pick<JudgedReading, 'code' | 'values' | 'flags'>): Unusual[] {
+}: Pick<FlaggedReading, 'code' | 'values' | 'flags'>): AbnormalValue[] {
   if (flags.includes('implausible')) return [];
-  const signs = signsOf(code) ?? [];
-  return values.flatMap((value, i): Unusual[] => {
+  const signs = vitalSignsForCode(code) ?? [];
+  return values.flatMap((value, i): AbnormalValue[] => {
     const sign = signs[i];
     if (sign === undefined || (value >= sign.usual[0] && value <= sign.usual[1])) return [];
     return [{ sign: sign.code, side: value < sign.usual[0] ? 'low' : 'high', value }];
@@ -137,10 +137,10 @@ export function outsideOf({
 }
 
 /** Flags what cannot be true, and loses nothing: a wrong clock's reading is filed under the time of its arrival. */
-export function judge(reading: Reading, nowMs: number): JudgedReading {
+export function flagReading(reading: DeviceReading, nowMs: number): FlaggedReading {
   const { timeMs, code, values } = reading;
-  const clockIsWrong = timeMs > nowMs + AHEAD_MS_MAX || timeMs < nowMs - BEHIND_MS_MAX;
-  const signs = signsOf(code) ?? [];
+  const clockIsWrong = timeMs > nowMs + READING_AHEAD_MS_MAX || timeMs < nowMs - READING_BEHIND_MS_MAX;
+  const signs = vitalSignsForCode(code) ?? [];
   const outside = values.some((one, i) => {
     const [low, high] = signs[i]?.plausible ?? [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
     return one < low || one > high;

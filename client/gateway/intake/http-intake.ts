@@ -2,8 +2,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { LocalServer, readBody } from '../../local-server.ts';
 import { GatewayError } from '../gateway-error.ts';
 import type { GatewayErrorCode } from '../gateway-error.ts';
-import { MESSAGE_BYTES_MAX } from './device-reading.ts';
-import type { Door } from './router.ts';
+import { DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
+import type { IntakeRouter } from './router.ts';
 
 const CONNECTIONS_MAX = 512;
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -24,7 +24,7 @@ const STATUS: Partial<Record<GatewayErrorCode, number>> = {
 };
 
 export interface HttpIntakeInit {
-  readonly door: Door;
+  readonly door: IntakeRouter;
   /** 0 for any. Other machines send through a proxy or a broker. */
   readonly port: number;
 }
@@ -34,7 +34,7 @@ export interface HttpIntakeInit {
  * Answers `{accepted, flagged, next}`, or `{error: {code, facts}}`.
  */
 export class HttpIntake extends LocalServer {
-  readonly #door: Door;
+  readonly #door: IntakeRouter;
 
   constructor({ door, port }: HttpIntakeInit) {
     super({ port, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
@@ -48,13 +48,14 @@ export class HttpIntake extends LocalServer {
       // A page that points its own name at this machine has another host name.
       if (!LOOPBACK_HOST.test(request.headers.host ?? '') || request.headers.origin !== undefined)
         throw new GatewayError('forged');
-      const entry = door.enter(address);
+      const entry = door.route(address);
       entry.checkSecret((request.headers.authorization ?? '').replace(/^Bearer /, ''));
       const path = `${request.method} ${request.url}`;
       if (path === 'GET /v1/status') return answer(response, 200, entry.status());
       if (path !== 'POST /v1/readings') return answer(response, 404, { error: { code: 'not-found' } });
-      const message = await readBody(request, MESSAGE_BYTES_MAX);
-      if (message === undefined) throw new GatewayError('message-too-large', { bytesMax: MESSAGE_BYTES_MAX });
+      const message = await readBody(request, DEVICE_MESSAGE_BYTES_MAX);
+      if (message === undefined)
+        throw new GatewayError('message-too-large', { bytesMax: DEVICE_MESSAGE_BYTES_MAX });
       answer(response, 200, await entry.accept(message));
     } catch (error) {
       if (!(error instanceof GatewayError)) return void response.destroy();

@@ -1,12 +1,12 @@
 import { GatewayError } from '../gateway-error.ts';
 import type { IntakeEntry } from '../queue/codec.ts';
-import type { Queue } from '../queue/queue.ts';
+import type { EnrolmentQueue } from '../queue/queue.ts';
 import { QUEUE_BYTES_MAX } from '../queue/queue.ts';
-import type { QueueFile } from '../queue/database.ts';
-import { decodeMessage, judge } from './device-reading.ts';
-import type { JudgedReading } from './device-reading.ts';
-import { countedWith } from './source-counters.ts';
-import type { Gaps, SourceCounters } from './source-counters.ts';
+import type { QueueDatabase } from '../queue/database.ts';
+import { decodeDeviceMessage, flagReading } from './device-reading.ts';
+import type { FlaggedReading } from './device-reading.ts';
+import { advanceCounters } from './source-counters.ts';
+import type { CounterGaps, SourceCounters } from './source-counters.ts';
 
 export const SOURCES_MAX = 4_096;
 /** Messages that arrive within this time share one sync of the disk. */
@@ -15,31 +15,31 @@ const GROUP_MS = 4;
 const PENDING_MAX = 4_096;
 
 /** What a source is told: its readings are on the gateway's disk. */
-export interface Accepted {
+export interface IntakeAcknowledgement {
   readonly accepted: number;
   /** Of these, how many were flagged. */
   readonly flagged: number;
   /** The counter behind the highest that was taken. */
   readonly next: number;
   /** Runs of lower counters that did not come, if there are any: they are taken whenever they come. */
-  readonly missing?: Gaps;
+  readonly missing?: CounterGaps;
 }
 
 /** Where the readings of a message go. */
 export interface IntakeLane {
   /** Hex. */
   readonly patient: string;
-  readonly queue: Pick<Queue, 'lane' | 'accept' | 'countersOf' | 'waitingOf'>;
+  readonly queue: Pick<EnrolmentQueue, 'lane' | 'accept' | 'countersOf' | 'waitingOf'>;
   /** Told of readings when they are on the disk. */
-  readonly onTaken?: (readings: readonly JudgedReading[]) => void;
+  readonly onTaken?: (readings: readonly FlaggedReading[]) => void;
 }
 
 interface Pending {
   readonly lane: IntakeLane;
   readonly entry: IntakeEntry;
   readonly counters: SourceCounters;
-  readonly answer: Accepted;
-  readonly resolve: (answer: Accepted) => void;
+  readonly answer: IntakeAcknowledgement;
+  readonly resolve: (answer: IntakeAcknowledgement) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -48,7 +48,7 @@ interface Pending {
  * survive a power cut; a message without an answer is sent again, and counters tell what is there already.
  */
 export class Intake {
-  readonly #file: QueueFile;
+  readonly #file: QueueDatabase;
   readonly #now: () => number;
   readonly #bytesMax: number;
   readonly #counters = new Map<string, SourceCounters>();
@@ -57,7 +57,7 @@ export class Intake {
   #sources: number;
   #failure: GatewayError | undefined;
 
-  constructor(init: { file: QueueFile; now: () => number; bytesMax?: number }) {
+  constructor(init: { file: QueueDatabase; now: () => number; bytesMax?: number }) {
     this.#file = init.file;
     this.#now = init.now;
     this.#bytesMax = init.bytesMax ?? QUEUE_BYTES_MAX;
@@ -69,13 +69,13 @@ export class Intake {
    * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`, `unit-mismatch`,
    * `out-of-order`, `replayed` with the counter to go on with, `sources-full`, `share-full`, `queue-full`, `queue-failed`
    */
-  accept(lane: IntakeLane, source: string, message: Uint8Array): Promise<Accepted> {
+  accept(lane: IntakeLane, source: string, message: Uint8Array): Promise<IntakeAcknowledgement> {
     const { queue, patient } = lane;
-    const readings = decodeMessage(message, patient);
+    const readings = decodeDeviceMessage(message, patient);
     const name = `${queue.lane}/${source}`;
     const before = this.#counters.get(name) ?? queue.countersOf(source);
     const numbers = readings.map(({ n }) => n);
-    const counters = countedWith(before, numbers);
+    const counters = advanceCounters(before, numbers);
     if (counters === undefined) throw new GatewayError('replayed', { next: before.last + 1 });
     this.#requireRoom(queue, source);
     if (before.last === 0) {
@@ -83,10 +83,10 @@ export class Intake {
       this.#sources += 1;
     }
     const nowMs = this.#now();
-    const judged = readings.map((reading) => judge(reading, nowMs));
+    const judged = readings.map((reading) => flagReading(reading, nowMs));
     this.#counters.set(name, counters);
     const flagged = judged.filter(({ flags }) => flags.length > 0).length;
-    const { promise, resolve, reject } = Promise.withResolvers<Accepted>();
+    const { promise, resolve, reject } = Promise.withResolvers<IntakeAcknowledgement>();
     const { last, gaps } = counters;
     const missing = gaps.length === 0 ? {} : { missing: gaps };
     const answer = { accepted: judged.length, flagged, next: last + 1, ...missing };

@@ -3,8 +3,8 @@ import type { IPublishPacket, MqttClient } from 'mqtt';
 import { utf8 } from '#crypto';
 import { isLoopback } from '#client/sdk';
 import { GatewayError } from '../gateway-error.ts';
-import { MESSAGE_BYTES_MAX } from './device-reading.ts';
-import type { Door } from './router.ts';
+import { DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
+import type { IntakeRouter } from './router.ts';
 
 const TOPIC = /^phr\/([^/]+(?:\/[^/]+)?)\/readings$/;
 const SUBSCRIPTIONS = ['phr/+/readings', 'phr/+/+/readings'];
@@ -24,7 +24,7 @@ export const readingsTopic = (address: string): string => `phr/${address}/readin
 export const answersTopic = (address: string): string => `phr/${address}/answers`;
 
 export interface MqttIntakeInit {
-  readonly door: Door;
+  readonly door: IntakeRouter;
   /** `mqtts://...`, or `mqtt://` to a broker on this machine. */
   readonly url: string;
   /** Under which the broker keeps messages while the gateway is away. */
@@ -122,9 +122,9 @@ export class MqttIntake {
     const { door } = this.#init;
     try {
       const bytes = typeof payload === 'string' ? utf8(payload) : payload;
-      if (bytes.length > MESSAGE_BYTES_MAX + 64)
-        throw new GatewayError('message-too-large', { bytesMax: MESSAGE_BYTES_MAX });
-      const entry = door.enter(address);
+      if (bytes.length > DEVICE_MESSAGE_BYTES_MAX + 64)
+        throw new GatewayError('message-too-large', { bytesMax: DEVICE_MESSAGE_BYTES_MAX });
+      const entry = door.route(address);
       const message = entry.openMessage(topic, bytes);
       this.#answer(address, await entry.accept(message));
     } catch (error) {

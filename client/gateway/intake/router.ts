@@ -1,45 +1,45 @@
 import { GatewayError } from '../gateway-error.ts';
-import type { Accepted, Intake } from './intake.ts';
-import type { Lane } from '../lane.ts';
-import { SourceLimits } from './source-rate-limiter.ts';
-import { readAddress } from './source-secrets.ts';
+import type { IntakeAcknowledgement, Intake } from './intake.ts';
+import type { GatewayLane } from '../lane.ts';
+import { SourceRateLimiter } from './source-rate-limiter.ts';
+import { parseSourceAddress } from './source-secrets.ts';
 
 /** One source at the door of its own lane. */
-export interface Entry {
+export interface SourceEndpoint {
   /** @throws GatewayError `forged` */
   checkSecret(secret: string): void;
   /** The message in what came over MQTT. @throws GatewayError `forged` */
   openMessage(topic: string, payload: Uint8Array): Uint8Array;
   /** @throws GatewayError, see `Intake.accept`; `too-fast` */
-  accept(message: Uint8Array): Promise<Accepted>;
+  accept(message: Uint8Array): Promise<IntakeAcknowledgement>;
   /** What this lane may know of the gateway. */
   status(): unknown;
 }
 
-export interface DoorInit {
-  readonly lanes: ReadonlyMap<string, Lane>;
+export interface IntakeRouterInit {
+  readonly lanes: ReadonlyMap<string, GatewayLane>;
   readonly intake: Intake;
   readonly monotonic: () => number;
-  readonly statusOf: (lane: Lane) => unknown;
+  readonly statusOf: (lane: GatewayLane) => unknown;
 }
 
 /**
  * Leads every message to the lane that its address names, and to no other: the secret that is asked for there is made of
  * that lane's own keys, so a device of one patient cannot write to another one.
  */
-export class Door {
+export class IntakeRouter {
   readonly refusals: Record<string, number> = {};
-  readonly #init: DoorInit;
-  readonly #limits: SourceLimits;
+  readonly #init: IntakeRouterInit;
+  readonly #limits: SourceRateLimiter;
 
-  constructor(init: DoorInit) {
+  constructor(init: IntakeRouterInit) {
     this.#init = init;
-    this.#limits = new SourceLimits(init.monotonic);
+    this.#limits = new SourceRateLimiter(init.monotonic);
   }
 
   /** @throws GatewayError `forged` for what is no address, `source-unknown` */
-  enter(text: string): Entry {
-    const address = readAddress(text);
+  route(text: string): SourceEndpoint {
+    const address = parseSourceAddress(text);
     if (address === undefined) throw new GatewayError('forged');
     const { enrolment, source } = address;
     const lane = this.#init.lanes.get(enrolment);
@@ -58,7 +58,7 @@ export class Door {
 
   /** Counts a refusal, for the gateway and for the lane that it was about. */
   refused(text: string, code: string): void {
-    const lane = this.#init.lanes.get(readAddress(text)?.enrolment ?? '');
+    const lane = this.#init.lanes.get(parseSourceAddress(text)?.enrolment ?? '');
     for (const counts of [this.refusals, ...(lane === undefined ? [] : [lane.refusals])])
       counts[code] = (counts[code] ?? 0) + 1;
   }

@@ -1,10 +1,10 @@
 /** Counters of a source that did not come, first and last of each run, lowest first. */
-export type Gaps = readonly (readonly [number, number])[];
+export type CounterGaps = readonly (readonly [number, number])[];
 
 /** How far a source has counted: everything up to `last` was taken, but for the gaps. */
 export interface SourceCounters {
   readonly last: number;
-  readonly gaps: Gaps;
+  readonly gaps: CounterGaps;
 }
 
 /** Runs that are remembered of a source; of more the lowest are given up. */
@@ -15,7 +15,7 @@ const GAPS_MAX = 64;
  * taken then; nothing is taken twice.
  * @param numbers rising @returns undefined when one of them was taken before
  */
-export function countedWith(
+export function advanceCounters(
   { last, gaps }: SourceCounters,
   numbers: readonly number[],
 ): SourceCounters | undefined {

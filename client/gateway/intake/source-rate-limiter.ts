@@ -5,7 +5,7 @@ const BYTES_PER_SECOND = 64 * 1024;
 /** What a device has kept while it was out of reach comes at once: a day at 1 Hz is 6 MB. */
 export const BURST_BYTES_MAX = 16 * 1024 * 1024;
 /** Messages of one source that are on their way to the disk at once. */
-export const IN_FLIGHT_MAX = 16;
+export const SOURCE_IN_FLIGHT_MAX = 16;
 
 interface Allowance {
   bytes: number;
@@ -17,7 +17,7 @@ interface Allowance {
  * How much one source may send, so that one that has gone wild takes neither time nor room from the others. Counted in
  * bytes, before anything of a message is looked at.
  */
-export class SourceLimits {
+export class SourceRateLimiter {
   readonly #now: () => number;
   readonly #allowances = new Map<string, Allowance>();
 
@@ -29,7 +29,7 @@ export class SourceLimits {
   /** @throws GatewayError `too-fast` with the milliseconds after which it may go on */
   async within<T>(source: string, bytes: number, work: () => Promise<T>): Promise<T> {
     const allowance = this.#allowanceOf(source);
-    if (allowance.bytes < bytes || allowance.inFlight >= IN_FLIGHT_MAX) {
+    if (allowance.bytes < bytes || allowance.inFlight >= SOURCE_IN_FLIGHT_MAX) {
       const missing = Math.max(0, bytes - allowance.bytes);
       throw new GatewayError('too-fast', { retryMs: Math.ceil((1000 * missing) / BYTES_PER_SECOND) + 100 });
     }

@@ -9,8 +9,8 @@ import {
 } from '#crypto';
 import { GatewayError } from '../gateway-error.ts';
 import { READING_FLAGS } from '../intake/device-reading.ts';
-import type { JudgedReading, ReadingFlag } from '../intake/device-reading.ts';
-import type { Sample, Stream, StreamObject } from '../upload/stream.ts';
+import type { FlaggedReading, ReadingFlag } from '../intake/device-reading.ts';
+import type { StreamSample, ReadingStream, StreamObject } from '../upload/stream.ts';
 
 /** Forms in which things lie (sealed) in the queue: plain data for canonical CBOR, and back with every field checked. */
 const LIST_MAX = 1_000_000;
@@ -18,10 +18,10 @@ const TIME_MAX = Number.MAX_SAFE_INTEGER;
 
 export interface IntakeEntry {
   readonly source: string;
-  readonly readings: readonly JudgedReading[];
+  readonly readings: readonly FlaggedReading[];
 }
 
-export const intakeForm = ({ source, readings }: IntakeEntry) => ({
+export const encodeIntakeEntry = ({ source, readings }: IntakeEntry) => ({
   source,
   readings: readings.map(({ n, code, timeMs, claimedMs, values, flags }) => [
     n,
@@ -33,7 +33,7 @@ export const intakeForm = ({ source, readings }: IntakeEntry) => ({
   ]),
 });
 
-export function intakeOf(form: unknown): IntakeEntry {
+export function decodeIntakeEntry(form: unknown): IntakeEntry {
   return checked(() => {
     const map = expectMap(form, ['source', 'readings'], 'intake');
     return {
@@ -53,7 +53,7 @@ export function intakeOf(form: unknown): IntakeEntry {
   });
 }
 
-export const objectForm = ({ kind, stream, samples, covers, amends }: StreamObject) => ({
+export const encodeStreamObject = ({ kind, stream, samples, covers, amends }: StreamObject) => ({
   kind,
   stream: { source: stream.source, code: stream.code, day: stream.day, flags: [...stream.flags] },
   samples: samples.map(({ timeMs, claimedMs, values }) => [timeMs, claimedMs, [...values]]),
@@ -61,13 +61,13 @@ export const objectForm = ({ kind, stream, samples, covers, amends }: StreamObje
   amends: amends === null ? null : { recordId: amends.recordId, header: amends.header },
 });
 
-export function objectOf(form: unknown): StreamObject {
+export function decodeStreamObject(form: unknown): StreamObject {
   return checked(() => {
     const map = expectMap(form, ['kind', 'stream', 'samples', 'covers', 'amends'], 'object');
     const amends = map.amends === null ? null : expectMap(map.amends, ['recordId', 'header'], 'amends');
     return {
       kind: map.kind === 'day' ? 'day' : 'segment',
-      stream: streamOfForm(map.stream),
+      stream: decodeStream(map.stream),
       samples: expectList(map.samples, 0, LIST_MAX, 'samples').map(sampleOf),
       covers: expectList(map.covers, 0, LIST_MAX, 'covers').map((id) => expectBytes(id, 32, 'covers')),
       amends: amends && {
@@ -78,7 +78,7 @@ export function objectOf(form: unknown): StreamObject {
   });
 }
 
-function streamOfForm(form: unknown): Stream {
+function decodeStream(form: unknown): ReadingStream {
   const map = expectMap(form, ['source', 'code', 'day', 'flags'], 'stream');
   return {
     source: expectText(map.source, 64, 'source'),
@@ -88,7 +88,7 @@ function streamOfForm(form: unknown): Stream {
   };
 }
 
-function sampleOf(form: unknown): Sample {
+function sampleOf(form: unknown): StreamSample {
   const [timeMs, claimedMs, values] = expectList(form, 3, 3, 'sample');
   return {
     timeMs: expectInteger(timeMs, 0, TIME_MAX, 'timeMs'),

@@ -63,7 +63,7 @@ type Value = string | number | Uint8Array;
 type Row = Record<string, unknown>;
 
 /** The one SQLite file of a gateway, with the queues of all its enrolments: every change one synced transaction. */
-export class QueueFile {
+export class QueueDatabase {
   readonly #database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
 

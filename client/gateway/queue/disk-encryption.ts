@@ -11,7 +11,7 @@ const PLAINTEXT_BYTES_MAX = 64 * 1024 * 1024;
  * What lies on the gateway's disk: XChaCha20-Poly1305 under a key out of the gateway's root, a random nonce for each
  * box, and the box's place as associated data, so that no row can be put in another's stead.
  */
-export class DiskSeal {
+export class DiskCipher {
   readonly #key: Uint8Array;
   readonly #nameKey: Uint8Array;
 

@@ -1,11 +1,11 @@
 import { parseLink, toHex } from '#crypto';
 import type { CID } from '#crypto';
-import type { DiskSeal } from './disk-encryption.ts';
-import { intakeForm, intakeOf, objectForm, objectOf } from './codec.ts';
+import type { DiskCipher } from './disk-encryption.ts';
+import { encodeIntakeEntry, decodeIntakeEntry, encodeStreamObject, decodeStreamObject } from './codec.ts';
 import type { IntakeEntry } from './codec.ts';
-import type { QueueFile } from './database.ts';
-import type { Gaps, SourceCounters } from '../intake/source-counters.ts';
-import { nameOfStream } from '../upload/stream.ts';
+import type { QueueDatabase } from './database.ts';
+import type { CounterGaps, SourceCounters } from '../intake/source-counters.ts';
+import { streamKey } from '../upload/stream.ts';
 import type { StreamObject } from '../upload/stream.ts';
 
 /** Queue on disk at which nothing more is accepted. A day of 50 sources at 1 Hz takes about 0.5 GB. */
@@ -16,7 +16,7 @@ export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
  * of what is to stay. `merged`: it never will, since the day object that covers it brings the readings.
  */
 const STATES = ['ready', 'sending', 'anchored', 'provisional', 'merged'] as const;
-export type ObjectState = (typeof STATES)[number];
+export type QueuedObjectState = (typeof STATES)[number];
 
 export interface QueuedObject {
   readonly seq: number;
@@ -25,13 +25,13 @@ export interface QueuedObject {
   readonly recordId: Uint8Array;
   /** Pseudonym of the stream. */
   readonly stream: string;
-  readonly state: ObjectState;
+  readonly state: QueuedObjectState;
   readonly month: string;
   readonly header: CID | null;
   readonly object: StreamObject;
 }
 
-export interface NewObject {
+export interface NewQueuedObject {
   /** 32 random bytes. */
   readonly nonce: Uint8Array;
   readonly object: StreamObject;
@@ -43,16 +43,16 @@ export interface NewObject {
  * What one enrolment has in the gateway's queue: every reading sealed under this enrolment's own key, and no statement
  * that reaches another lane. In the clear are counts, pseudonyms, months and times of work to do.
  */
-export class Queue {
+export class EnrolmentQueue {
   /** In the clear on the disk: the enrolment's name, and which keys it had. */
   readonly lane: string;
-  readonly #file: QueueFile;
-  readonly #seal: DiskSeal;
+  readonly #file: QueueDatabase;
+  readonly #seal: DiskCipher;
   readonly #recordIdOf: (nonce: Uint8Array) => Uint8Array;
 
   constructor(
-    file: QueueFile,
-    init: { name: string; seal: DiskSeal; recordIdOf: (nonce: Uint8Array) => Uint8Array },
+    file: QueueDatabase,
+    init: { name: string; seal: DiskCipher; recordIdOf: (nonce: Uint8Array) => Uint8Array },
   ) {
     this.#file = file;
     this.#seal = init.seal;
@@ -80,7 +80,7 @@ export class Queue {
       this.lane,
       this.#seal.pseudonym(source),
     )?.['runs'];
-    const gaps = typeof runs === 'string' ? (JSON.parse(runs) as Gaps) : [];
+    const gaps = typeof runs === 'string' ? (JSON.parse(runs) as CounterGaps) : [];
     return { last: Number(this.#counter(source)?.['last'] ?? 0), gaps };
   }
 
@@ -113,7 +113,7 @@ export class Queue {
       this.#file.run('DELETE FROM gaps WHERE lane = ? AND source = ?', this.lane, source);
     else
       this.#file.run('INSERT OR REPLACE INTO gaps VALUES (?, ?, ?)', this.lane, source, JSON.stringify(gaps));
-    const box = this.#seal.seal('intake', intakeForm(entry));
+    const box = this.#seal.seal('intake', encodeIntakeEntry(entry));
     this.#file.run('INSERT INTO intake (lane, box) VALUES (?, ?)', this.lane, box);
   }
 
@@ -127,7 +127,7 @@ export class Queue {
       .all('SELECT seq, box FROM intake WHERE lane = ? ORDER BY seq LIMIT ?', this.lane, limit)
       .map((row) => ({
         seq: Number(row['seq']),
-        entry: intakeOf(this.#seal.open('intake', bytesOf(row['box']))),
+        entry: decodeIntakeEntry(this.#seal.open('intake', bytesOf(row['box']))),
       }));
   }
 
@@ -137,25 +137,25 @@ export class Queue {
   }
 
   /** Within a transaction. @returns its sequence number */
-  add({ nonce, object, dueMs }: NewObject): number {
+  add({ nonce, object, dueMs }: NewQueuedObject): number {
     const { lastInsertRowid } = this.#file.run(
       `INSERT INTO objects (lane, source, nonce, stream, kind, state, due, month, box)
          VALUES (?, ?, ?, ?, ?, 'ready', ?, ?, ?)`,
       this.lane,
       this.#seal.pseudonym(object.stream.source),
       nonce,
-      this.#seal.pseudonym(nameOfStream(object.stream)),
+      this.#seal.pseudonym(streamKey(object.stream)),
       object.kind,
       dueMs,
       object.stream.day.slice(0, 7),
-      this.#seal.seal(`object:${toHex(nonce)}`, objectForm(object)),
+      this.#seal.seal(`object:${toHex(nonce)}`, encodeStreamObject(object)),
     );
     return Number(lastInsertRowid);
   }
 
   /** Within a transaction: what is to be sent says something else now. */
   replace({ nonce, seq }: QueuedObject, object: StreamObject): void {
-    const box = this.#seal.seal(`object:${toHex(nonce)}`, objectForm(object));
+    const box = this.#seal.seal(`object:${toHex(nonce)}`, encodeStreamObject(object));
     this.#file.run('UPDATE objects SET box = ? WHERE seq = ?', box, seq);
   }
 
@@ -252,7 +252,7 @@ export class Queue {
     return row && this.#objectOf(row);
   }
 
-  /** Within a transaction: these are not sent, see `ObjectState`. */
+  /** Within a transaction: these are not sent, see `QueuedObjectState`. */
   merge(objects: readonly QueuedObject[]): void {
     for (const { seq } of objects) this.#file.run("UPDATE objects SET state = 'merged' WHERE seq = ?", seq);
   }
@@ -338,7 +338,7 @@ export class Queue {
       state: STATES.find((one) => one === row['state']) ?? 'anchored',
       month: String(row['month']),
       header: typeof row['header'] === 'string' ? parseLink(row['header']) : null,
-      object: objectOf(this.#seal.open(`object:${toHex(nonce)}`, bytesOf(row['box']))),
+      object: decodeStreamObject(this.#seal.open(`object:${toHex(nonce)}`, bytesOf(row['box']))),
     };
   }
 }

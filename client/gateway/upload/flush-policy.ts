@@ -1,14 +1,14 @@
-import { outsideOf } from '../intake/device-reading.ts';
-import type { JudgedReading } from '../intake/device-reading.ts';
+import { abnormalValues } from '../intake/device-reading.ts';
+import type { FlaggedReading } from '../intake/device-reading.ts';
 
 /** Readings of one segment, so that its text stays below what FHIR allows. */
 const READINGS_MAX = 80_000;
 /** After so long a value that is no further out than before is told again. */
-const TOLD_MS = 60 * 60_000;
+const ALERT_REPEAT_MS = 60 * 60_000;
 /** When the disk did not take the segments. */
 const RETRY_MS = 15_000;
 
-export interface PaceInit {
+export interface FlushPolicyInit {
   /** Between segments while somebody looks, and between alerts. */
   readonly segmentMs: number;
   /** Between segments when nobody does. */
@@ -20,10 +20,10 @@ export interface PaceInit {
  * long; but not while somebody looks at the patient or nobody knows whether, nor when a value is out of the usual: that goes
  * out at once, and again when it gets worse. All times are of a clock that never goes back.
  */
-export class Pace {
+export class FlushPolicy {
   /** True also while the node does not say. */
   isWatched = true;
-  readonly #init: PaceInit;
+  readonly #init: FlushPolicyInit;
   #readings = 0;
   #firstMs = 0;
   #cutMs = Number.NEGATIVE_INFINITY;
@@ -34,19 +34,19 @@ export class Pace {
   /** By sign and side, the value furthest out. */
   readonly #told = new Map<string, { readonly value: number; readonly atMs: number }>();
 
-  constructor(init: PaceInit) {
+  constructor(init: FlushPolicyInit) {
     this.#init = init;
   }
 
   /** Readings that are on the disk now. */
-  take(readings: readonly JudgedReading[], nowMs: number): void {
+  addReadings(readings: readonly FlaggedReading[], nowMs: number): void {
     if (this.#readings === 0) this.#firstMs = nowMs;
     this.#readings += readings.length;
-    for (const { sign, side, value } of readings.flatMap(outsideOf)) {
+    for (const { sign, side, value } of readings.flatMap(abnormalValues)) {
       const name = `${sign}/${side}`;
       const told = this.#told.get(name);
       const isFurther = told === undefined || (side === 'low' ? value < told.value : value > told.value);
-      if (!isFurther && nowMs - told.atMs < TOLD_MS) continue;
+      if (!isFurther && nowMs - told.atMs < ALERT_REPEAT_MS) continue;
       this.#told.set(name, { value, atMs: nowMs });
       this.#isAlert = true;
     }
@@ -65,7 +65,7 @@ export class Pace {
   }
 
   /** Seals all that waits by `cut`. @throws what that throws */
-  run(nowMs: number, cut: () => void): void {
+  flush(nowMs: number, cut: () => void): void {
     this.#failedMs = nowMs;
     cut();
     this.#failedMs = undefined;

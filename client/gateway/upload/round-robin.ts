@@ -5,7 +5,7 @@ const SENDING_MAX = 4;
  * Who may send next. Each in line has one turn, which is one batch, and goes to the end of the line when it has more:
  * whoever has much waits behind everybody who has little.
  */
-export class SendLine<T> {
+export class RoundRobin<T> {
   readonly #turn: (one: T) => Promise<boolean>;
   #line: T[] = [];
   readonly #sending = new Map<T, Promise<void>>();
@@ -17,7 +17,7 @@ export class SendLine<T> {
     this.#turn = turn;
   }
 
-  ask(one: T): void {
+  enqueue(one: T): void {
     if (this.#sending.has(one)) this.#askedAgain.add(one);
     else if (!this.#line.includes(one)) this.#line.push(one);
     this.#next();
@@ -46,7 +46,7 @@ export class SendLine<T> {
   async #take(one: T): Promise<void> {
     const hasMore = await this.#turn(one);
     this.#sending.delete(one);
-    if (this.#askedAgain.delete(one) || hasMore) this.ask(one);
+    if (this.#askedAgain.delete(one) || hasMore) this.enqueue(one);
     else this.#next();
   }
 }

@@ -1,9 +1,9 @@
 import { RECORD_NONCE_BYTES } from '#crypto';
-import { BEHIND_MS_MAX } from '../intake/device-reading.ts';
+import { READING_BEHIND_MS_MAX } from '../intake/device-reading.ts';
 import type { IntakeEntry } from '../queue/codec.ts';
-import type { QueuedObject, Queue } from '../queue/queue.ts';
-import { endOfDay, nameOfStream, streamOf } from './stream.ts';
-import type { Sample, Stream, StreamObject } from './stream.ts';
+import type { QueuedObject, EnrolmentQueue } from '../queue/queue.ts';
+import { streamDayEndMs, streamKey, streamForReading } from './stream.ts';
+import type { StreamSample, ReadingStream, StreamObject } from './stream.ts';
 
 /** Messages that are put into segments in one transaction. */
 const MESSAGES_MAX = 20_000;
@@ -12,7 +12,7 @@ export const SAMPLES_PER_DAY_OBJECT_MAX = 100_000;
 const STREAMS_MAX = 16;
 
 export interface SegmenterInit {
-  readonly queue: Queue;
+  readonly queue: EnrolmentQueue;
   readonly random: (length: number) => Uint8Array;
   /** How long after its day, and after late data, a stream is compacted. */
   readonly graceMs: number;
@@ -48,7 +48,7 @@ export class Segmenter {
   /** @returns its sequence number in the queue */
   #addSegment({ stream, samples, covers = [] }: NewSegment, nowMs: number): number {
     const { queue, random, graceMs } = this.#init;
-    const waiting = queue.unsentSegment(nameOfStream(stream));
+    const waiting = queue.unsentSegment(streamKey(stream));
     const all = [...(waiting?.object.samples ?? []), ...samples];
     if (waiting && all.length <= SAMPLES_PER_DAY_OBJECT_MAX) {
       queue.replace(waiting, {
@@ -59,7 +59,7 @@ export class Segmenter {
       return waiting.seq;
     }
     const object: StreamObject = { kind: 'segment', stream, samples, covers, amends: null };
-    const dueMs = Math.max(endOfDay(stream), nowMs) + graceMs;
+    const dueMs = Math.max(streamDayEndMs(stream), nowMs) + graceMs;
     return queue.add({ nonce: random(RECORD_NONCE_BYTES), object, dueMs });
   }
 
@@ -101,7 +101,7 @@ export class Segmenter {
         if (this.#compactStream(queue.ofStream(stream), nowMs)) made += 1;
       });
     }
-    queue.transaction(() => queue.forgetDays(nowMs - 2 * BEHIND_MS_MAX));
+    queue.transaction(() => queue.forgetDays(nowMs - 2 * READING_BEHIND_MS_MAX));
     return made;
   }
 
@@ -161,12 +161,12 @@ function partsOf(segments: readonly QueuedObject[]): QueuedObject[][] {
   return parts;
 }
 
-function streamsOf(entries: readonly IntakeEntry[]): { stream: Stream; samples: Sample[] }[] {
-  const streams = new Map<string, { stream: Stream; samples: Sample[] }>();
+function streamsOf(entries: readonly IntakeEntry[]): { stream: ReadingStream; samples: StreamSample[] }[] {
+  const streams = new Map<string, { stream: ReadingStream; samples: StreamSample[] }>();
   for (const { source, readings } of entries) {
     for (const reading of readings) {
-      const stream = streamOf(source, reading);
-      const name = nameOfStream(stream);
+      const stream = streamForReading(source, reading);
+      const name = streamKey(stream);
       const known = streams.get(name) ?? { stream, samples: [] };
       const { timeMs, values, claimedMs } = reading;
       known.samples.push({ timeMs, values, claimedMs });

@@ -12,8 +12,8 @@ import {
 } from '#client/clinical';
 import type { VitalSign } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
-import { outsideOf, signsOf } from '../intake/device-reading.ts';
-import type { JudgedReading, ReadingFlag } from '../intake/device-reading.ts';
+import { abnormalValues, vitalSignsForCode } from '../intake/device-reading.ts';
+import type { FlaggedReading, ReadingFlag } from '../intake/device-reading.ts';
 
 export const GATEWAY_CATEGORY = 'vital-signs';
 const SOURCE_SYSTEM = 'urn:phr-mesh:source';
@@ -28,7 +28,7 @@ const CODINGS_OF_SATURATION = '2708-6';
 const KEYWORDS_OF = { segment: 16, day: 60 } as const;
 
 /** What ends up in one object: readings of one source, code and day (UTC), with the same flags. */
-export interface Stream {
+export interface ReadingStream {
   readonly source: string;
   readonly code: string;
   /** `YYYY-MM-DD` */
@@ -37,7 +37,7 @@ export interface Stream {
 }
 
 /** Time, values, and the time claimed when it is not believed. */
-export interface Sample {
+export interface StreamSample {
   readonly timeMs: number;
   readonly values: readonly number[];
   readonly claimedMs: number | null;
@@ -46,31 +46,32 @@ export interface Sample {
 /** What is sealed as one record: a few minutes of a stream, or all of its day. */
 export interface StreamObject {
   readonly kind: 'segment' | 'day';
-  readonly stream: Stream;
-  readonly samples: readonly Sample[];
+  readonly stream: ReadingStream;
+  readonly samples: readonly StreamSample[];
   /** Records whose readings are all in here: a reader shows this one in their stead. */
   readonly covers: readonly Uint8Array[];
   readonly amends: { readonly recordId: Uint8Array; readonly header: CID } | null;
 }
 
-export const nameOfStream = ({ source, code, day, flags }: Stream): string =>
+export const streamKey = ({ source, code, day, flags }: ReadingStream): string =>
   [source, code, day, ...flags].join('/');
 
-export function streamOf(source: string, { code, timeMs, flags }: JudgedReading): Stream {
+export function streamForReading(source: string, { code, timeMs, flags }: FlaggedReading): ReadingStream {
   return { source, code, day: new Date(timeMs).toISOString().slice(0, 10), flags };
 }
 
 /** First moment after the day of a stream. */
-export const endOfDay = ({ day }: Stream): number => Date.parse(`${day}T00:00:00Z`) + 24 * 3_600_000;
+export const streamDayEndMs = ({ day }: ReadingStream): number =>
+  Date.parse(`${day}T00:00:00Z`) + 24 * 3_600_000;
 
-const byTime = (a: Sample, b: Sample): number => a.timeMs - b.timeMs;
+const byTime = (a: StreamSample, b: StreamSample): number => a.timeMs - b.timeMs;
 
 /** The FHIR Observation of an object. */
-export function observationOf(object: StreamObject, recordId: Uint8Array, patient: Uint8Array) {
+export function streamObservation(object: StreamObject, recordId: Uint8Array, patient: Uint8Array) {
   const { kind, stream, covers, amends } = object;
   const samples = object.samples.toSorted(byTime);
   const times = samples.map(({ timeMs }) => timeMs);
-  const signs = signsOf(stream.code) ?? [];
+  const signs = vitalSignsForCode(stream.code) ?? [];
   const sampled = signs.map((sign, i) => ({
     code: { coding: codingsOf(sign) },
     valueSampledData: encodeSamples(
@@ -119,21 +120,21 @@ function codingsOf({ code, display }: VitalSign) {
 /** Flags for a doctor's list. */
 function abnormalOf({ stream: { code, flags }, samples }: StreamObject): string[] {
   const found = new Set(
-    samples.flatMap(({ values }) => outsideOf({ code, values, flags }).map(({ side }) => side)),
+    samples.flatMap(({ values }) => abnormalValues({ code, values, flags }).map(({ side }) => side)),
   );
   const sides = (['low', 'high'] as const).filter((side) => found.has(side));
   return sides.length === 0 ? [] : ['flag:abnormal', ...sides.map((side) => `flag:${side}`)];
 }
 
 /** The record to upload, the same bytes whenever it is made. */
-export function recordOf(
+export function streamUploadRecord(
   object: StreamObject,
   nonce: Uint8Array,
   { patient, writer }: { patient: Uint8Array; writer: Uint8Array },
 ): UploadRecord {
   const { stream, kind, amends } = object;
   const recordId = recordIdOf(patient, writer, nonce);
-  const observation = observationOf(object, recordId, patient);
+  const observation = streamObservation(object, recordId, patient);
   const month = stream.day.slice(0, 7);
   const own = [
     ...abnormalOf(object),

@@ -1,8 +1,8 @@
 import { ClientError, isLedgerRefusal, provisionalFrom } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import type { GatewayClock } from '../gateway-clock.ts';
-import type { QueuedObject, Queue } from '../queue/queue.ts';
-import { GATEWAY_CATEGORY, recordOf } from './stream.ts';
+import type { QueuedObject, EnrolmentQueue } from '../queue/queue.ts';
+import { GATEWAY_CATEGORY, streamUploadRecord } from './stream.ts';
 
 /** Objects of one upload: what one anchor takes. */
 const OBJECTS_MAX = 64;
@@ -11,8 +11,8 @@ const SAMPLES_MAX = 400_000;
 /** Objects that are replaced together: half of what the ledger takes, as one upload more may be on its way. */
 const PROVISIONAL_MAX = 512;
 
-export interface SenderInit {
-  readonly queue: Queue;
+export interface QueueUploaderInit {
+  readonly queue: EnrolmentQueue;
   /** What of the client the sender uses. */
   readonly client: Pick<PhrClient, 'head' | 'read'> & {
     readonly records: Pick<PhrClient['records'], 'upload' | 'anchored' | 'canWrite'>;
@@ -30,10 +30,10 @@ export interface SenderInit {
  * Uploads what waits, exactly once: what makes the ids is on the disk before anything goes out, what may have been sent
  * is looked up in the proven state before it is sent again, and the ledger takes an id once, from this gateway alone.
  */
-export class Sender {
-  readonly #init: SenderInit;
+export class QueueUploader {
+  readonly #init: QueueUploaderInit;
 
-  constructor(init: SenderInit) {
+  constructor(init: QueueUploaderInit) {
     this.#init = init;
   }
 
@@ -73,7 +73,7 @@ export class Sender {
     const isProvisional = !queue.isSettling;
     const isReplacing = !isProvisional && canReplace;
     queue.transaction(() => queue.markSending(unsent));
-    const records = unsent.map(({ object, nonce }) => recordOf(object, nonce, { patient, writer }));
+    const records = unsent.map(({ object, nonce }) => streamUploadRecord(object, nonce, { patient, writer }));
     try {
       const uploaded = await client.records.upload(
         { patient, records, isProvisional, isReplacing },

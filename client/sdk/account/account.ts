@@ -25,18 +25,18 @@ import {
 import type { AccountPlace, AccountRoot, AccountSecrets, Backend, PersonKeys } from '#crypto';
 import { genesisSchema, sessionsSchema } from '#node/api';
 import { keptViewSchema, LABEL_LENGTH_MAX, unlockedSchema, VIEW_BYTES_MAX, wrapsSchema } from '#node/api';
-import type { SessionLine } from '#node/api';
+import type { SessionInfo } from '#node/api';
 import type { WrapKind } from '#node/api';
 import { ClientError } from '#node/api';
 import { Connection } from '../connection.ts';
 import type { ConnectionInit } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { NodeApi } from '../transport/http-client.ts';
+import { NodeHttpClient } from '../transport/http-client.ts';
 import { changeCredential } from './credential-change.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
-import { keysOfRecovered } from './recovered-account.ts';
-import { hardened } from './passphrase-hardening.ts';
-import { addWay } from './add-credential.ts';
+import { resolveRecoveredKeys } from './recovered-account.ts';
+import { hardenPassphrase } from './passphrase-hardening.ts';
+import { addCredential } from './add-credential.ts';
 
 export const ACCOUNT_NAME_LENGTH_MAX = 64;
 
@@ -47,7 +47,7 @@ export type Unlock =
   | { readonly kind: 'passkey'; readonly prf: Uint8Array }
   | { readonly kind: 'recovery-code'; readonly code: string };
 
-export interface WrapLine {
+export interface CredentialInfo {
   /** Hex; names the wrap to its owner. */
   readonly lookup: string;
   readonly kind: WrapKind;
@@ -69,13 +69,13 @@ export interface AccountNode
 }
 
 /** A passphrase that opened an account in a way that is to be made anew, until that is done or the keys are forgotten. */
-interface FormerWay {
+interface LegacyPassphrase {
   readonly name: string;
   readonly secrets: AccountSecrets;
 }
-const formerWays = new WeakMap<PersonKeys, FormerWay>();
+const legacyPassphrases = new WeakMap<PersonKeys, LegacyPassphrase>();
 
-async function secretsOf(place: AccountPlace, unlock: Unlock): Promise<AccountSecrets> {
+async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock): Promise<AccountSecrets> {
   switch (unlock.kind) {
     case 'passphrase': {
       const { chainId, nodeId } = place;
@@ -98,25 +98,28 @@ export async function unlockAccount(
   unlock: Unlock,
   options: CallOptions = {},
 ): Promise<PersonKeys> {
-  const secrets = await secretsOf(node, unlock);
-  const api = new NodeApi(node.baseUrl, node.fetch ?? ((input, init) => globalThis.fetch(input, init)));
+  const secrets = await deriveAccountSecrets(node, unlock);
+  const api = new NodeHttpClient(
+    node.baseUrl,
+    node.fetch ?? ((input, init) => globalThis.fetch(input, init)),
+  );
   try {
     const isTyped = unlock.kind === 'passphrase';
     const opened = isTyped
-      ? await openHardened(node, api, secrets, options)
-      : await openAlone(api, secrets, options);
+      ? await unlockWithHardening(node, api, secrets, options)
+      : await unlockWithoutHardening(api, secrets, options);
     const { root, person } = opened;
     const keys = keysUnderId(derivePersonKeys(node.backend, root), person);
     wipe(root);
     if (isTyped && opened.isFormer) {
       const kept = { lookup: secrets.lookup, key: Uint8Array.from(secrets.key) };
-      formerWays.set(keys, { name: unlock.name.trim(), secrets: kept });
+      legacyPassphrases.set(keys, { name: unlock.name.trim(), secrets: kept });
     }
     return keys;
   } catch (error) {
     const isAbsent = error instanceof CryptoError && error.code === 'open-failed';
     if (unlock.kind !== 'recovery-code' || !isAbsent) throw error;
-    return await keysOfRecovered(
+    return await resolveRecoveredKeys(
       api,
       derivePersonKeys(node.backend, rootFromRecoveryCode(unlock.code)),
       options,
@@ -126,11 +129,11 @@ export async function unlockAccount(
   }
 }
 
-type Opened = AccountRoot & { readonly isFormer: boolean };
+type UnlockedRoot = AccountRoot & { readonly isFormer: boolean };
 
 /** What the node keeps under an id. @throws CryptoError `open-failed` */
-async function boxOf(
-  api: NodeApi,
+async function fetchWrappedRoot(
+  api: NodeHttpClient,
   { lookup }: AccountSecrets,
   options: CallOptions,
 ): Promise<{ box: Uint8Array; isFormer: boolean }> {
@@ -140,8 +143,12 @@ async function boxOf(
 }
 
 /** For passkeys and recovery codes only: the node could test guesses of a passphrase against this lookup. */
-async function openAlone(api: NodeApi, secrets: AccountSecrets, options: CallOptions): Promise<Opened> {
-  const { box } = await boxOf(api, secrets, options);
+async function unlockWithoutHardening(
+  api: NodeHttpClient,
+  secrets: AccountSecrets,
+  options: CallOptions,
+): Promise<UnlockedRoot> {
+  const { box } = await fetchWrappedRoot(api, secrets, options);
   return { ...unwrapAccount(secrets, box), isFormer: false };
 }
 
@@ -150,17 +157,17 @@ async function openAlone(api: NodeApi, secrets: AccountSecrets, options: CallOpt
  * @throws ClientError `unreachable` with `other-institutions` when none of them answers, and with `passphrase-upgrade` when
  * nothing opens while the node is still upgrading passphrases of an earlier release
  */
-async function openHardened(
+async function unlockWithHardening(
   node: AccountNode,
-  api: NodeApi,
+  api: NodeHttpClient,
   secrets: AccountSecrets,
   options: CallOptions,
-): Promise<Opened> {
+): Promise<UnlockedRoot> {
   const way = { api, backend: node.backend, connect: () => connectionTo(node, api, options) };
-  const { doors, hasFormer } = await hardened(way, secrets, { isNew: false }, options);
+  const { doors, hasFormer } = await hardenPassphrase(way, secrets, { isNew: false }, options);
   for (const door of doors) {
     try {
-      const { box, isFormer } = await boxOf(api, door, options);
+      const { box, isFormer } = await fetchWrappedRoot(api, door, options);
       return { ...unwrapAccount(secrets, openAccountBox(door, box)), isFormer };
     } catch (error) {
       if (!(error instanceof CryptoError)) throw error;
@@ -170,7 +177,11 @@ async function openHardened(
   throw new CryptoError('open-failed');
 }
 
-async function connectionTo(node: AccountNode, api: NodeApi, options: CallOptions): Promise<Connection> {
+async function connectionTo(
+  node: AccountNode,
+  api: NodeHttpClient,
+  options: CallOptions,
+): Promise<Connection> {
   const { baseUrl, backend, chainId, nodeId, fetch, vault, members, isNodeIdClaimed } = node;
   let genesis = node.genesisBytes;
   if (genesis === undefined) {
@@ -240,7 +251,7 @@ export class Account {
     const { root, former = [] } = this.#connection.keys;
     const contents = concatBytes(...former.map((keys) => keys.root));
     const way = { secrets: secretsOfFormerRoots(root), label: '', labelKey: this.#labelKey, contents };
-    await addWay(this.#connection, { kind: 'recovery-code', ...way }, options);
+    await addCredential(this.#connection, { kind: 'recovery-code', ...way }, options);
     wipe(contents);
   }
 
@@ -258,7 +269,7 @@ export class Account {
     }
   }
 
-  async wraps(options: CallOptions = {}): Promise<WrapLine[]> {
+  async wraps(options: CallOptions = {}): Promise<CredentialInfo[]> {
     const { api } = this.#connection;
     const { wraps } = await api.json({ method: 'GET', path: '/wraps' }, wrapsSchema, options);
     return wraps.map((wrap) => {
@@ -302,7 +313,7 @@ export class Account {
     return secretsOfView(root, name);
   }
 
-  async sessions(options: CallOptions = {}): Promise<SessionLine[]> {
+  async sessions(options: CallOptions = {}): Promise<SessionInfo[]> {
     const { api } = this.#connection;
     return (await api.json({ method: 'GET', path: '/sessions' }, sessionsSchema, options)).sessions;
   }
@@ -322,7 +333,12 @@ export class Account {
   }
 
   async #add(unlock: Unlock, label: string, options: CallOptions): Promise<{ lookup: string }> {
-    return await this.#addSecrets(unlock.kind, await secretsOf(this.#place, unlock), label, options);
+    return await this.#addSecrets(
+      unlock.kind,
+      await deriveAccountSecrets(this.#place, unlock),
+      label,
+      options,
+    );
   }
 
   async #addSecrets(
@@ -331,7 +347,7 @@ export class Account {
     label: string,
     options: CallOptions,
   ): Promise<{ lookup: string }> {
-    return await addWay(this.#connection, { kind, secrets, label, labelKey: this.#labelKey }, options);
+    return await addCredential(this.#connection, { kind, secrets, label, labelKey: this.#labelKey }, options);
   }
 
   /**
@@ -339,9 +355,9 @@ export class Account {
    * institution takes part in it. To be called after a sign-in; does nothing otherwise.
    */
   async strengthenPassphrase(options: CallOptions = {}): Promise<void> {
-    const way = formerWays.get(this.#connection.keys);
+    const way = legacyPassphrases.get(this.#connection.keys);
     if (way === undefined) return;
-    formerWays.delete(this.#connection.keys);
+    legacyPassphrases.delete(this.#connection.keys);
     await this.#addSecrets('passphrase', way.secrets, way.name, options);
   }
 

@@ -4,9 +4,9 @@ import type { WrapKind } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { changeCredential } from './credential-change.ts';
-import { hardened } from './passphrase-hardening.ts';
+import { hardenPassphrase } from './passphrase-hardening.ts';
 
-export interface Way {
+export interface NewCredential {
   readonly kind: WrapKind;
   readonly secrets: AccountSecrets;
   readonly label: string;
@@ -19,16 +19,16 @@ export interface Way {
  * Keeps the root at the node under one more way into the account; the secrets are wiped.
  * @throws ClientError `unreachable` for a passphrase while no other institution answers
  */
-export async function addWay(
+export async function addCredential(
   connection: Connection,
-  { kind, secrets, label, labelKey, contents }: Way,
+  { kind, secrets, label, labelKey, contents }: NewCredential,
   options: CallOptions,
 ): Promise<{ lookup: string }> {
   const { keys } = connection;
   const inner = contents
     ? sealAccountBox(secrets, contents)
     : wrapAccount(secrets, { root: keys.root, person: keys.id });
-  const doors = kind === 'passphrase' ? await doorsTo(connection, inner, secrets, options) : [];
+  const doors = kind === 'passphrase' ? await createHardenedWraps(connection, inner, secrets, options) : [];
   wipe(secrets.key);
   // Only passkeys and recovery codes have no doors: they cannot be guessed.
   const { lookup, box } = doors[0] ?? { lookup: secrets.lookup, box: inner };
@@ -47,7 +47,7 @@ export async function addWay(
 }
 
 /** The wrapped root once more under the evaluation of each institution that takes part in the passphrase. */
-async function doorsTo(
+async function createHardenedWraps(
   connection: Connection,
   inner: Uint8Array,
   secrets: AccountSecrets,
@@ -55,6 +55,6 @@ async function doorsTo(
 ): Promise<{ lookup: Uint8Array; box: Uint8Array }[]> {
   const { api, backend } = connection;
   const way = { api, backend, connect: () => connection };
-  const { doors } = await hardened(way, secrets, { isNew: true }, options);
+  const { doors } = await hardenPassphrase(way, secrets, { isNew: true }, options);
   return doors.map((door) => ({ lookup: door.lookup, box: sealAccountBox(door, inner) }));
 }

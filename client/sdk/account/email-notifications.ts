@@ -1,17 +1,17 @@
 import { mailAskedSchema, mailSchema } from '#node/api';
-import type { MailChoice, MailLanguage, MailTopic } from '#node/api';
+import type { MailPreferences, MailLanguage, MailTopic } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** Whether the institution tells the signed-in person by e-mail that something is new, and of what. */
-export class MailNotices {
+export class EmailSubscriptions {
   readonly #connection: Connection;
 
   constructor(connection: Connection) {
     this.#connection = connection;
   }
 
-  async find(options: CallOptions = {}): Promise<MailChoice> {
+  async find(options: CallOptions = {}): Promise<MailPreferences> {
     return await this.#connection.api.json({ method: 'GET', path: '/mail' }, mailSchema, options);
   }
 

@@ -15,19 +15,19 @@ import { hardeningSchema } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { NodeApi } from '../transport/http-client.ts';
+import type { NodeHttpClient } from '../transport/http-client.ts';
 import { readRoster } from '../consortium/roster.ts';
 import type { RosterEntry } from '../consortium/roster.ts';
 
 /** What other institutions made of a passphrase: the secrets of one door to the account for each. */
-export interface Hardened {
+export interface HardenedSecrets {
   readonly doors: readonly [AccountSecrets, ...AccountSecrets[]];
   /** The node says that it has passphrases without doors. This may choose an error message and nothing else. */
   readonly hasFormer: boolean;
 }
 
-export interface HardeningWay {
-  readonly api: NodeApi;
+export interface HardeningContext {
+  readonly api: NodeHttpClient;
   readonly backend: Backend;
   /** What proves the members; asked for once somebody has answered. */
   connect(): Connection | Promise<Connection>;
@@ -39,12 +39,12 @@ export interface HardeningWay {
  * No answer of the node makes a client go on without another institution.
  * @throws ClientError `unreachable` when no other institution answers, `proof-invalid` when the node does not prove its id
  */
-export async function hardened(
-  { api, backend, connect }: HardeningWay,
+export async function hardenPassphrase(
+  { api, backend, connect }: HardeningContext,
   secrets: AccountSecrets,
   { isNew }: { readonly isNew: boolean },
   options: CallOptions,
-): Promise<Hardened> {
+): Promise<HardenedSecrets> {
   const item = blindSecrets(backend, secrets);
   const json = { blinded: toHex(item.blinded), isNew };
   const request = { method: 'POST', path: '/unlock/evaluations', json } as const;

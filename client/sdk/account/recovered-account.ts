@@ -3,15 +3,15 @@ import type { PersonKeys } from '#crypto';
 import { recoveredSchema } from '#node/api';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { NodeApi } from '../transport/http-client.ts';
+import type { NodeHttpClient } from '../transport/http-client.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 
 /**
  * Keys out of a recovery code, under the id of the account that a recovery gave them to; as they are when the node knows of
  * none. Its word is enough: under another id they open no session.
  */
-export async function keysOfRecovered(
-  api: NodeApi,
+export async function resolveRecoveredKeys(
+  api: NodeHttpClient,
   keys: PersonKeys,
   options: CallOptions,
 ): Promise<PersonKeys> {

@@ -15,16 +15,16 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { storeDeposit } from '../threshold/store-deposit.ts';
-import { gatherReleases } from '../threshold/collect-releases.ts';
+import { collectVerifiedReleases } from '../threshold/collect-releases.ts';
 import type { FalseRelease, ReleaseInit } from '../threshold/collect-releases.ts';
-import { askPresentHolders, readHolders } from '../threshold/collect-shares.ts';
+import { askCurrentHolders, readHolders } from '../threshold/collect-shares.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 
 /** First byte of what is shared: the root as it is, or under a passphrase that only its owner knows. */
-const FORM = { bare: 0, wrapped: 1 } as const;
+const ROOT_ENCODING = { bare: 0, wrapped: 1 } as const;
 
 /** Shares this person's root among the institutions; the body of the transaction that deposits it. */
-export async function dealRecovery(
+export async function createRecoveryDeposit(
   connection: Connection,
   init: { readonly passphrase: string | null; readonly threshold?: number },
   options: CallOptions,
@@ -33,8 +33,8 @@ export async function dealRecovery(
   const { passphrase, ...rest } = init;
   const bytes =
     passphrase === null
-      ? concatBytes(Uint8Array.of(FORM.bare), keys.root)
-      : concatBytes(Uint8Array.of(FORM.wrapped), await wrapRoot({ root: keys.root, passphrase }));
+      ? concatBytes(Uint8Array.of(ROOT_ENCODING.bare), keys.root)
+      : concatBytes(Uint8Array.of(ROOT_ENCODING.wrapped), await wrapRoot({ root: keys.root, passphrase }));
   return await storeDeposit(connection, { ...rest, patient: keys.id, secret: { bytes } }, options);
 }
 
@@ -43,17 +43,17 @@ export async function dealRecovery(
  * @throws ClientError `no-access` before it is finished, or without a deposit; `not-enough-conversions`;
  * `record-invalid` for a wrong or missing passphrase
  */
-export async function gatherRoot(
+export async function recoverRoot(
   connection: Connection,
   passphrase: string | null,
   options: CallOptions,
 ): Promise<{ keys: PersonKeys; liars: readonly FalseRelease[] }> {
   const { backend, keys } = connection;
   const read = async () => await recoverableFrom(connection, options);
-  const { honest, lies } = await askPresentHolders(await read(), read, async (init) => {
-    return await gatherReleases(connection, init, options);
+  const { honest, lies } = await askCurrentHolders(await read(), read, async (init) => {
+    return await collectVerifiedReleases(connection, init, options);
   });
-  const root = await rootOf(joinReleases(honest.map(({ release }) => release)), passphrase);
+  const root = await decodeSharedRoot(joinReleases(honest.map(({ release }) => release)), passphrase);
   return { keys: keysUnderId(derivePersonKeys(backend, root), keys.id), liars: lies };
 }
 
@@ -82,10 +82,10 @@ async function recoverableFrom(connection: Connection, options: CallOptions): Pr
   };
 }
 
-async function rootOf(shared: Uint8Array, passphrase: string | null): Promise<Uint8Array> {
+async function decodeSharedRoot(shared: Uint8Array, passphrase: string | null): Promise<Uint8Array> {
   const [form, rest] = [shared[0], shared.slice(1)];
-  if (form === FORM.bare && rest.length === ROOT_BYTES) return rest;
-  if (form !== FORM.wrapped || passphrase === null)
+  if (form === ROOT_ENCODING.bare && rest.length === ROOT_BYTES) return rest;
+  if (form !== ROOT_ENCODING.wrapped || passphrase === null)
     throw new ClientError('record-invalid', { what: 'the deposit wants a passphrase' });
   try {
     return await unwrapRoot({ wrapped: rest, passphrase });

@@ -20,8 +20,8 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { recipientsOf } from '../keyring/recipients.ts';
-import { dealRecovery, gatherRoot } from './recovery-deposit.ts';
+import { readKeyringRecipients } from '../keyring/recipients.ts';
+import { createRecoveryDeposit, recoverRoot } from './recovery-deposit.ts';
 import type { FalseRelease } from '../threshold/collect-releases.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -51,7 +51,7 @@ export class Recoveries {
     init: { readonly passphrase: string | null; readonly threshold?: number },
     options: CallOptions = {},
   ): Promise<Submitted> {
-    const body = await dealRecovery(this.#connection, init, options);
+    const body = await createRecoveryDeposit(this.#connection, init, options);
     return await this.#connection.submission.submit('recovery.share', body, options);
   }
 
@@ -69,14 +69,14 @@ export class Recoveries {
    * On the new device, with the keys that a finished recovery gave: gathers the root from before, and seals what the
    * patient's keyring held to the new keys, in a new generation, since the old device may be in other hands. Gives the
    * old keys: for what was granted to them.
-   * @throws ClientError as `gatherRoot`
+   * @throws ClientError as `recoverRoot`
    */
   async regain(
     passphrase: string | null,
     options: CallOptions = {},
   ): Promise<Resealed & { readonly former: PersonKeys; readonly liars: readonly FalseRelease[] }> {
     const { keys, state } = this.#connection;
-    const { keys: former, liars } = await gatherRoot(this.#connection, passphrase, options);
+    const { keys: former, liars } = await recoverRoot(this.#connection, passphrase, options);
     await this.#prove(former, options);
     const { get } = await state.read([stateKeys.person(keys.id)], options);
     if (readPerson(get, keys.id)?.role !== 'patient') return { former, categories: [], height: null, liars };
@@ -128,7 +128,10 @@ export class Recoveries {
     options: CallOptions = {},
   ): Promise<boolean[]> {
     const { get } = await this.#connection.state.read(
-      pairs.flatMap(({ patient, holder }) => [...placesOf(patient, holder), stateKeys.keyHistory(holder)]),
+      pairs.flatMap(({ patient, holder }) => [
+        ...keyringEntryKeys(patient, holder),
+        stateKeys.keyHistory(holder),
+      ]),
       options,
     );
     return pairs.map(({ patient, holder }) => {
@@ -144,7 +147,7 @@ export class Recoveries {
 
   /** Who has this patient's keys, of those in charge of her, in her place or covering: each can seal them to her again. */
   async helpers(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
-    const all = await recipientsOf(this.#connection, patient, options);
+    const all = await readKeyringRecipients(this.#connection, patient, options);
     const others = all.filter(({ person: { id, role } }) => role !== 'device' && !equalBytes(id, patient));
     const { get } = await this.#connection.state.read(
       [stateKeys.custodians(patient), ...others.flatMap(({ person }) => readerKeys(patient, person.id))],
@@ -211,5 +214,5 @@ export class Recoveries {
   }
 }
 
-const placesOf = (patient: Uint8Array, holder: Uint8Array): Uint8Array[] =>
+const keyringEntryKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array[] =>
   KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place));

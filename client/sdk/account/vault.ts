@@ -24,7 +24,7 @@ import { KEYRING_PLACES } from '#consensus/ledger';
 import { base64Url, hex32 } from '#node/api';
 import { ClientError } from '#node/api';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
-import { contentsOf, decodeContents } from '../keyring/contents.ts';
+import { encodeKeyringContents, decodeKeyringContents } from '../keyring/contents.ts';
 import type { KeyringContents } from '../keyring/contents.ts';
 import type { MemberTrust } from '../ledger/member-history.ts';
 import { BASE64URL, choice, object, text } from '#node/api/wire-shape.ts';
@@ -89,12 +89,12 @@ function encodeVault(vault: Vault): Uint8Array {
     keyrings: vault.keyrings.map((keyring) => ({
       boxes: keyring.boxes,
       published: keyring.isPublished,
-      contents: contentsOf(keyring),
+      contents: encodeKeyringContents(keyring),
     })),
   });
 }
 
-const textsOf = (value: unknown, field: string): string[] =>
+const expectTextList = (value: unknown, field: string): string[] =>
   expectList(value, 0, LIST_MAX, field).map((text) => expectText(text, 64, field));
 
 function decodeVault(bytes: Uint8Array): Vault {
@@ -110,12 +110,12 @@ function decodeVault(bytes: Uint8Array): Vault {
   return {
     version: 1,
     newestHeight: expectInteger(map.newestHeight, 0, Number.MAX_SAFE_INTEGER, 'newestHeight'),
-    trust: hasTrust ? trustFrom(map['trust']) : null,
+    trust: hasTrust ? parseMemberTrust(map['trust']) : null,
     keyrings: expectList(map.keyrings, 0, LIST_MAX, 'keyrings').map((value) => {
       const { boxes, published, contents } = expectMap(value, ['boxes', 'published', 'contents'], 'keyring');
       if (!(contents instanceof Uint8Array)) throw new CryptoError('encoding', 'keyring');
       return {
-        ...decodeContents(contents),
+        ...decodeKeyringContents(contents),
         boxes: expectList(boxes, 0, KEYRING_PLACES.length, 'boxes').map((box) => expectText(box, 128, 'box')),
         isPublished: published === true,
       };
@@ -125,14 +125,14 @@ function decodeVault(bytes: Uint8Array): Vault {
       return {
         grant: expectBytes(grant.grant, 32, 'grant'),
         patient: expectBytes(grant.patient, 32, 'patient'),
-        categories: textsOf(grant.categories, 'categories'),
-        months: textsOf(grant.months, 'months'),
+        categories: expectTextList(grant.categories, 'categories'),
+        months: expectTextList(grant.months, 'months'),
       };
     }),
   };
 }
 
-function trustFrom(value: unknown): MemberTrust | null {
+function parseMemberTrust(value: unknown): MemberTrust | null {
   if (value === null) return null;
   const { fromHeight, hash: setHash, timeMs } = expectMap(value, ['fromHeight', 'hash', 'timeMs'], 'trust');
   return {

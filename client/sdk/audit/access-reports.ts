@@ -4,7 +4,7 @@ import type { ReportAction } from '#consensus/ledger';
 import { isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { isPassing } from '../transport/retry.ts';
+import { isTransientError } from '../transport/retry.ts';
 import { SEARCH_WINDOW_MS } from '../search/search.ts';
 import type { Hit } from '../search/search.ts';
 import { ReportQueue } from './report-queue.ts';
@@ -80,12 +80,12 @@ export class AccessReports {
   /** A print cannot be held back, so its line is queued before anything is asked of the network. @throws ClientError */
   async printed(patient: Uint8Array, records: readonly Uint8Array[], options: CallOptions): Promise<void> {
     if (this.#isOwn(patient)) return;
-    const reports = reportsAbout(patient, records, 'print');
+    const reports = buildAccessReports(patient, records, 'print');
     if (!(await this.queue.add(reports))) return await this.commit(reports, options);
     try {
       await this.queue.flush(options);
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!isTransientError(error)) throw error;
     }
   }
 
@@ -98,7 +98,7 @@ export class AccessReports {
     const failures = await this.#sender.commitEach(reports, options);
     const [first] = failures;
     if (first === undefined) return;
-    const lasting = failures.find(({ error }) => !isPassing(error));
+    const lasting = failures.find(({ error }) => !isTransientError(error));
     if (lasting !== undefined) throw lasting.error;
     const unsent = failures.map(({ report }) => report);
     const isQueued = (await this.queue.mayDefer(unsent, options)) && (await this.queue.add(unsent));
@@ -127,7 +127,7 @@ export class AccessReports {
 }
 
 /** As many lines as it takes to name each record once; one line for no record. */
-export function reportsAbout(
+export function buildAccessReports(
   patient: Uint8Array,
   ids: readonly Uint8Array[],
   action: ReportAction,
@@ -144,6 +144,6 @@ export function reportsAbout(
 function reportsOf(records: readonly ReportedRecord[], action: ReportAction): AccessReport[] {
   return [...Map.groupBy(records, ({ patient }) => toHex(patient)).values()].flatMap((group) => {
     const ids = group.map(({ recordId }) => recordId);
-    return group[0] === undefined ? [] : reportsAbout(group[0].patient, ids, action);
+    return group[0] === undefined ? [] : buildAccessReports(group[0].patient, ids, action);
   });
 }

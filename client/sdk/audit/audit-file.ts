@@ -5,18 +5,18 @@ import { chainIdOf, decodeGenesis, readAudit, readAuditCount, verifyProof } from
 import type { AuditLine, Genesis, Get, Grant, SetChange, ValidatorHistory } from '#consensus/ledger';
 import {
   grantCount,
-  grantSegmentFrom,
+  parseGrantSegment,
   grantSegmentKeys,
-  grantSegmentValue,
+  grantSegmentToCbor,
   grantsOfSegment,
 } from './audit-grants.ts';
 import type { GrantSegment } from './audit-grants.ts';
-import { openingOf, ValueReader } from './cbor-stream.ts';
-import type { ByteSource } from './cbor-stream.ts';
-import { segmentKeys } from './audit-segment.ts';
-import { ClientError, proofFault } from '#node/api';
+import { encodeCborPreamble, CborStreamReader } from './cbor-stream.ts';
+import type { AuditByteSource } from './cbor-stream.ts';
+import { auditSegmentKeys } from './audit-segment.ts';
+import { ClientError, toProofError } from '#node/api';
 import type { StateEvidence } from '../ledger/proven-state.ts';
-import { changesField, changesFrom, historyAlong } from '#node/api';
+import { setChangesField, parseSetChanges, buildValidatorHistory } from '#node/api';
 
 /** Proof of one stretch of a patient's audit list, under one certified head. */
 export interface AuditSegment extends StateEvidence {
@@ -39,12 +39,12 @@ export interface VerifiedAudit {
 }
 
 /** The same with the number of lines, for who does not keep them. */
-export interface AuditFacts extends Omit<VerifiedAudit, 'lines' | 'grants'> {
+export interface AuditFileSummary extends Omit<VerifiedAudit, 'lines' | 'grants'> {
   readonly total: number;
 }
 
 /** What one proof of the file holds: lines from the position `first` on, or grants. */
-export interface AuditStretch extends Pick<VerifiedAudit, 'lines' | 'grants'> {
+export interface AuditFileSegment extends Pick<VerifiedAudit, 'lines' | 'grants'> {
   readonly first: number;
   /** Of the file, that are verified with this. */
   readonly bytes: number;
@@ -54,13 +54,13 @@ export interface AuditStretch extends Pick<VerifiedAudit, 'lines' | 'grants'> {
 export const AUDIT_FILE_BYTES_MAX = 256 * 1024 * 1024;
 const SEGMENT_LINES_MAX = 512;
 /** In canonical order; `changes` is there when there are any. */
-const MEMBERS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
+const FILE_FIELDS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
 
 /**
  * The self-contained file is canonical DAG-CBOR of chain, patient, segments of grants and of lines. This is all of it but the
- * last, of which so many follow as `encodeSegment` makes them.
+ * last, of which so many follow as `encodeAuditSegment` makes them.
  */
-export function encodeAuditOpening(init: {
+export function encodeAuditPreamble(init: {
   readonly chainId: Uint8Array;
   readonly patient: Uint8Array;
   readonly grants: readonly GrantSegment[];
@@ -68,19 +68,19 @@ export function encodeAuditOpening(init: {
   readonly segments: number;
 }): Uint8Array {
   const { chainId, patient, changes } = init;
-  const grants = init.grants.map(grantSegmentValue);
+  const grants = init.grants.map(grantSegmentToCbor);
   const members = {
     format: 'phr-mesh-audit',
     version: 2,
     chainId,
     patient,
     grants,
-    ...changesField(changes),
+    ...setChangesField(changes),
   };
-  return openingOf(members, 'segments', init.segments);
+  return encodeCborPreamble(members, 'segments', init.segments);
 }
 
-export const encodeSegment = ({ header, certificate, proof, first, count }: AuditSegment): Uint8Array =>
+export const encodeAuditSegment = ({ header, certificate, proof, first, count }: AuditSegment): Uint8Array =>
   encode({ header, certificate, proof, first, count });
 
 /**
@@ -92,7 +92,7 @@ export const encodeSegment = ({ header, certificate, proof, first, count }: Audi
 export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Uint8Array): VerifiedAudit {
   if (file.length > AUDIT_FILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'audit file' });
   const source = { size: file.length, read: (at: number, length: number) => file.subarray(at, at + length) };
-  const stretches = auditStretches(backend, genesisBytes, source);
+  const stretches = verifyAuditSegments(backend, genesisBytes, source);
   const [lines, grants]: [AuditLine[], Grant[]] = [[], []];
   for (let step = stretches.next(); ; step = stretches.next()) {
     if (step.done === true) {
@@ -108,27 +108,27 @@ export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Ui
  * As `verifyAudit` for a file of any size, with one proof in memory at a time: first the lines, then the grants. Each stretch is
  * true when it is given; that none is missing is known at the end.
  */
-export function* auditStretches(
+export function* verifyAuditSegments(
   backend: Backend,
   genesisBytes: Uint8Array,
-  source: ByteSource,
-): Generator<AuditStretch, AuditFacts> {
+  source: AuditByteSource,
+): Generator<AuditFileSegment, AuditFileSummary> {
   const genesis = decodeGenesis(genesisBytes);
-  const { chainId, patient, changes, ...lists } = shaped(() => readOpening(source));
+  const { chainId, patient, changes, ...lists } = parseOrThrow(() => readPreamble(source));
   const history = historyOf(backend, genesis, changes);
   if (!equalBytes(chainId, chainIdOf(genesis)))
     throw new ClientError('input-invalid', { what: 'another chain' });
-  const file: Reading = { patient, history, bytes: 0 };
-  const facts = yield* checkedLines(file, lists.segments);
+  const file: AuditFileContext = { patient, history, bytes: 0 };
+  const facts = yield* verifyLineSegments(file, lists.segments);
   if (lists.segments.reader.at !== source.size)
     throw new ClientError('input-invalid', { what: 'audit file' });
-  const grantsHeight = yield* checkedGrants(file, lists.grants);
+  const grantsHeight = yield* verifyGrantSegments(file, lists.grants);
   if (grantsHeight < facts.height) throw new ClientError('proof-invalid', { what: 'order of heads' });
   return { patient, ...facts, grantsHeight };
 }
 
 /** How far a file has come whose writing was broken off. */
-export interface AuditBegun {
+export interface PartialAudit {
   readonly patient: Uint8Array;
   /** Its first so many bytes hold, with so many lines of the `total` that it is to have. */
   readonly bytes: number;
@@ -141,13 +141,17 @@ export interface AuditBegun {
 }
 
 /** Verifies the beginning of an audit file as far as it holds; undefined when that is no line. */
-export function auditBegun(backend: Backend, genesis: Genesis, source: ByteSource): AuditBegun | undefined {
-  let begun: AuditBegun | undefined;
+export function verifyPartialAudit(
+  backend: Backend,
+  genesis: Genesis,
+  source: AuditByteSource,
+): PartialAudit | undefined {
+  let begun: PartialAudit | undefined;
   try {
-    const { patient, changes, grants, segments } = shaped(() => readOpening(source));
-    const file: Reading = { patient, history: historyOf(backend, genesis, changes), bytes: 0 };
-    for (const _stretch of checkedGrants(file, grants));
-    for (const { first, lines, total, timeMs } of checkedLines(file, segments)) {
+    const { patient, changes, grants, segments } = parseOrThrow(() => readPreamble(source));
+    const file: AuditFileContext = { patient, history: historyOf(backend, genesis, changes), bytes: 0 };
+    for (const _stretch of verifyGrantSegments(file, grants));
+    for (const { first, lines, total, timeMs } of verifyLineSegments(file, segments)) {
       const bytes = segments.reader.at;
       begun = { patient, bytes, lines: first + lines.length, total, timeMs, changes: changes.length };
     }
@@ -157,28 +161,28 @@ export function auditBegun(backend: Backend, genesis: Genesis, source: ByteSourc
   return begun;
 }
 
-interface Reading {
+interface AuditFileContext {
   readonly patient: Uint8Array;
   readonly history: ValidatorHistory;
   bytes: number;
 }
 
 /** A list of the file, with a reader before its first item. */
-interface Items {
-  readonly reader: ValueReader;
+interface ListCursor {
+  readonly reader: CborStreamReader;
   readonly length: number;
 }
 
-function readOpening(source: ByteSource) {
-  const reader = new ValueReader(source);
-  const size = expectInteger(reader.map(), MEMBERS.length - 1, MEMBERS.length, 'members');
+function readPreamble(source: AuditByteSource) {
+  const reader = new CborStreamReader(source);
+  const size = expectInteger(reader.map(), FILE_FIELDS.length - 1, FILE_FIELDS.length, 'members');
   const values: Record<string, unknown> = {};
-  const items = (): Items => {
+  const items = (): ListCursor => {
     const length = expectInteger(reader.list(), 1, source.size, 'items');
-    return { length, reader: new ValueReader(source, reader.at) };
+    return { length, reader: new CborStreamReader(source, reader.at) };
   };
-  let grants: Items | undefined;
-  for (const name of MEMBERS.filter((one) => one !== 'changes' || size === MEMBERS.length)) {
+  let grants: ListCursor | undefined;
+  for (const name of FILE_FIELDS.filter((one) => one !== 'changes' || size === FILE_FIELDS.length)) {
     if (reader.value() !== name) throw new ClientError('input-invalid', { what: 'audit file' });
     if (name === 'grants') {
       grants = items();
@@ -191,22 +195,26 @@ function readOpening(source: ByteSource) {
   return {
     chainId: expectBytes(values['chainId'], 32, 'chainId'),
     patient: expectBytes(values['patient'], 32, 'patient'),
-    changes: changesFrom(values),
+    changes: parseSetChanges(values),
     grants,
     segments: items(),
   };
 }
 
-function* itemsOf<T>(file: Reading, { reader, length }: Items, from: (value: unknown) => T): Generator<T> {
+function* readItems<T>(
+  file: AuditFileContext,
+  { reader, length }: ListCursor,
+  from: (value: unknown) => T,
+): Generator<T> {
   for (let i = 0; i < length; i += 1) {
     const { at } = reader;
-    const item = shaped(() => from(reader.value()));
+    const item = parseOrThrow(() => from(reader.value()));
     file.bytes += reader.at - at;
     yield item;
   }
 }
 
-function shaped<T>(read: () => T): T {
+function parseOrThrow<T>(read: () => T): T {
   try {
     return read();
   } catch (cause) {
@@ -221,7 +229,7 @@ function bytesOf(value: unknown): Uint8Array {
   return value;
 }
 
-function segmentFrom(value: unknown): AuditSegment {
+function parseSegment(value: unknown): AuditSegment {
   const one = expectMap(value, ['header', 'certificate', 'proof', 'first', 'count'], 'segment');
   return {
     header: bytesOf(one.header),
@@ -232,19 +240,19 @@ function segmentFrom(value: unknown): AuditSegment {
   };
 }
 
-function* checkedLines(
-  file: Reading,
-  segments: Items,
+function* verifyLineSegments(
+  file: AuditFileContext,
+  segments: ListCursor,
 ): Generator<
-  AuditStretch & Pick<AuditFacts, 'total' | 'timeMs'>,
-  Pick<AuditFacts, 'total' | 'height' | 'timeMs'>
+  AuditFileSegment & Pick<AuditFileSummary, 'total' | 'timeMs'>,
+  Pick<AuditFileSummary, 'total' | 'height' | 'timeMs'>
 > {
   const { patient, history } = file;
   let [total, expected, height, timeMs] = [0, 0, 0, 0];
-  for (const segment of itemsOf(file, segments, segmentFrom)) {
+  for (const segment of readItems(file, segments, parseSegment)) {
     const { first, count } = segment;
     if (first !== total) throw new ClientError('proof-invalid', { what: 'a gap between segments' });
-    const { header, get } = proven(history, segment, segmentKeys(patient, first, count));
+    const { header, get } = verifySegmentProof(history, segment, auditSegmentKeys(patient, first, count));
     // Lines never change, so a later head proves them as well; an earlier one would contradict the count.
     if (header.height < height) throw new ClientError('proof-invalid', { what: 'order of heads' });
     if (first === 0) {
@@ -264,15 +272,18 @@ function* checkedLines(
 }
 
 /** Grants can be revoked between two heads: gives the lowest of them. */
-function* checkedGrants(file: Reading, segments: Items): Generator<AuditStretch, number> {
+function* verifyGrantSegments(
+  file: AuditFileContext,
+  segments: ListCursor,
+): Generator<AuditFileSegment, number> {
   const { patient, history } = file;
   let [total, expected] = [0, 0];
   let height: number | undefined;
-  for (const segment of itemsOf(file, segments, (value) => grantSegmentFrom(value, bytesOf))) {
+  for (const segment of readItems(file, segments, (value) => parseGrantSegment(value, bytesOf))) {
     const { first, ids } = segment;
     if (first !== total || (height !== undefined && first === 0))
       throw new ClientError('proof-invalid', { what: 'a gap between grants' });
-    const { header, get } = proven(history, segment, grantSegmentKeys(patient, first, ids));
+    const { header, get } = verifySegmentProof(history, segment, grantSegmentKeys(patient, first, ids));
     if (first === 0) expected = grantCount(get, patient);
     height = Math.min(height ?? header.height, header.height);
     total += ids.length;
@@ -284,13 +295,13 @@ function* checkedGrants(file: Reading, segments: Items): Generator<AuditStretch,
 
 function historyOf(backend: Backend, genesis: Genesis, changes: readonly SetChange[]): ValidatorHistory {
   try {
-    return historyAlong(backend, genesis, changes);
+    return buildValidatorHistory(backend, genesis, changes);
   } catch (cause) {
-    throw proofFault('change of the members', cause);
+    throw toProofError('change of the members', cause);
   }
 }
 
-function proven(
+function verifySegmentProof(
   history: ValidatorHistory,
   segment: StateEvidence,
   keys: Uint8Array[],
@@ -305,6 +316,6 @@ function proven(
     };
     return { header, get };
   } catch (cause) {
-    throw proofFault('segment', cause);
+    throw toProofError('segment', cause);
   }
 }

@@ -3,8 +3,8 @@ import { listCountKey, listItemKey, readCount, readGrant, readItem, stateKeys } 
 import type { Get, Grant } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readList } from '../ledger/counted-list.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { readCountedList } from '../ledger/counted-list.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { StateEvidence } from '../ledger/proven-state.ts';
 
@@ -51,10 +51,10 @@ export async function collectGrants(
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<GrantSegment[]> {
-  const ids = await readList(connection, 'grants-of', patient, options);
+  const ids = await readCountedList(connection, 'grants-of', patient, options);
   const segments: GrantSegment[] = [];
   do {
-    checkAborted(options);
+    throwIfAborted(options);
     const first = segments.length * GRANT_SEGMENT_MAX;
     const part = ids.slice(first, first + GRANT_SEGMENT_MAX);
     const keys = grantSegmentKeys(patient, first, part);
@@ -69,12 +69,12 @@ export async function collectGrants(
 }
 
 /** For canonical DAG-CBOR. */
-export function grantSegmentValue({ header, certificate, proof, first, ids }: GrantSegment): object {
+export function grantSegmentToCbor({ header, certificate, proof, first, ids }: GrantSegment): object {
   return { header, certificate, proof, first, ids: [...ids] };
 }
 
 /** Shape only. @throws CryptoError `encoding`, ClientError `input-invalid` */
-export function grantSegmentFrom(value: unknown, bytesOf: (value: unknown) => Uint8Array): GrantSegment {
+export function parseGrantSegment(value: unknown, bytesOf: (value: unknown) => Uint8Array): GrantSegment {
   const map = expectMap(value, ['header', 'certificate', 'proof', 'first', 'ids'], 'grants');
   return {
     header: bytesOf(map.header),

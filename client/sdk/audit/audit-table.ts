@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
-import type { AuditStretch, VerifiedAudit } from './audit-file.ts';
+import type { AuditFileSegment, VerifiedAudit } from './audit-file.ts';
 import { recordedBy } from './audit.ts';
-import type { PlacedLine } from './audit.ts';
+import type { NumberedAuditLine } from './audit.ts';
 import { ClientError } from '#node/api';
 
 /** Blocks `from` to `to`, both included. */
@@ -15,7 +15,7 @@ export interface AuditRange extends HeightRange {
   readonly patient: Uint8Array;
   /** Lines of the whole list up to the block that the file proves. */
   readonly total: number;
-  readonly lines: readonly PlacedLine[];
+  readonly lines: readonly NumberedAuditLine[];
 }
 
 const COLUMNS = [
@@ -39,13 +39,13 @@ type Row = Readonly<Record<(typeof COLUMNS)[number], string | number | readonly 
  * @throws ClientError `input-invalid` when the file does not reach that far: then nobody can say what is missing.
  */
 export function auditRange(audit: VerifiedAudit, range: Partial<HeightRange> = {}): AuditRange {
-  const heights = heightsIn(audit, range);
-  const lines = linesIn({ first: 0, lines: audit.lines }, heights);
+  const heights = resolveHeightRange(audit, range);
+  const lines = auditLinesInRange({ first: 0, lines: audit.lines }, heights);
   return { patient: audit.patient, ...heights, total: audit.lines.length, lines };
 }
 
 /** Both ends of a range, by default all. @throws ClientError as `auditRange` */
-export function heightsIn(
+export function resolveHeightRange(
   { height }: Pick<VerifiedAudit, 'height'>,
   range: Partial<HeightRange>,
 ): HeightRange {
@@ -56,10 +56,10 @@ export function heightsIn(
 }
 
 /** Those of a stretch that are of these blocks. */
-export function linesIn(
-  { first, lines }: Pick<AuditStretch, 'first' | 'lines'>,
+export function auditLinesInRange(
+  { first, lines }: Pick<AuditFileSegment, 'first' | 'lines'>,
   { from, to }: HeightRange,
-): PlacedLine[] {
+): NumberedAuditLine[] {
   return lines
     .map((line, i) => ({ ...line, position: first + i }))
     .filter(({ height }) => height >= from && height <= to);
@@ -68,7 +68,7 @@ export function linesIn(
 /** The text of a format: its first line, and then lines of the list, all at once or some at a time. */
 interface AuditTable {
   head(range: Omit<AuditRange, 'lines'> & { readonly count: number }): string;
-  rows(lines: readonly PlacedLine[]): string;
+  rows(lines: readonly NumberedAuditLine[]): string;
 }
 
 const TABLES: Readonly<Record<'ndjson' | 'csv', AuditTable>> = {
@@ -89,16 +89,16 @@ const TABLES: Readonly<Record<'ndjson' | 'csv', AuditTable>> = {
 
 export const auditTable = (format: keyof typeof TABLES): AuditTable => TABLES[format];
 
-const textOf = (table: AuditTable, range: AuditRange): string =>
+const renderTable = (table: AuditTable, range: AuditRange): string =>
   table.head({ ...range, count: range.lines.length }) + table.rows(range.lines);
 
 /** A line of JSON that says what the list is, then one for each line of it. */
-export const auditNdjson = (range: AuditRange): string => textOf(TABLES.ndjson, range);
+export const auditNdjson = (range: AuditRange): string => renderTable(TABLES.ndjson, range);
 
 /** RFC 4180 with a line of column names. Only ids, numbers, times and kinds: nothing that a table would execute. */
-export const auditCsv = (range: AuditRange): string => textOf(TABLES.csv, range);
+export const auditCsv = (range: AuditRange): string => renderTable(TABLES.csv, range);
 
-function rowOf(line: PlacedLine): Row {
+function rowOf(line: NumberedAuditLine): Row {
   const idOrNull = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));
   return {
     position: line.position,

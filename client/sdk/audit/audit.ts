@@ -1,26 +1,26 @@
 import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
 import type { AuditLine, Get, TransactionKind } from '#consensus/ledger';
 import { concatBytes, toHex } from '#crypto';
-import { readEach } from '../ledger/counted-list.ts';
-import type { Newest } from '../ledger/newest-items.ts';
+import { readEntriesById } from '../ledger/counted-list.ts';
+import type { NewestItems } from '../ledger/newest-items.ts';
 import { refusalsSchema } from '#node/api';
 import type { NodeRefusal } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { encodeAuditOpening, encodeSegment } from './audit-file.ts';
-import type { AuditBegun, AuditSegment } from './audit-file.ts';
+import { encodeAuditPreamble, encodeAuditSegment } from './audit-file.ts';
+import type { PartialAudit, AuditSegment } from './audit-file.ts';
 import { collectGrants } from './audit-grants.ts';
-import { SEGMENT_LINES, segmentKeys } from './audit-segment.ts';
+import { AUDIT_SEGMENT_LINES, auditSegmentKeys } from './audit-segment.ts';
 
-export type PlacedLine = AuditLine & { readonly position: number };
+export type NumberedAuditLine = AuditLine & { readonly position: number };
 
 export interface AuditList {
   readonly patient: Uint8Array;
   /** Complete up to this block: the length of the list is proven, and so is every line. */
   readonly height: number;
-  readonly lines: readonly PlacedLine[];
+  readonly lines: readonly NumberedAuditLine[];
 }
 
 /**
@@ -41,9 +41,9 @@ export class Audit {
 
   /** Every line about a patient, oldest first. */
   async whoHasSeen(patient: Uint8Array, options: CallOptions = {}): Promise<AuditList> {
-    const lines: PlacedLine[] = [];
+    const lines: NumberedAuditLine[] = [];
     let height = 0;
-    for await (const stretch of stretchesOf(this.#connection, patient, options)) {
+    for await (const stretch of readAuditPages(this.#connection, patient, options)) {
       lines.push(...stretch.lines);
       ({ height } = stretch);
     }
@@ -51,8 +51,8 @@ export class Audit {
   }
 
   /** The same one after the other, for a list that is too long to be held. */
-  async *eachLine(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<PlacedLine> {
-    for await (const { lines } of stretchesOf(this.#connection, patient, options)) yield* lines;
+  async *eachLine(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<NumberedAuditLine> {
+    for await (const { lines } of readAuditPages(this.#connection, patient, options)) yield* lines;
   }
 
   /** The newest `limit` lines, or those before a position: as quick in a long list as in a short one. `height` as in `AuditList`. */
@@ -63,11 +63,11 @@ export class Audit {
       before = Number.POSITIVE_INFINITY,
       ...options
     }: CallOptions & { readonly limit: number; readonly before?: number },
-  ): Promise<Newest<PlacedLine> & { readonly height: number }> {
+  ): Promise<NewestItems<NumberedAuditLine> & { readonly height: number }> {
     const { get, height } = await this.#connection.state.read([stateKeys.auditCount(patient)], options);
     const end = Math.min(before, readAuditCount(get, patient));
     const positions = Array.from({ length: Math.min(limit, end) }, (_, i) => end - 1 - i);
-    const entries = await readEach(
+    const entries = await readEntriesById(
       this.#connection,
       positions,
       (position) => stateKeys.audit(patient, position),
@@ -110,19 +110,19 @@ export class Audit {
    */
   async *exportPieces(
     patient: Uint8Array,
-    init: CallOptions & { readonly begun?: AuditBegun | undefined } = {},
+    init: CallOptions & { readonly begun?: PartialAudit | undefined } = {},
   ): AsyncGenerator<Uint8Array> {
     const { begun, ...options } = init;
     const { chainId, state } = this.#connection;
     let named = begun?.changes;
-    for await (const { segment, total } of stretchesOf(this.#connection, patient, options, begun)) {
+    for await (const { segment, total } of readAuditPages(this.#connection, patient, options, begun)) {
       if (segment.first === 0) {
         const grants = await collectGrants(this.#connection, patient, options);
-        const segments = 1 + Math.ceil((total - segment.count) / SEGMENT_LINES);
+        const segments = 1 + Math.ceil((total - segment.count) / AUDIT_SEGMENT_LINES);
         named = state.changes.length;
-        yield encodeAuditOpening({ chainId, patient, grants, changes: state.changes, segments });
+        yield encodeAuditPreamble({ chainId, patient, grants, changes: state.changes, segments });
       } else if (state.changes.length !== named) throw new ClientError('contended', { what: 'members' });
-      yield encodeSegment(segment);
+      yield encodeAuditSegment(segment);
     }
   }
 }
@@ -131,20 +131,20 @@ export class Audit {
  * The count is read first, and with it as many lines as there were then: lines never change, so those that are
  * read under a later head are the same, and what was added meanwhile is not part of this list.
  */
-async function* stretchesOf(
+async function* readAuditPages(
   { state }: Connection,
   patient: Uint8Array,
   options: CallOptions,
-  begun?: Pick<AuditBegun, 'lines' | 'total'>,
-): AsyncGenerator<{ lines: PlacedLine[]; segment: AuditSegment; total: number; height: number }> {
+  begun?: Pick<PartialAudit, 'lines' | 'total'>,
+): AsyncGenerator<{ lines: NumberedAuditLine[]; segment: AuditSegment; total: number; height: number }> {
   const counted = await state.read([stateKeys.auditCount(patient)], options);
   let total = begun?.total ?? readAuditCount(counted.get, patient);
   let [first, height] = [begun?.lines ?? 0, 0];
   if (begun !== undefined && first === total) return;
   do {
-    checkAborted(options);
-    const count = Math.min(SEGMENT_LINES, total - first);
-    const answer = await state.readWithEvidence(segmentKeys(patient, first, count), options);
+    throwIfAborted(options);
+    const count = Math.min(AUDIT_SEGMENT_LINES, total - first);
+    const answer = await state.readWithEvidence(auditSegmentKeys(patient, first, count), options);
     const get: Get = (key) => answer.values.get(toHex(key));
     if (first === 0) {
       total = readAuditCount(get, patient);

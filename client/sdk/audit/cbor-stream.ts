@@ -8,14 +8,14 @@ const [BYTES, TEXT, LIST, MAP] = [2, 3, 4, 5];
 const HEAD_BYTES_MAX = 5;
 
 /** Bytes that need not be in memory, such as a file. */
-export interface ByteSource {
+export interface AuditByteSource {
   readonly size: number;
   /** Fewer at the end. */
   read(at: number, length: number): Uint8Array;
 }
 
 /** The head of a list or map in canonical CBOR is that of its length as a number, under another major type (RFC 8949, 3). */
-function headOf(major: number, length: number): Uint8Array {
+function encodeCborHead(major: number, length: number): Uint8Array {
   return encode(length).map((byte, i) => (i === 0 ? byte | (major << 5) : byte));
 }
 
@@ -23,18 +23,18 @@ function headOf(major: number, length: number): Uint8Array {
  * The beginning of a canonical DAG-CBOR map whose last member is a list: its items follow, each as `encode` makes it.
  * @param name sorts behind those of `members`, by length and then by bytes
  */
-export function openingOf(members: object, name: string, items: number): Uint8Array {
-  return concatBytes(encode({ ...members, [name]: [] }).subarray(0, -1), headOf(LIST, items));
+export function encodeCborPreamble(members: object, name: string, items: number): Uint8Array {
+  return concatBytes(encode({ ...members, [name]: [] }).subarray(0, -1), encodeCborHead(LIST, items));
 }
 
 const malformed = (): ClientError => new ClientError('input-invalid', { what: 'audit file' });
 
 /** Goes through canonical DAG-CBOR one value after the other, and takes nothing that `decode` would refuse of the whole. */
-export class ValueReader {
-  readonly #source: ByteSource;
+export class CborStreamReader {
+  readonly #source: AuditByteSource;
   #at: number;
 
-  constructor(source: ByteSource, at = 0) {
+  constructor(source: AuditByteSource, at = 0) {
     this.#source = source;
     this.#at = at;
   }
@@ -83,7 +83,7 @@ export class ValueReader {
     const [major, short] = [(bytes[0] ?? 0xff) >> 5, (bytes[0] ?? 0xff) & 0x1f];
     const head = bytes.subarray(0, short < 24 ? 1 : 1 + 2 ** (short - 24));
     const length = short < 24 ? short : head.subarray(1).reduce((sum, byte) => 256 * sum + byte, 0);
-    if (major > MAP || !equalBytes(head, headOf(major, length))) throw malformed();
+    if (major > MAP || !equalBytes(head, encodeCborHead(major, length))) throw malformed();
     this.#at += head.length;
     return { major, length };
   }

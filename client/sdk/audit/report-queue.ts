@@ -140,7 +140,7 @@ export class ReportQueue {
     const boxes = (await this.#connection.reportStore?.list(this.#prefix())) ?? [];
     const open = (name: string, box: Uint8Array): AccessReport | undefined => {
       const former = (this.#connection.keys.former ?? []).map(({ root, id }) => draftKeys(root, id));
-      return [this.#keys(), ...former].map((keys) => reportIn(keys, name, box)).find(Boolean);
+      return [this.#keys(), ...former].map((keys) => openQueuedReport(keys, name, box)).find(Boolean);
     };
     return new Map([...boxes].map(([name, box]) => [name, open(name, box)]));
   }
@@ -161,7 +161,7 @@ export class ReportQueue {
 
 const slotOf = (keys: DraftKeys, name: string): Uint8Array => draftSlot(keys, `audit line/${name}`);
 
-function reportIn(keys: DraftKeys, name: string, box: Uint8Array): AccessReport | undefined {
+function openQueuedReport(keys: DraftKeys, name: string, box: Uint8Array): AccessReport | undefined {
   try {
     // Authenticated under this person's key, so `add` wrote it.
     return decode(openDraft(keys, slotOf(keys, name), box), REPORT_BYTES_MAX) as AccessReport;

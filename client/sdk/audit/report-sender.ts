@@ -1,9 +1,9 @@
 import type { ReportAction } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { isPassing } from '../transport/retry.ts';
+import { isTransientError } from '../transport/retry.ts';
 
 /** The body of an `access.report`. */
 export interface AccessReport {
@@ -15,9 +15,9 @@ export interface AccessReport {
 }
 
 /** Default size of a batch. A browser has six connections to its node, and the page needs some of them. */
-const TOGETHER = 4;
+const DEFAULT_BATCH_SIZE = 4;
 
-interface Waiting {
+interface PendingReport {
   readonly report: AccessReport;
   readonly options: CallOptions;
   readonly resolve: () => void;
@@ -27,7 +27,7 @@ interface Waiting {
 /** Commits the audit lines of concurrent callers in batches, so that they share blocks. */
 export class ReportSender {
   readonly #connection: Pick<Connection, 'submission'>;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<PendingReport>();
   #isSending = false;
 
   constructor(connection: Pick<Connection, 'submission'>) {
@@ -36,7 +36,7 @@ export class ReportSender {
 
   /** Resolves when the line is committed. @throws ClientError */
   async commit(report: AccessReport, options: CallOptions): Promise<void> {
-    checkAborted(options);
+    throwIfAborted(options);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const waiting = { report, options, resolve, reject };
     const onAbort = (): void => reject(new ClientError('aborted'));
@@ -74,16 +74,16 @@ export class ReportSender {
   }
 
   /** Lines for lists of many patients go last: opening one record does not wait for them. */
-  #takeBatch(): Waiting[] {
+  #takeBatch(): PendingReport[] {
     const all = [...this.#waiting];
     const urgent = all.filter(({ options }) => (options.reports ?? 'now') === 'now');
     const next = urgent.length > 0 ? urgent : all;
-    const batch = next.slice(0, Math.max(1, next[0]?.options.together ?? TOGETHER));
+    const batch = next.slice(0, Math.max(1, next[0]?.options.together ?? DEFAULT_BATCH_SIZE));
     for (const one of batch) this.#waiting.delete(one);
     return batch;
   }
 
-  async #send(batch: readonly Waiting[]): Promise<void> {
+  async #send(batch: readonly PendingReport[]): Promise<void> {
     const bodies = batch.map(({ report }) => ({ ...report, records: [...report.records] }));
     const abandoned = new AbortController();
     const onAbort = (): void => {
@@ -104,7 +104,7 @@ export class ReportSender {
     // While the network commits nothing, the other lines need not wait for a timeout each.
     const [outcome] = outcomes;
     if (outcome?.status !== 'rejected' || outcomes.some(({ status }) => status === 'fulfilled')) return;
-    if (!isPassing(outcome.reason)) return;
+    if (!isTransientError(outcome.reason)) return;
     for (const one of this.#waiting) {
       if ((one.options.patienceMs ?? 0) > (first.patienceMs ?? 0)) continue;
       this.#waiting.delete(one);

@@ -10,13 +10,13 @@ import {
 import type { Assignment, AssignmentRequest, Person } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { enrol } from './device-enrolment.ts';
+import { enrolOwnDevice } from './device-enrolment.ts';
 import type { DeviceAnswer } from './device-enrolment.ts';
 import type { Connection } from '../connection.ts';
-import { readEach, readList } from '../ledger/counted-list.ts';
+import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { recipientsOf } from '../keyring/recipients.ts';
+import { readKeyringRecipients } from '../keyring/recipients.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
 /** The device's public keys, its root never leaves it, and its consent to be this patient's. */
@@ -27,7 +27,7 @@ export interface EnrolDeviceInit extends DeviceAnswer {
 }
 
 /** Somebody in charge of a patient. */
-export interface Reader {
+export interface KeyringReader {
   readonly id: Uint8Array;
   /** False until the patient or another reader has called `giveKeys` for this person. */
   readonly hasKeys: boolean;
@@ -57,8 +57,8 @@ export class Care {
 
   /** Requests about an institution's patients that nobody has answered yet, for its administrators. */
   async assignmentRequests(home: Uint8Array, options: CallOptions = {}): Promise<AssignmentRequest[]> {
-    const ids = await readList(this.#connection, 'assignment-requests-at', home, options);
-    const asked = await readEach(
+    const ids = await readCountedList(this.#connection, 'assignment-requests-at', home, options);
+    const asked = await readEntriesById(
       this.#connection,
       ids,
       stateKeys.assignmentRequest,
@@ -67,7 +67,7 @@ export class Care {
     );
     // Asked again after an end: only the newest of a pair can be open.
     const newest = [...new Map(asked.map((one) => [pairOf(one), one])).values()];
-    const assignments = await readEach(
+    const assignments = await readEntriesById(
       this.#connection,
       newest,
       ({ patient, doctor }) => stateKeys.assignment(patient, doctor),
@@ -94,9 +94,9 @@ export class Care {
 
   /** All assignments of a patient, past and proposed ones too. */
   async assignments(patient: Uint8Array, options: CallOptions = {}): Promise<Assignment[]> {
-    const doctors = await readList(this.#connection, 'assignments-of', patient, options);
+    const doctors = await readCountedList(this.#connection, 'assignments-of', patient, options);
     const key = (doctor: Uint8Array): Uint8Array => stateKeys.assignment(patient, doctor);
-    return await readEach(
+    return await readEntriesById(
       this.#connection,
       doctors,
       key,
@@ -107,7 +107,7 @@ export class Care {
 
   /** Everybody to whom a doctor is or was assigned or proposed. */
   async patientIds(doctor: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
-    return await readList(this.#connection, 'patients-of', doctor, options);
+    return await readCountedList(this.#connection, 'patients-of', doctor, options);
   }
 
   /** Assignments of a doctor, with whether her keys are there yet: only then can she open anything. */
@@ -117,7 +117,7 @@ export class Care {
   ): Promise<(Assignment & { hasKeys: boolean })[]> {
     const ids = await this.patientIds(doctor, options);
     const key = (patient: Uint8Array): Uint8Array => stateKeys.assignment(patient, doctor);
-    const assignments = await readEach(
+    const assignments = await readEntriesById(
       this.#connection,
       ids,
       key,
@@ -154,8 +154,8 @@ export class Care {
   }
 
   /** Everybody who is active and in charge of a patient, herself first, and whether each was given the keys. */
-  async readers(patient: Uint8Array, options: CallOptions = {}): Promise<Reader[]> {
-    const all = await recipientsOf(this.#connection, patient, options);
+  async readers(patient: Uint8Array, options: CallOptions = {}): Promise<KeyringReader[]> {
+    const all = await readKeyringRecipients(this.#connection, patient, options);
     return all.flatMap(({ person: { id, role }, hasKeys }) => (role === 'device' ? [] : { id, hasKeys }));
   }
 
@@ -208,7 +208,7 @@ export class Care {
     init: EnrolDeviceInit,
     options: CallOptions = {},
   ): Promise<{ device: Uint8Array; height: number }> {
-    const device = await enrol(this.#connection, init, options);
+    const device = await enrolOwnDevice(this.#connection, init, options);
     const { height } = await this.giveKits(this.#connection.keys.id, { ...init, device }, options);
     return { device, height };
   }
@@ -240,8 +240,8 @@ export class Care {
   }
 
   async devices(patient: Uint8Array, options: CallOptions = {}): Promise<Person[]> {
-    const ids = await readList(this.#connection, 'devices-of', patient, options);
-    return await readEach(this.#connection, ids, stateKeys.person, readPerson, options);
+    const ids = await readCountedList(this.#connection, 'devices-of', patient, options);
+    return await readEntriesById(this.#connection, ids, stateKeys.person, readPerson, options);
   }
 
   /** Fetches the keyring of a patient as it is now; for a doctor who was just assigned, or a device. */

@@ -45,7 +45,7 @@ export interface EnrolmentCode {
   readonly expiresAtMs: number;
 }
 
-/** A fresh code of the patient. Whoever keeps it must let `readAnswer` succeed once and then forget it. */
+/** A fresh code of the patient. Whoever keeps it must let `readDeviceAnswer` succeed once and then forget it. */
 export function inviteDevice(
   backend: Backend,
   init: Omit<EnrolmentCode, 'secret' | 'expiresAtMs'> & { readonly nowMs: number },
@@ -64,7 +64,7 @@ export function encodeEnrolmentCode(code: EnrolmentCode): string {
 export function readEnrolmentCode(text: string): EnrolmentCode {
   const trimmed = text.trim();
   if (!trimmed.startsWith(CODE_PREFIX)) throw new ClientError('input-invalid', { what: 'enrolment code' });
-  return shaped('enrolment code', () => {
+  return parseOrThrow('enrolment code', () => {
     const map = expectMap(
       decode(fromBase64Url(trimmed.slice(CODE_PREFIX.length)), CODE_BYTES_MAX),
       ['version', 'patient', 'chainId', 'nodeId', 'secret', 'nodeUrl', 'expiresAtMs'],
@@ -112,7 +112,7 @@ function macOf(code: EnrolmentCode, keys: PublicKeys): Uint8Array {
  * The device's answer: its public keys and its consent to this patient, authenticated under the code's secret. About
  * 2,000 characters.
  */
-export function answerOf(
+export function encodeDeviceAnswer(
   backend: Backend,
   code: EnrolmentCode,
   device: Pick<PersonKeys, 'publicKeys' | 'sign'>,
@@ -127,13 +127,13 @@ export function answerOf(
  * The device's keys and consent out of its answer, for `care.enrolDevice`.
  * @throws ClientError `input-invalid` for an expired code, another code's answer, or keys that cannot be registered.
  */
-export function readAnswer(
+export function readDeviceAnswer(
   backend: Backend,
   init: { readonly code: EnrolmentCode; readonly answer: string; readonly nowMs: number },
 ): DeviceAnswer {
   if (init.nowMs >= init.code.expiresAtMs)
     throw new ClientError('input-invalid', { what: 'enrolment code expired' });
-  const { keys, signature, mac } = shaped('enrolment answer', () => {
+  const { keys, signature, mac } = parseOrThrow('enrolment answer', () => {
     const map = expectMap(
       decode(fromBase64Url(init.answer.trim()), ANSWER_BYTES_MAX),
       ['version', 'sign', 'seal', 'delegate', 'possession', 'consent', 'mac'],
@@ -160,7 +160,7 @@ export function readAnswer(
   return { keys, signature };
 }
 
-function shaped<T>(what: string, read: () => T): T {
+function parseOrThrow<T>(what: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
@@ -170,7 +170,7 @@ function shaped<T>(what: string, read: () => T): T {
 }
 
 /** Enrols a device of the signed-in patient, once. @returns its id @throws ClientError `input-invalid` */
-export async function enrol(
+export async function enrolOwnDevice(
   { keys, submission, backend, state, chainId }: Connection,
   { keys: publicKeys, signature }: DeviceAnswer,
   options: CallOptions,

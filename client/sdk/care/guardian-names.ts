@@ -2,7 +2,7 @@ import { decode, DOMAIN, encode, equalBytes, expectList, expectMap, hash, openBo
 import type { CID } from '#crypto';
 import { readFormerKeys, readPerson, stateKeys } from '#consensus/ledger';
 import type { Guardianship, Person } from '#consensus/ledger';
-import { withOneOf } from '../key-rotation/former-keys.ts';
+import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { Profiles } from '../people/profile.ts';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -18,7 +18,7 @@ const contextOf = ({ chainId }: Connection, from: Uint8Array, to: Uint8Array): U
  * Tells patient and guardian who the other is, sealed in the block that a proposal links: the names of patients are known to
  * their institution's administrators alone. Null when this administrator knows neither name.
  */
-export async function storeNames(
+export async function storeGuardianshipNames(
   connection: Connection,
   pair: { readonly patient: Uint8Array; readonly guardian: Uint8Array },
   options: CallOptions,
@@ -60,7 +60,7 @@ async function nameOf(profiles: Profiles, person: Person, options: CallOptions):
 }
 
 /** Who the other one of a guardianship is, for patient and guardian; empty where that was not said. */
-export async function openName(
+export async function openGuardianshipName(
   connection: Connection,
   { reason, createdBy }: Pick<Guardianship, 'reason' | 'createdBy'>,
   options: CallOptions,
@@ -77,7 +77,7 @@ export async function openName(
     const mine = entries.find(({ to }) => to instanceof Uint8Array && equalBytes(to, keys.id))?.box;
     if (!(mine instanceof Uint8Array)) return '';
     const context = contextOf(connection, createdBy, keys.id);
-    const plaintext = withOneOf(signKeys, (senderPublicKey) =>
+    const plaintext = tryEachKey(signKeys, (senderPublicKey) =>
       openBox(backend, { senderPublicKey, senderId: createdBy, recipient: keys.seal, context, box: mine }),
     );
     const { name } = expectMap(decode(plaintext, BLOCK_BYTES_MAX), ['name', 'salt'], 'name');

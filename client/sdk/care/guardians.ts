@@ -13,8 +13,8 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { readList } from '../ledger/counted-list.ts';
-import { openName, storeNames } from './guardian-names.ts';
+import { readCountedList } from '../ledger/counted-list.ts';
+import { openGuardianshipName, storeGuardianshipNames } from './guardian-names.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
 /** Who acts in whose place: guardians for patients, doctors for doctors. */
@@ -36,7 +36,7 @@ export class Guardians {
     options: CallOptions = {},
   ): Promise<Submitted> {
     const { patient, guardian, untilMs } = init;
-    const reason = await storeNames(this.#connection, { patient, guardian }, options);
+    const reason = await storeGuardianshipNames(this.#connection, { patient, guardian }, options);
     const body = { patient, guardian, untilMs, reason };
     return await this.#connection.submission.submit('guardianship.create', body, options);
   }
@@ -46,7 +46,7 @@ export class Guardians {
     guardianship: Pick<Guardianship, 'reason' | 'createdBy'>,
     options: CallOptions = {},
   ): Promise<string> {
-    return await openName(this.#connection, guardianship, options);
+    return await openGuardianshipName(this.#connection, guardianship, options);
   }
 
   /** By a second administrator. The guardianship then waits seven days, unless it is accepted or vouched for. */
@@ -101,7 +101,7 @@ export class Guardians {
 
   /** Patients for whom somebody is or was proposed as guardian. */
   async wards(guardian: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
-    return await readList(this.#connection, 'wards-of', guardian, options);
+    return await readCountedList(this.#connection, 'wards-of', guardian, options);
   }
 
   /** Names up to 16 doctors as cover, at most 92 days ahead, and gives them the keys. */

@@ -25,10 +25,10 @@ import type {
 import { backupsSchema } from '#node/api';
 import type { NodeBackup } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEach, readList } from '../ledger/counted-list.ts';
+import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { departureOf } from './departure-impact.ts';
-import type { Departure } from './departure-impact.ts';
+import { assessDeparture } from './departure-impact.ts';
+import type { DepartureImpact } from './departure-impact.ts';
 import { readRoster } from './roster.ts';
 import type { RosterEntry } from './roster.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -81,8 +81,8 @@ export class Consortium {
 
   /** Every proposal, oldest first. */
   async proposals(options: CallOptions = {}): Promise<Proposal[]> {
-    const ids = await readList(this.#connection, 'proposals', CONSORTIUM, options);
-    return await readEach(this.#connection, ids, stateKeys.proposal, readProposal, options);
+    const ids = await readCountedList(this.#connection, 'proposals', CONSORTIUM, options);
+    return await readEntriesById(this.#connection, ids, stateKeys.proposal, readProposal, options);
   }
 
   /** The newest change of the ledger's rules that was decided, in force or to come. */
@@ -92,8 +92,8 @@ export class Consortium {
 
   /** Every proposal to change the ledger's rules, oldest first. */
   async rulesProposals(options: CallOptions = {}): Promise<RulesProposal[]> {
-    const ids = await readList(this.#connection, 'proposals', CONSORTIUM, options);
-    return await readEach(this.#connection, ids, stateKeys.rulesProposal, readRulesProposal, options);
+    const ids = await readCountedList(this.#connection, 'proposals', CONSORTIUM, options);
+    return await readEntriesById(this.#connection, ids, stateKeys.rulesProposal, readRulesProposal, options);
   }
 
   /** Proposes that a newer version of the ledger's rules comes into force; voted on like a change of the members. */
@@ -112,8 +112,8 @@ export class Consortium {
   }
 
   /** What becomes of people's grants and deposits when a member leaves now: to look at before one proposes or agrees. */
-  async departure(institution: Uint8Array, options: CallOptions = {}): Promise<Departure> {
-    return await departureOf(this.#connection, institution, options);
+  async departure(institution: Uint8Array, options: CallOptions = {}): Promise<DepartureImpact> {
+    return await assessDeparture(this.#connection, institution, options);
   }
 
   /** Says for one's institution what its node serves to browsers: the hash of a release, 32 bytes. */

@@ -21,7 +21,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 const PAGE = 256;
 
 /** What becomes of people's grants and deposits when an institution leaves now. */
-export interface Departure {
+export interface DepartureImpact {
   /** Still on their way to the present members: too few holders would be left, and they would be lost. Wait. */
   readonly waiting: number;
   /** Made so that every institution is needed: they end with any departure, and who made them makes them anew. */
@@ -29,11 +29,11 @@ export interface Departure {
 }
 
 /** Goes through all that institutions hold shares of, by proven state. @throws ClientError */
-export async function departureOf(
+export async function assessDeparture(
   { state }: Pick<Connection, 'state'>,
   institution: Uint8Array,
   options: CallOptions,
-): Promise<Departure> {
+): Promise<DepartureImpact> {
   const countKey = listCountKey('held', CONSORTIUM);
   const start = await state.read([countKey, stateKeys.schedule()], options);
   const epoch = epochAt(start.get, start.height + 1);
@@ -43,7 +43,7 @@ export async function departureOf(
   const found = { waiting: 0, needingAll: 0 };
   for (let first = 0; first < count; first += PAGE) {
     const positions = Array.from({ length: Math.min(PAGE, count - first) }, (_, i) => first + i);
-    const { ids, get } = await heldAt(state, positions, options);
+    const { ids, get } = await readHeldSharings(state, positions, options);
     for (const id of ids) {
       const held = readHeld(get, id);
       if (held === undefined || !isLive(get, held, timeMs)) continue;
@@ -57,7 +57,7 @@ export async function departureOf(
 }
 
 /** The ids at these places, and a reader for the grants and deposits behind them and their patients. */
-async function heldAt(
+async function readHeldSharings(
   state: Connection['state'],
   positions: readonly number[],
   options: CallOptions,

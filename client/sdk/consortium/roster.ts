@@ -62,7 +62,7 @@ export async function readRoster(
   } catch (error) {
     // Before block 1 there is nothing to prove, and the members are those of the genesis.
     const code = error instanceof ClientError ? error.api?.code : undefined;
-    if (code === 'unavailable' && state.newestHeight === 0) return firstRoster(genesis);
+    if (code === 'unavailable' && state.newestHeight === 0) return genesisRoster(genesis);
     throw error;
   }
   const institutions = answer.institutions.map((id) => fromHex(id));
@@ -110,7 +110,7 @@ function administratorsOf(
 }
 
 /** The institutions of the genesis, as they are before anybody joined or left. */
-export function firstRoster(genesis: Genesis): RosterEntry[] {
+export function genesisRoster(genesis: Genesis): RosterEntry[] {
   return nodesOf(genesis).map(({ id, name, index, validatorKey }) => {
     const found = genesis.institutions.find((one) => equalBytes(one.id, id));
     return { id, name, index, validatorKey, isMember: true, administrators: found?.administrators ?? [] };

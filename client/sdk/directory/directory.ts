@@ -1,26 +1,26 @@
 import { toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import type { Person } from '#consensus/ledger';
-import { readEach } from '../ledger/counted-list.ts';
-import type { Newest, NewestOptions } from '../ledger/newest-items.ts';
-import { ClientError, proofFault } from '#node/api';
+import { readEntriesById } from '../ledger/counted-list.ts';
+import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
+import { ClientError, toProofError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { DIRECTORY_LINES_MAX } from '#node/api';
-import { decodeAct, decodeBusyBlock, listKeys } from '#node/api';
-import { eventStretch } from './event-pages.ts';
-import type { EventRange, EventStretch } from './event-pages.ts';
-import { eventsIn } from './ledger-events.ts';
-import type { LedgerLine } from './ledger-events.ts';
-import type { Act, ListEnd, Topic } from '#node/api';
-import { NodeLists } from './remote-lists.ts';
-import type { Lists, Stretch } from './remote-lists.ts';
-import { BlockLists } from './local-lists.ts';
+import { decodePersonEvent, decodeNonEmptyBlock, directoryListKeys } from '#node/api';
+import { readEventPage } from './event-pages.ts';
+import type { EventRange, LedgerEventPage } from './event-pages.ts';
+import { readBlockEvents } from './ledger-events.ts';
+import type { LedgerEventSummary } from './ledger-events.ts';
+import type { PersonEvent, ListHead, DirectoryTopic } from '#node/api';
+import { RemoteDirectoryLists } from './remote-lists.ts';
+import type { DirectoryListSource, ListPage } from './remote-lists.ts';
+import { LocalDirectoryLists } from './local-lists.ts';
 
 /** Somebody whom the ledger knows, with the act that put her into the list. */
-export interface Listed {
+export interface ListedPerson {
   readonly person: Person;
-  readonly act: Act;
+  readonly act: PersonEvent;
 }
 
 /**
@@ -30,13 +30,13 @@ export interface Listed {
  */
 export class Directory {
   readonly #connection: Connection;
-  readonly #ofNode: Lists;
-  readonly #ofBlocks: Lists;
+  readonly #ofNode: DirectoryListSource;
+  readonly #ofBlocks: DirectoryListSource;
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#ofNode = new NodeLists(connection);
-    this.#ofBlocks = new BlockLists(connection);
+    this.#ofNode = new RemoteDirectoryLists(connection);
+    this.#ofBlocks = new LocalDirectoryLists(connection);
   }
 
   /**
@@ -46,18 +46,18 @@ export class Directory {
    */
   async people(
     homes: readonly Uint8Array[],
-    topics: readonly Topic[],
+    topics: readonly DirectoryTopic[],
     options: NewestOptions = {},
-  ): Promise<Newest<Listed>> {
-    const lists = homes.flatMap((home) => topics.map((topic) => listKeys.people(home, topic)));
-    const { entries, older } = await this.#newest(lists, decodeAct, options);
-    const acts = new Map<string, Act>();
+  ): Promise<NewestItems<ListedPerson>> {
+    const lists = homes.flatMap((home) => topics.map((topic) => directoryListKeys.people(home, topic)));
+    const { entries, older } = await this.#newest(lists, decodePersonEvent, options);
+    const acts = new Map<string, PersonEvent>();
     for (const act of entries) {
-      const name = toHex(whoIn(act));
+      const name = toHex(eventSubject(act));
       if (!acts.has(name)) acts.set(name, act);
     }
-    const ids = [...acts.values()].map(whoIn);
-    const people = await readEach(this.#connection, ids, stateKeys.person, readPerson, options);
+    const ids = [...acts.values()].map(eventSubject);
+    const people = await readEntriesById(this.#connection, ids, stateKeys.person, readPerson, options);
     const listed = people.flatMap((person) => {
       const act = acts.get(toHex(person.id));
       return act === undefined ? [] : [{ person, act }];
@@ -66,56 +66,56 @@ export class Directory {
   }
 
   /** What somebody did about people, and what was decided about her. */
-  async acts(person: Uint8Array, options: NewestOptions = {}): Promise<Newest<Act>> {
-    return await this.#newest([listKeys.acts(person)], decodeAct, options);
+  async acts(person: Uint8Array, options: NewestOptions = {}): Promise<NewestItems<PersonEvent>> {
+    return await this.#newest([directoryListKeys.acts(person)], decodePersonEvent, options);
   }
 
   /**
    * The newest events of the ledger, each out of its certified block: `limit` or some more, and how many older there are.
    * That the rules were kept a quorum says; `ChainReplay` looks for itself.
    */
-  async events(options: NewestOptions = {}): Promise<Newest<LedgerLine>> {
-    const { entries } = await this.#newest([listKeys.blocks], decodeBusyBlock, options);
-    return await eventsIn(this.#connection, entries, options);
+  async events(options: NewestOptions = {}): Promise<NewestItems<LedgerEventSummary>> {
+    const { entries } = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, options);
+    return await readBlockEvents(this.#connection, entries, options);
   }
 
   /** The newest events of a range of time, and where the older ones go on. */
-  async eventsIn(range: EventRange, options: CallOptions = {}): Promise<EventStretch> {
+  async eventsIn(range: EventRange, options: CallOptions = {}): Promise<LedgerEventPage> {
     const limit = range.patient === undefined ? DIRECTORY_LINES_MAX : 1;
-    const busy = await this.#newest([listKeys.blocks], decodeBusyBlock, { ...options, limit });
-    return await eventStretch(this.#connection, busy, range, options);
+    const busy = await this.#newest([directoryListKeys.blocks], decodeNonEmptyBlock, { ...options, limit });
+    return await readEventPage(this.#connection, busy, range, options);
   }
 
   async #newest<T extends Dated>(
     lists: readonly Uint8Array[],
     decodeLine: (line: Uint8Array) => T,
     options: NewestOptions,
-  ): Promise<Newest<T>> {
+  ): Promise<NewestItems<T>> {
     try {
-      return await newestOf(this.#ofNode, lists, decodeLine, options);
+      return await readNewestEntries(this.#ofNode, lists, decodeLine, options);
     } catch (error) {
-      if (!isWithoutLists(error)) throw error;
-      return await newestOf(this.#ofBlocks, lists, decodeLine, options);
+      if (!isDirectoryUnavailable(error)) throw error;
+      return await readNewestEntries(this.#ofBlocks, lists, decodeLine, options);
     }
   }
 }
 
-const whoIn = ({ about, sender }: Act): Uint8Array => about[0] ?? sender;
+const eventSubject = ({ about, sender }: PersonEvent): Uint8Array => about[0] ?? sender;
 
 /** An older node, one that still goes through old blocks, or too few that agree. */
-const isWithoutLists = (error: unknown): boolean =>
+const isDirectoryUnavailable = (error: unknown): boolean =>
   error instanceof ClientError && (error.api?.code === 'not-found' || error.api?.code === 'unavailable');
 
 interface Dated {
   readonly height: number;
 }
 
-async function newestOf<T extends Dated>(
-  source: Lists,
+async function readNewestEntries<T extends Dated>(
+  source: DirectoryListSource,
   lists: readonly Uint8Array[],
   decodeLine: (line: Uint8Array) => T,
   { limit = Number.POSITIVE_INFINITY, ...options }: NewestOptions,
-): Promise<Newest<T>> {
+): Promise<NewestItems<T>> {
   const first = await source.read(
     lists.map((list) => ({ list })),
     Math.min(limit, Number.MAX_SAFE_INTEGER),
@@ -123,7 +123,8 @@ async function newestOf<T extends Dated>(
   );
   const lines = await Promise.all(
     first.map(
-      async (stretch, i) => await before(source, lists[i] ?? new Uint8Array(), stretch, limit, options),
+      async (stretch, i) =>
+        await readBackwards(source, lists[i] ?? new Uint8Array(), stretch, limit, options),
     ),
   );
   const newestFirst = lines
@@ -140,20 +141,20 @@ const decodeProven =
     try {
       return decodeLine(line);
     } catch (cause) {
-      throw proofFault('directory', cause);
+      throw toProofError('directory', cause);
     }
   };
 
 /** The lines of a stretch and of those before it, newest first, until there are enough. */
-async function before(
-  source: Lists,
+async function readBackwards(
+  source: DirectoryListSource,
   list: Uint8Array,
-  stretch: Stretch,
+  stretch: ListPage,
   limit: number,
   options: CallOptions,
 ): Promise<Uint8Array[]> {
   const found = stretch.lines.toReversed();
-  for (let from: ListEnd = stretch.from; from.count > 0 && found.length < limit;) {
+  for (let from: ListHead = stretch.from; from.count > 0 && found.length < limit;) {
     const [next] = await source.read(
       [{ list, before: from }],
       Math.min(limit - found.length, Number.MAX_SAFE_INTEGER),

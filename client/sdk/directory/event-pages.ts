@@ -2,17 +2,17 @@ import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
 import type { AuditLine } from '#consensus/ledger';
 import { CertifiedBlocks } from '../ledger/certified-blocks.ts';
 import type { CertifiedBlock } from '../ledger/certified-blocks.ts';
-import type { Newest } from '../ledger/newest-items.ts';
+import type { NewestItems } from '../ledger/newest-items.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { BusyBlock } from '#node/api';
-import { linesIn } from './ledger-events.ts';
-import type { LedgerLine } from './ledger-events.ts';
+import type { NonEmptyBlock } from '#node/api';
+import { summarizeEvents } from './ledger-events.ts';
+import type { LedgerEventSummary } from './ledger-events.ts';
 
 /** A stretch ends with the block that brings it to so many events or blocks. */
-const EVENTS_ENOUGH = 1_000;
-const BLOCKS_ENOUGH = 256;
+const PAGE_EVENTS = 1_000;
+const PAGE_BLOCKS = 256;
 const BLOCKS_AT_ONCE = 32;
 
 export interface EventRange {
@@ -26,9 +26,9 @@ export interface EventRange {
 }
 
 /** All events of some blocks that follow each other. */
-export interface EventStretch {
+export interface LedgerEventPage {
   /** Newest first. */
-  readonly entries: readonly LedgerLine[];
+  readonly entries: readonly LedgerEventSummary[];
   /** Where the range goes on, and the time of the oldest block so far; null when it is through. */
   readonly next: { readonly before: number; readonly timeMs: number } | null;
   /** Events of the whole ledger. */
@@ -36,7 +36,7 @@ export interface EventStretch {
 }
 
 /** The blocks to look at, downwards: some that a list names, then every one from `rest` on. */
-interface Way {
+interface ScanPlan {
   readonly heights: readonly number[];
   readonly rest: number;
 }
@@ -46,12 +46,12 @@ interface Way {
  * passed over.
  * @param busy the newest blocks that have transactions
  */
-export async function eventStretch(
+export async function readEventPage(
   connection: Connection,
-  busy: Newest<BusyBlock>,
+  busy: NewestItems<NonEmptyBlock>,
   { before = Number.POSITIVE_INFINITY, fromMs = 0, toMs, patient }: EventRange,
   options: CallOptions,
-): Promise<EventStretch> {
+): Promise<LedgerEventPage> {
   const chain = new CertifiedBlocks(connection);
   const { height: newest = 0, through: total = 0 } = busy.entries[0] ?? {};
   let top = Math.min(before - 1, newest);
@@ -59,28 +59,28 @@ export async function eventStretch(
     top = await countWhile(top, async (i) => (await chain.block(i + 1, options)).header.time < toMs);
   const listed = patient === undefined ? busy : await auditedUpTo(connection, patient, top, options);
   const blocks: CertifiedBlock[] = [];
-  let [events, next]: [number, EventStretch['next']] = [0, null];
-  for await (const block of blocksOn(chain, wayOf(listed, top), options)) {
+  let [events, next]: [number, LedgerEventPage['next']] = [0, null];
+  for await (const block of scanBlocks(chain, planScan(listed, top), options)) {
     const { height, time: timeMs } = block.header;
     if (timeMs < fromMs) break;
-    if (events >= EVENTS_ENOUGH || blocks.length >= BLOCKS_ENOUGH) {
+    if (events >= PAGE_EVENTS || blocks.length >= PAGE_BLOCKS) {
       next = { before: height + 1, timeMs: blocks.at(-1)?.header.time ?? timeMs };
       break;
     }
     blocks.push(block);
     events += block.transactions.length;
   }
-  return { entries: await linesIn(connection, blocks, events, options), next, total };
+  return { entries: await summarizeEvents(connection, blocks, events, options), next, total };
 }
 
-function wayOf({ entries, older }: Newest<{ readonly height: number }>, top: number): Way {
+function planScan({ entries, older }: NewestItems<{ readonly height: number }>, top: number): ScanPlan {
   const heights = [...new Set(entries.map(({ height }) => height))].filter((height) => height <= top);
   return { heights, rest: older === 0 ? 0 : Math.min(top, (entries.at(-1)?.height ?? 1) - 1) };
 }
 
-async function* blocksOn(
+async function* scanBlocks(
   chain: CertifiedBlocks,
-  { heights, rest }: Way,
+  { heights, rest }: ScanPlan,
   options: CallOptions,
 ): AsyncGenerator<CertifiedBlock> {
   for (let i = 0; i < heights.length; i += BLOCKS_AT_ONCE)
@@ -99,7 +99,7 @@ async function auditedUpTo(
   patient: Uint8Array,
   top: number,
   options: CallOptions,
-): Promise<Newest<{ readonly height: number }>> {
+): Promise<NewestItems<{ readonly height: number }>> {
   const linesBefore = async (end: number, count: number): Promise<AuditLine[]> => {
     const positions = Array.from({ length: Math.min(count, end) }, (_, i) => end - 1 - i);
     const { get } = await state.read(
@@ -112,7 +112,7 @@ async function auditedUpTo(
   const end = await countWhile(readAuditCount(counted.get, patient), async (position) =>
     (await linesBefore(position + 1, 1)).every(({ height }) => height <= top),
   );
-  const entries = await linesBefore(end, EVENTS_ENOUGH);
+  const entries = await linesBefore(end, PAGE_EVENTS);
   return { entries, older: end - entries.length };
 }
 

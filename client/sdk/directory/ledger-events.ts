@@ -1,48 +1,48 @@
 import type { Header } from '#consensus';
 import { readEmergency, readGrant, readPerson, readRequest, stateKeys } from '#consensus/ledger';
 import type { Get } from '#consensus/ledger';
-import { CertifiedBlocks, decodeCertified } from '../ledger/certified-blocks.ts';
+import { CertifiedBlocks, decodeCertifiedTransaction } from '../ledger/certified-blocks.ts';
 import type { CertifiedBlock } from '../ledger/certified-blocks.ts';
-import { saidBy } from '../ledger/chain-replay.ts';
+import { eventDetails } from '../ledger/chain-replay.ts';
 import type { ReplayedEvent } from '../ledger/chain-replay.ts';
-import type { Newest, NewestOptions } from '../ledger/newest-items.ts';
+import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { BusyBlock } from '#node/api';
+import type { NonEmptyBlock } from '#node/api';
 
-const NAMED = ['patient', 'person', 'grant', 'request', 'emergency'];
+const ID_FIELDS = ['patient', 'person', 'grant', 'request', 'emergency'];
 
 /** An event as its transaction tells it. */
-export type LedgerLine = Omit<ReplayedEvent, 'persons'>;
+export type LedgerEventSummary = Omit<ReplayedEvent, 'persons'>;
 
 /** The newest events of some blocks, newest first. */
-export async function eventsIn(
+export async function readBlockEvents(
   connection: Connection,
-  blocks: readonly BusyBlock[],
+  blocks: readonly NonEmptyBlock[],
   { limit = Number.POSITIVE_INFINITY, ...options }: NewestOptions,
-): Promise<Newest<LedgerLine>> {
+): Promise<NewestItems<LedgerEventSummary>> {
   const total = blocks[0]?.through ?? 0;
   // A block before those that have enough is not asked for.
   const wanted = blocks.filter(({ through }) => total - through < limit);
   const chain = new CertifiedBlocks(connection);
   const found = await mapConcurrently(wanted, async ({ height }) => await chain.block(height, options));
-  const entries = await linesIn(connection, found, Math.min(limit, total), options);
+  const entries = await summarizeEvents(connection, found, Math.min(limit, total), options);
   return { entries, older: total - entries.length };
 }
 
 /** The first `count` events of blocks that come newest first. */
-export async function linesIn(
+export async function summarizeEvents(
   { state }: Connection,
   blocks: readonly CertifiedBlock[],
   count: number,
   options: CallOptions,
-): Promise<LedgerLine[]> {
+): Promise<LedgerEventSummary[]> {
   // One by one: decoded, the records of a thousand transactions take 80 MB.
   const told = blocks
     .flatMap(({ header, transactions }) => transactions.map((wire) => ({ header, wire })).toReversed())
     .slice(0, count)
-    .map(({ header, wire }) => toldBy(header, wire));
+    .map(({ header, wire }) => summarizeTransaction(header, wire));
   const { get } = await state.read(
     told.flatMap(({ ids }) => keysOf(ids)),
     options,
@@ -57,17 +57,17 @@ interface Ids extends Readonly<
   readonly person: Uint8Array;
 }
 
-function toldBy(
+function summarizeTransaction(
   { height, time: timeMs }: Header,
   wire: Uint8Array,
-): { line: Omit<LedgerLine, 'patient'>; ids: Ids } {
-  const { transaction, hash } = decodeCertified(wire);
+): { line: Omit<LedgerEventSummary, 'patient'>; ids: Ids } {
+  const { transaction, hash } = decodeCertifiedTransaction(wire);
   const { kind, sender, body } = transaction;
-  const [patient, person = sender, grant, request, emergency] = NAMED.map((name) => {
+  const [patient, person = sender, grant, request, emergency] = ID_FIELDS.map((name) => {
     const id = ({ ...body } as Readonly<Record<string, unknown>>)[name];
     return id instanceof Uint8Array ? id : undefined;
   });
-  const line = { kind, height, timeMs, transaction: hash, sender, ...saidBy(transaction) };
+  const line = { kind, height, timeMs, transaction: hash, sender, ...eventDetails(transaction) };
   return { line, ids: { patient, person, grant, request, emergency } };
 }
 

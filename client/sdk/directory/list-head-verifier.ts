@@ -2,22 +2,22 @@ import { concatBytes, DOMAIN, equalBytes, fromBase64Url, fromHex, toHex, verifyT
 import { hashHeader, quorum } from '#consensus';
 import type { Header } from '#consensus';
 import { provenReader, verifyProof } from '#consensus/ledger';
-import { ClientError, proofFault } from '#node/api';
+import { ClientError, toProofError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { directorySchema } from '#node/api';
 import type { ShapeOf } from '#node/api/wire-shape.ts';
-import { decodeEnd, NO_LINES } from '#node/api';
-import type { ListEnd } from '#node/api';
+import { decodeListHead, EMPTY_LIST_HEAD } from '#node/api';
+import type { ListHead } from '#node/api';
 
-type SignedEnds = NonNullable<ShapeOf<typeof directorySchema>['ends']>;
+type SignedListHeads = NonNullable<ShapeOf<typeof directorySchema>['ends']>;
 
 /** What a validator signs: that the lists made of the blocks up to this one have this root. */
 export const directoryRootBytes = (blockHash: Uint8Array, root: Uint8Array): Uint8Array =>
   concatBytes(blockHash, root);
 
 /** Ends of lists, as a quorum of the validators has them: as many as certify a block. */
-export class DirectoryEnds {
+export class ListHeadVerifier {
   readonly #connection: Connection;
   /** Block and root that were found good last. */
   #good: Uint8Array | undefined;
@@ -28,11 +28,11 @@ export class DirectoryEnds {
 
   /** @throws ClientError `proof-invalid`, `stale-head` */
   async verify(
-    signed: SignedEnds,
+    signed: SignedListHeads,
     lists: readonly Uint8Array[],
     askedAtHeight: number,
     options: CallOptions,
-  ): Promise<ListEnd[]> {
+  ): Promise<ListHead[]> {
     const [bytes, certificate] = [signed.header, signed.certificate].map(fromBase64Url) as [
       Uint8Array,
       Uint8Array,
@@ -44,14 +44,14 @@ export class DirectoryEnds {
       const get = provenReader(verifyProof(root, fromBase64Url(signed.proof), [...lists]));
       return lists.map((list) => {
         const end = get(list);
-        return end === undefined ? NO_LINES : decodeEnd(end);
+        return end === undefined ? EMPTY_LIST_HEAD : decodeListHead(end);
       });
     } catch (cause) {
-      throw proofFault('directory', cause);
+      throw toProofError('directory', cause);
     }
   }
 
-  #checkSigners(header: Header, root: Uint8Array, signatures: SignedEnds['signatures']): void {
+  #checkSigners(header: Header, root: Uint8Array, signatures: SignedListHeads['signatures']): void {
     const { backend, state } = this.#connection;
     const said = directoryRootBytes(hashHeader(header), root);
     if (this.#good !== undefined && equalBytes(this.#good, said)) return;

@@ -1,24 +1,24 @@
 import { toHex } from '#crypto';
-import { CertifiedBlocks, decodeCertified } from '../ledger/certified-blocks.ts';
+import { CertifiedBlocks, decodeCertifiedTransaction } from '../ledger/certified-blocks.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { linesOf, NO_LINES, withLine } from '#node/api';
-import type { ListEnd } from '#node/api';
-import type { Asked, Lists, Stretch } from './remote-lists.ts';
+import { deriveDirectoryEntries, EMPTY_LIST_HEAD, advanceListHead } from '#node/api';
+import type { ListHead } from '#node/api';
+import type { ListPageRequest, DirectoryListSource, ListPage } from './remote-lists.ts';
 
-interface Known {
+interface LocalList {
   readonly lines: Uint8Array[];
   /** Before the first line, and after each. */
-  readonly ends: ListEnd[];
+  readonly ends: ListHead[];
 }
 
 /**
  * The same lists made here, of all blocks from the first one on: for a network whose nodes do not keep them, or do not agree
  * on them. Read once; later calls read the blocks that came since.
  */
-export class BlockLists implements Lists {
+export class LocalDirectoryLists implements DirectoryListSource {
   readonly #chain: CertifiedBlocks;
-  readonly #lists = new Map<string, Known>();
+  readonly #lists = new Map<string, LocalList>();
   readonly #remembered = new Map<string, Uint8Array>();
   #upTo = 0;
   #parent: Uint8Array | undefined;
@@ -28,16 +28,20 @@ export class BlockLists implements Lists {
     this.#chain = new CertifiedBlocks(connection);
   }
 
-  async read(asked: readonly Asked[], lines: number, options: CallOptions): Promise<Stretch[]> {
+  async read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]> {
     const turn = this.#tail.then(() => this.#readOn(options));
     this.#tail = turn.catch(() => undefined);
     await turn;
     return asked.map(({ list, before }) => {
-      const known = this.#lists.get(toHex(list)) ?? { lines: [], ends: [NO_LINES] };
+      const known = this.#lists.get(toHex(list)) ?? { lines: [], ends: [EMPTY_LIST_HEAD] };
       const to = before?.count ?? known.lines.length;
       const from = Math.max(0, to - lines);
       const { ends } = known;
-      return { lines: known.lines.slice(from, to), from: ends[from] ?? NO_LINES, to: ends[to] ?? NO_LINES };
+      return {
+        lines: known.lines.slice(from, to),
+        from: ends[from] ?? EMPTY_LIST_HEAD,
+        to: ends[to] ?? EMPTY_LIST_HEAD,
+      };
     });
   }
 
@@ -48,17 +52,17 @@ export class BlockLists implements Lists {
       set: (key: Uint8Array, value: Uint8Array) => void this.#remembered.set(toHex(key), value),
     };
     for await (const { header, hash, transactions } of this.#chain.blocks(range, options)) {
-      const decoded = transactions.map(decodeCertified);
-      for (const { list, line } of linesOf(decoded, header, memory)) this.#add(list, line);
+      const decoded = transactions.map(decodeCertifiedTransaction);
+      for (const { list, line } of deriveDirectoryEntries(decoded, header, memory)) this.#add(list, line);
       this.#upTo = header.height;
       this.#parent = hash;
     }
   }
 
   #add(list: Uint8Array, line: Uint8Array): void {
-    const known = this.#lists.get(toHex(list)) ?? { lines: [], ends: [NO_LINES] };
+    const known = this.#lists.get(toHex(list)) ?? { lines: [], ends: [EMPTY_LIST_HEAD] };
     this.#lists.set(toHex(list), known);
-    known.ends.push(withLine(known.ends.at(-1) ?? NO_LINES, line));
+    known.ends.push(advanceListHead(known.ends.at(-1) ?? EMPTY_LIST_HEAD, line));
     known.lines.push(line);
   }
 }

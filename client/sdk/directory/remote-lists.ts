@@ -3,49 +3,53 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { DIRECTORY_LINES_MAX, DIRECTORY_LISTS_MAX, directorySchema } from '#node/api';
-import { isStretch } from '#node/api';
-import type { ListEnd } from '#node/api';
-import { DirectoryEnds } from './list-head-verifier.ts';
+import { connectsListHeads } from '#node/api';
+import type { ListHead } from '#node/api';
+import { ListHeadVerifier } from './list-head-verifier.ts';
 
 /** Lines of one list that follow each other. */
-export interface Stretch {
+export interface ListPage {
   /** Where they begin: what comes before it is asked for with this. */
-  readonly from: ListEnd;
-  readonly to: ListEnd;
+  readonly from: ListHead;
+  readonly to: ListHead;
   /** In order. */
   readonly lines: readonly Uint8Array[];
 }
 
-export interface Asked {
+export interface ListPageRequest {
   readonly list: Uint8Array;
   /** Lines before this end; the newest ones when it is absent. */
-  readonly before?: ListEnd;
+  readonly before?: ListHead;
 }
 
 /** Where lists come from. */
-export interface Lists {
+export interface DirectoryListSource {
   /** At most `lines` of each list, and at least one where there is any. @throws ClientError */
-  read(asked: readonly Asked[], lines: number, options: CallOptions): Promise<Stretch[]>;
+  read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]>;
 }
 
 /** Lists as a node keeps them; what it gives is proven, line by line and whole. */
-export class NodeLists implements Lists {
+export class RemoteDirectoryLists implements DirectoryListSource {
   readonly #connection: Connection;
-  readonly #ends: DirectoryEnds;
+  readonly #ends: ListHeadVerifier;
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#ends = new DirectoryEnds(connection);
+    this.#ends = new ListHeadVerifier(connection);
   }
 
-  async read(asked: readonly Asked[], lines: number, options: CallOptions): Promise<Stretch[]> {
-    const found: Stretch[] = [];
+  async read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]> {
+    const found: ListPage[] = [];
     for (let i = 0; i < asked.length; i += DIRECTORY_LISTS_MAX)
       found.push(...(await this.#readSome(asked.slice(i, i + DIRECTORY_LISTS_MAX), lines, options)));
     return found;
   }
 
-  async #readSome(asked: readonly Asked[], lines: number, options: CallOptions): Promise<Stretch[]> {
+  async #readSome(
+    asked: readonly ListPageRequest[],
+    lines: number,
+    options: CallOptions,
+  ): Promise<ListPage[]> {
     const { api, state } = this.#connection;
     const json = {
       lists: asked.map(({ list, before }) => ({
@@ -62,24 +66,24 @@ export class NodeLists implements Lists {
       throw new ClientError('answer-malformed', { what: 'directory' });
     const ends = answer.ends && (await this.#ends.verify(answer.ends, fresh, askedAtHeight, options));
     let next = 0;
-    return asked.map(({ before }, i): Stretch => {
+    return asked.map(({ before }, i): ListPage => {
       const to = before ?? ends?.[next++];
       const given = answer.lists[i];
       if (to === undefined || given === undefined)
         throw new ClientError('answer-malformed', { what: 'directory' });
-      return stretchOf(given, to);
+      return verifyListPage(given, to);
     });
   }
 }
 
 /** @throws ClientError `proof-invalid` */
-function stretchOf(
+function verifyListPage(
   given: { readonly before: string; readonly lines: readonly string[] },
-  to: ListEnd,
-): Stretch {
+  to: ListHead,
+): ListPage {
   const lines = given.lines.map(fromBase64Url);
   const from = { count: to.count - lines.length, digest: fromHex(given.before) };
-  if (from.count < 0 || (lines.length === 0 && to.count > 0) || !isStretch(from, lines, to))
+  if (from.count < 0 || (lines.length === 0 && to.count > 0) || !connectsListHeads(from, lines, to))
     throw new ClientError('proof-invalid', { what: 'directory' });
   return { from, to, lines };
 }

@@ -23,7 +23,7 @@ import type { Records } from '../records/records.ts';
 import type { Uploader } from '../records/seal-and-upload.ts';
 
 /** The parts of a client that the emergency compartment is kept with. */
-export interface EmergencyParts {
+export interface EmergencyDependencies {
   readonly connection: Connection;
   readonly keyrings: Keyrings;
   readonly records: Pick<Records, 'search' | 'openAll'>;
@@ -31,7 +31,7 @@ export interface EmergencyParts {
   readonly uploader: Pick<Uploader, 'upload'>;
 }
 
-export interface DepositInit {
+export interface EmergencyDepositInit {
   readonly patient: Uint8Array;
   readonly threshold?: number;
 }
@@ -40,9 +40,9 @@ export interface DepositInit {
  * Shares the newest generation of the patient's emergency compartment among all institutions.
  * @throws ClientError `no-access` for who holds no seed of it
  */
-export async function dealEmergency(
-  { connection, keyrings }: EmergencyParts,
-  init: DepositInit,
+export async function createEmergencyDeposit(
+  { connection, keyrings }: EmergencyDependencies,
+  init: EmergencyDepositInit,
   options: CallOptions,
 ): Promise<EmergencyShareBody> {
   const { category, period } = EMERGENCY_COMPARTMENT;
@@ -52,7 +52,7 @@ export async function dealEmergency(
 }
 
 /** The threshold that the patient chose, among the present members. */
-export async function keptThreshold(
+export async function currentDepositThreshold(
   connection: Connection,
   sharing: EmergencySharing,
   options: CallOptions,
@@ -62,7 +62,7 @@ export async function keptThreshold(
 }
 
 /** Whether this reader may renew the deposit now: no emergency holds it, and the rules let a doctor do it. */
-export async function mayRenew(
+export async function mayRenewDeposit(
   connection: Connection,
   { sharing, hasRenewals }: DepositState,
   options: CallOptions,
@@ -89,8 +89,8 @@ export async function mayRenew(
  *
  * @returns how many records moved
  */
-export async function moveToNewest(
-  { keyrings, records, uploader }: EmergencyParts,
+export async function moveToNewestGeneration(
+  { keyrings, records, uploader }: EmergencyDependencies,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<number> {

@@ -9,18 +9,18 @@ import type {
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readList } from '../ledger/counted-list.ts';
-import type { Newest } from '../ledger/newest-items.ts';
+import { readCountedList } from '../ledger/counted-list.ts';
+import type { NewestItems } from '../ledger/newest-items.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { keptThreshold } from './deposit.ts';
+import { currentDepositThreshold } from './deposit.ts';
 import { emergencyNotices } from './notices.ts';
-import type { EmergencyNotice, NoticesOptions } from './notices.ts';
-import { openEmergency } from './open-records.ts';
+import type { EmergencyNotice, EmergencyNoticeOptions } from './notices.ts';
+import { openEmergencyRecords } from './open-records.ts';
 import type { EmergencyOpening } from './open-records.ts';
-import type { EmergencyUpkeep } from './summary-updater.ts';
+import type { EmergencySummaryUpdater } from './summary-updater.ts';
 import { readSummaryStatus } from './summary-status.ts';
 import type { SummaryStatus } from './summary-status.ts';
-import { openReason, storeReason } from './reason.ts';
+import { openSealedReason, storeSealedReason } from './reason.ts';
 import type { EmergencyReasonText } from './reason.ts';
 import { purposeCommitment } from '../sharing/sealed-note.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -28,11 +28,11 @@ import type { Submitted } from '../ledger/submission.ts';
 /** Emergency access on the ledger: opting in and out, asking, vouching, ending, reviewing (SCHEME 7). */
 export class Emergencies {
   readonly #connection: Connection;
-  readonly #upkeep: EmergencyUpkeep;
+  readonly #upkeep: EmergencySummaryUpdater;
   /** Reasons that were opened, by emergency: each is read once. */
   readonly #reasons = new Map<string, EmergencyReasonText>();
 
-  constructor(connection: Connection, upkeep: EmergencyUpkeep) {
+  constructor(connection: Connection, upkeep: EmergencySummaryUpdater) {
     this.#connection = connection;
     this.#upkeep = upkeep;
   }
@@ -59,7 +59,7 @@ export class Emergencies {
     options: CallOptions = {},
   ): Promise<{ moved: number; deposit: Submitted }> {
     const before = await this.deposit(init.patient, options);
-    const kept = before && { threshold: await keptThreshold(this.#connection, before, options) };
+    const kept = before && { threshold: await currentDepositThreshold(this.#connection, before, options) };
     return await this.#upkeep.deposit({ ...kept, ...init }, true, options);
   }
 
@@ -89,7 +89,7 @@ export class Emergencies {
   ): Promise<EmergencyOpening> {
     const found = await this.find(emergency, options);
     if (!found) throw new ClientError('not-found', { what: 'emergency' });
-    return await openEmergency(this.#connection, found, options.keywords ?? '*', options);
+    return await openEmergencyRecords(this.#connection, found, options.keywords ?? '*', options);
   }
 
   /** What the reader is to know or to do about emergencies, newest first, by her role. */
@@ -98,7 +98,7 @@ export class Emergencies {
   }
 
   /** The newest of `notices`, or of all institutions, and how many older ones there are. */
-  async newest(options: NoticesOptions = {}): Promise<Newest<EmergencyNotice>> {
+  async newest(options: EmergencyNoticeOptions = {}): Promise<NewestItems<EmergencyNotice>> {
     return await emergencyNotices(this.#connection, options);
   }
 
@@ -127,7 +127,7 @@ export class Emergencies {
     if (!recipient) throw new ClientError('not-found', { what: 'person' });
     const salt = backend.random(32);
     const sealed = { text: init.text, salt, patient: recipient, readers: init.readers ?? [] };
-    const text = await storeReason(this.#connection, sealed, options);
+    const text = await storeSealedReason(this.#connection, sealed, options);
     const textCommitment = purposeCommitment(salt, init.text);
     const body = { patient, reason, text, textCommitment, lifetimeMs };
     const submitted = await submission.submit('emergency.request', body, options);
@@ -144,7 +144,7 @@ export class Emergencies {
     if (known !== undefined) return known;
     const found = await this.find(emergency, options);
     if (!found) throw new ClientError('not-found', { what: 'emergency' });
-    const reason = await openReason(this.#connection, found, options);
+    const reason = await openSealedReason(this.#connection, found, options);
     this.#reasons.set(name, reason);
     return reason;
   }
@@ -201,11 +201,11 @@ export class Emergencies {
 
   /** Ids of the emergencies of a patient, oldest first. */
   async of(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
-    return await readList(this.#connection, 'emergencies-of', patient, options);
+    return await readCountedList(this.#connection, 'emergencies-of', patient, options);
   }
 
   /** Ids of the requests of an institution's doctors, for whoever countersigns there. */
   async at(institution: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
-    return await readList(this.#connection, 'emergencies-at', institution, options);
+    return await readCountedList(this.#connection, 'emergencies-at', institution, options);
   }
 }

@@ -3,9 +3,9 @@ import { CONSORTIUM, emergencyPhase, readEmergency, readPerson, stateKeys } from
 import type { Emergency, EmergencyPhase, Person } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEach, readList } from '../ledger/counted-list.ts';
+import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
 import { readNewest } from '../ledger/newest-items.ts';
-import type { Newest, NewestOptions, OwnedList } from '../ledger/newest-items.ts';
+import type { NewestItems, NewestOptions, OwnedList } from '../ledger/newest-items.ts';
 
 /** What the reader is told of an emergency, and what she is to do about it. */
 export interface EmergencyNotice {
@@ -17,7 +17,7 @@ export interface EmergencyNotice {
   readonly duty: 'know' | 'countersign' | 'review';
 }
 
-export interface NoticesOptions extends NewestOptions {
+export interface EmergencyNoticeOptions extends NewestOptions {
   /** Those of all institutions, for an auditor. */
   readonly isEverywhere?: boolean;
 }
@@ -30,15 +30,15 @@ export interface NoticesOptions extends NewestOptions {
  */
 export async function emergencyNotices(
   connection: Connection,
-  options: NoticesOptions,
-): Promise<Newest<EmergencyNotice>> {
+  options: EmergencyNoticeOptions,
+): Promise<NewestItems<EmergencyNotice>> {
   const { keys, state, genesis } = connection;
   const proven = await state.read([stateKeys.person(keys.id)], options);
   const reader = readPerson(proven.get, keys.id);
   if (!reader) throw new ClientError('not-found', { what: 'person', id: toHex(keys.id) });
   const lists = await listsFor(connection, reader, options);
   const { entries: ids, older } = await readNewest(connection, lists, options);
-  const all = await readEach(connection, ids, stateKeys.emergency, readEmergency, options);
+  const all = await readEntriesById(connection, ids, stateKeys.emergency, readEmergency, options);
   const wards = new Set(
     lists.flatMap(({ list, owner }) => (list === 'emergencies-of' ? [toHex(owner)] : [])),
   );
@@ -52,7 +52,7 @@ export async function emergencyNotices(
   );
   const notices = found.map((one) => {
     const emergency = { ...one, phase: emergencyPhase(one, timeMs) };
-    return { emergency, duty: dutyOf(reader, emergency, readPerson(people.get, one.doctor)) };
+    return { emergency, duty: requiredAction(reader, emergency, readPerson(people.get, one.doctor)) };
   });
   return { entries: notices.toSorted((a, b) => b.emergency.height - a.emergency.height), older };
 }
@@ -60,10 +60,10 @@ export async function emergencyNotices(
 async function listsFor(
   connection: Connection,
   { id, home, role }: Person,
-  options: NoticesOptions,
+  options: EmergencyNoticeOptions,
 ): Promise<OwnedList[]> {
   if (options.isEverywhere === true) {
-    const institutions = await readList(connection, 'institutions', CONSORTIUM, options);
+    const institutions = await readCountedList(connection, 'institutions', CONSORTIUM, options);
     return institutions.map((owner) => ({ list: 'emergencies-at', owner }));
   }
   switch (role) {
@@ -77,7 +77,7 @@ async function listsFor(
         { list: 'emergencies-about', owner: CONSORTIUM },
       ];
     case 'doctor': {
-      const patients = await readList(connection, 'patients-of', id, options);
+      const patients = await readCountedList(connection, 'patients-of', id, options);
       const wards = patients.map((owner): OwnedList => ({ list: 'emergencies-of', owner }));
       return [{ list: 'emergencies-at', owner: home }, ...wards];
     }
@@ -86,7 +86,7 @@ async function listsFor(
   }
 }
 
-function dutyOf(
+function requiredAction(
   reader: Person,
   emergency: EmergencyNotice['emergency'],
   doctor: Person | undefined,

@@ -6,14 +6,14 @@ import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { encodeEmergencyReceipt, gatherEmergencyProof } from '../evidence/emergency-receipt.ts';
+import { encodeEmergencyReceipt, fetchEmergencyProof } from '../evidence/emergency-receipt.ts';
 import type { EmergencyProof } from '../evidence/emergency-receipt.ts';
-import { openContent, unlessErased, verifiedHeaders } from '../records/open-record.ts';
+import { openContent, unlessErased, fetchVerifiedHeaders } from '../records/open-record.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
-import type { Holder } from '../threshold/verify-conversion.ts';
-import { gatherReleases } from '../threshold/collect-releases.ts';
-import type { FalseRelease, ReleaseInit, Releases } from '../threshold/collect-releases.ts';
-import { askPresentHolders, readHolders } from '../threshold/collect-shares.ts';
+import type { HolderInstitution } from '../threshold/verify-conversion.ts';
+import { collectVerifiedReleases } from '../threshold/collect-releases.ts';
+import type { FalseRelease, ReleaseInit, CollectedReleases } from '../threshold/collect-releases.ts';
+import { askCurrentHolders, readHolders } from '../threshold/collect-shares.ts';
 import { search } from '../search/search.ts';
 import type { Hit } from '../search/search.ts';
 import { readSummaryStatus } from './summary-status.ts';
@@ -35,20 +35,23 @@ export interface EmergencyOpening {
   readonly refusals: readonly { readonly node: string; readonly code: string }[];
 }
 
-interface Opened {
+interface OpenedBatch {
   readonly records: readonly OpenedRecord[];
   readonly receipt: Uint8Array;
-  readonly releases: Releases;
+  readonly releases: CollectedReleases;
 }
 
 /** See `Emergencies.open`. */
-export async function openEmergency(
+export async function openEmergencyRecords(
   connection: Connection,
   emergency: Emergency,
   keywords: string | readonly string[],
   options: CallOptions,
 ): Promise<EmergencyOpening> {
-  const scene: Scene = { emergency, ground: await groundOf(connection, emergency, options) };
+  const scene: EmergencyContext = {
+    emergency,
+    ground: await loadReleaseBasis(connection, emergency, options),
+  };
   // The status is read before the search, which then finds at least what was confirmed.
   const [index, summary] = await Promise.all([
     release(connection, scene, [], options),
@@ -67,7 +70,7 @@ export async function openEmergency(
   const found = await search(connection, init, options);
   const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
   const hits = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
-  const batches: Opened[] = [{ ...index, records: [] }];
+  const batches: OpenedBatch[] = [{ ...index, records: [] }];
   for (let i = 0; i < hits.length; i += ACCESS_ITEMS_MAX) {
     const batch = hits.slice(i, i + ACCESS_ITEMS_MAX);
     batches.push(await openBatch(connection, scene, { compartment, hits: batch }, options));
@@ -88,47 +91,51 @@ export async function openEmergency(
 }
 
 /** Who holds the deposit, and what proves the emergency to others, out of states between which the holders did not change. */
-async function groundOf(connection: Connection, emergency: Emergency, options: CallOptions): Promise<Ground> {
+async function loadReleaseBasis(
+  connection: Connection,
+  emergency: Emergency,
+  options: CallOptions,
+): Promise<ReleaseBasis> {
   for (;;) {
-    const { ground, sharesHeight } = await readGround(connection, emergency, options);
+    const { ground, sharesHeight } = await readReleaseBasis(connection, emergency, options);
     if (ground.sharing.sharesHeight === sharesHeight) return ground;
   }
 }
 
-async function readGround(
+async function readReleaseBasis(
   connection: Connection,
   emergency: Emergency,
   options: CallOptions,
-): Promise<{ ground: Ground; sharesHeight: number }> {
+): Promise<{ ground: ReleaseBasis; sharesHeight: number }> {
   const proven = await connection.state.read([stateKeys.sharing(emergency.patient)], options);
   const sharing = readSharing(proven.get, emergency.patient);
   if (emergency.countersignedHeight === null || sharing === undefined)
     throw new ClientError('no-access', { what: 'not countersigned' });
   const { holders, joined } = await readHolders(connection, sharing, options);
-  const { proof, sharesHeight } = await gatherEmergencyProof(connection, emergency, joined, options);
+  const { proof, sharesHeight } = await fetchEmergencyProof(connection, emergency, joined, options);
   return { ground: { sharing, holders, proof }, sharesHeight };
 }
 
-interface Scene {
+interface EmergencyContext {
   readonly emergency: Emergency;
   /** Another one when the holders have shared the deposit again. */
-  ground: Ground;
+  ground: ReleaseBasis;
 }
 
-interface Ground {
+interface ReleaseBasis {
   readonly sharing: EmergencySharing;
-  readonly holders: readonly Holder[];
+  readonly holders: readonly HolderInstitution[];
   readonly proof: EmergencyProof;
 }
 
 async function openBatch(
   connection: Connection,
-  scene: Scene,
+  scene: EmergencyContext,
   { compartment, hits }: { readonly compartment: DelegateCompartment; readonly hits: readonly Hit[] },
   options: CallOptions,
-): Promise<Opened> {
+): Promise<OpenedBatch> {
   const { backend } = connection;
-  const anchored = await verifiedHeaders(connection, hits, options);
+  const anchored = await fetchVerifiedHeaders(connection, hits, options);
   if (anchored.length === 0) throw new ClientError('not-found', { what: 'erased record' });
   const wanted = anchored.map(({ header }) => ({ header, slot: slotFor(header, compartment) }));
   if (wanted.some(({ slot }) => slot < 0))
@@ -149,7 +156,7 @@ async function openBatch(
   return { records: records.filter((one) => one !== undefined), receipt, releases };
 }
 
-interface Wanted {
+interface ReleaseSlot {
   readonly header: RecordHeader;
   readonly slot: number;
 }
@@ -157,14 +164,14 @@ interface Wanted {
 /** One round of releases and its receipt; from the holders of now, if the deposit was shared again since it was read. */
 async function release(
   connection: Connection,
-  scene: Scene,
-  wanted: readonly Wanted[],
+  scene: EmergencyContext,
+  wanted: readonly ReleaseSlot[],
   options: CallOptions,
-): Promise<{ releases: Releases; receipt: Uint8Array }> {
+): Promise<{ releases: CollectedReleases; receipt: Uint8Array }> {
   const { emergency } = scene;
-  return await askPresentHolders(
+  return await askCurrentHolders(
     scene.ground,
-    async () => (scene.ground = await groundOf(connection, emergency, options)),
+    async () => (scene.ground = await loadReleaseBasis(connection, emergency, options)),
     async (ground) => await releaseOnce(connection, { emergency, ground }, wanted, options),
   );
 }
@@ -172,10 +179,10 @@ async function release(
 /** The receipt is made before anything is opened. */
 async function releaseOnce(
   connection: Connection,
-  { emergency, ground: { sharing, holders, proof } }: Scene,
-  wanted: readonly Wanted[],
+  { emergency, ground: { sharing, holders, proof } }: EmergencyContext,
+  wanted: readonly ReleaseSlot[],
   options: CallOptions,
-): Promise<{ releases: Releases; receipt: Uint8Array }> {
+): Promise<{ releases: CollectedReleases; receipt: Uint8Array }> {
   const capsules = wanted.map(({ header, slot }) => ({
     E: header.slots[slot]?.E ?? new Uint8Array(),
     recordId: header.recordId,
@@ -193,13 +200,13 @@ async function releaseOnce(
     accessId: emergency.id,
     capsules,
   };
-  const releases = await gatherReleases(connection, init, options);
+  const releases = await collectVerifiedReleases(connection, init, options);
   const answers = releases.honest.map(({ answer }) => answer);
   const receipt = encodeEmergencyReceipt(connection.backend, connection.genesis, proof, answers);
   return { releases, receipt };
 }
 
-const releaseOf = ({ release: one }: Releases['honest'][number]): typeof one => one;
+const releaseOf = ({ release: one }: CollectedReleases['honest'][number]): typeof one => one;
 
 const distinct = (liars: readonly FalseRelease[]): FalseRelease[] => [
   ...new Map(liars.map((liar) => [toHex(liar.node), liar])).values(),

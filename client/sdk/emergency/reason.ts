@@ -28,7 +28,7 @@ import type { Emergency, Person } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { withOneOf } from '../key-rotation/former-keys.ts';
+import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { readRoster } from '../consortium/roster.ts';
 import { purposeCommitment } from '../sharing/sealed-note.ts';
 
@@ -55,7 +55,7 @@ const contextOf = ({ chainId }: Connection, doctor: Uint8Array, to: Uint8Array):
  * read the same text (SCHEME 7).
  * @throws ClientError `input-invalid` when the text is too long
  */
-export async function storeReason(
+export async function storeSealedReason(
   connection: Connection,
   init: {
     readonly text: string;
@@ -128,7 +128,7 @@ async function readersOf(
  * What the doctor of an emergency wrote, if it was sealed to the reader.
  * @throws ClientError `record-invalid` when the block is no reason of that doctor, or not the one that the ledger commits to
  */
-export async function openReason(
+export async function openSealedReason(
   connection: Connection,
   emergency: Emergency,
   options: CallOptions,
@@ -144,7 +144,7 @@ export async function openReason(
     const mine = boxes.find(({ to }) => equalBytes(to, keys.id));
     if (mine === undefined) return { kind: 'sealed' };
     const context = contextOf(connection, doctor, keys.id);
-    const plaintext = withOneOf(signKeys, (senderPublicKey) =>
+    const plaintext = tryEachKey(signKeys, (senderPublicKey) =>
       openBox(backend, { senderPublicKey, senderId: doctor, recipient: keys.seal, context, box: mine.box }),
     );
     const map = expectMap(decode(plaintext, REASON_BYTES_MAX), ['version', 'text', 'salt'], 'reason');

@@ -1,6 +1,6 @@
 /** The emergency summary: an International Patient Summary of the key information, in the category `emergency`. */
 import { normaliseKeyword, toHex } from '#crypto';
-import { encodeSummary, HOLDING_KEYWORDS, isObject, objectsOf, textOf } from '#client/clinical';
+import { encodeSummary, KEY_INFORMATION_KEYWORDS, isObject, objectsOf, textOf } from '#client/clinical';
 import type { JsonObject, Resource, SummaryEntry } from '#client/clinical';
 import { isOwner } from '../people/owner-resource.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -10,20 +10,23 @@ import { EMERGENCY_COMPARTMENT } from './open-records.ts';
 /** A search takes a word with a colon as one. */
 export const SUMMARY_KEYWORD = 'summary:emergency';
 /** Every record of these categories is read for the summary, whichever keywords its writer gave it. */
-export const KEY_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
+export const SUMMARY_SOURCE_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
 
-const KEY_WORDS: ReadonlySet<string> = new Set(HOLDING_KEYWORDS.map(normaliseKeyword));
+const SUMMARY_SOURCE_KEYWORDS: ReadonlySet<string> = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** Whether writing this record can change the summary. A new version may replace anything. */
 export function mayChangeSummary({ category, keywords, amends }: QueuedRecord): boolean {
   if (amends !== undefined || category === EMERGENCY_COMPARTMENT.category) return true;
-  return KEY_CATEGORIES.includes(category) || keywords.some((one) => KEY_WORDS.has(normaliseKeyword(one)));
+  return (
+    SUMMARY_SOURCE_CATEGORIES.includes(category) ||
+    keywords.some((one) => SUMMARY_SOURCE_KEYWORDS.has(normaliseKeyword(one)))
+  );
 }
 
 /** Whether a summary has no way to show a record that belongs in it, because the record is not FHIR. */
-export const isLeftOut = (record: OpenedRecord): boolean =>
-  KEY_CATEGORIES.includes(record.hit.compartment.category) && entryOf(record) === undefined;
+export const isOmittedFromSummary = (record: OpenedRecord): boolean =>
+  SUMMARY_SOURCE_CATEGORIES.includes(record.hit.compartment.category) && entryOf(record) === undefined;
 
 /** The newest of these summaries: two people may each have written a first one. */
 export function newestSummary(summaries: readonly OpenedRecord[]): OpenedRecord | undefined {

@@ -90,7 +90,7 @@ export async function countRecords(
   return counts;
 }
 
-export function statusOf(
+export function computeSummaryStatus(
   { hasRenewals, isOutdated, coverage }: DepositState,
   counts: RecordCounts,
 ): SummaryStatus {
@@ -105,5 +105,7 @@ export async function readSummaryStatus(
   options: CallOptions,
 ): Promise<SummaryStatus> {
   const deposit = await readDepositState(connection, patient, 0, options);
-  return deposit === undefined ? 'off' : statusOf(deposit, await countRecords(connection, deposit, options));
+  return deposit === undefined
+    ? 'off'
+    : computeSummaryStatus(deposit, await countRecords(connection, deposit, options));
 }

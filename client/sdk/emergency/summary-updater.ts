@@ -11,21 +11,26 @@ import type { QueuedRecord, UploadedRecord, UploadInit } from '../records/seal-a
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { dealEmergency, keptThreshold, mayRenew, moveToNewest } from './deposit.ts';
-import type { DepositInit, EmergencyParts } from './deposit.ts';
+import {
+  createEmergencyDeposit,
+  currentDepositThreshold,
+  mayRenewDeposit,
+  moveToNewestGeneration,
+} from './deposit.ts';
+import type { EmergencyDepositInit, EmergencyDependencies } from './deposit.ts';
 import { EMERGENCY_COMPARTMENT } from './open-records.ts';
 import { mayChangeSummary } from './summary-document.ts';
-import { countRecords, readDepositState, statusOf } from './summary-status.ts';
+import { countRecords, readDepositState, computeSummaryStatus } from './summary-status.ts';
 import type { DepositState, RecordCounts } from './summary-status.ts';
 import { SummaryWriter } from './summary-writer.ts';
 
 /** A renewal, a new summary and a last look take a round each; the others are for races with other writers. */
 const ROUNDS_MAX = 6;
 /** What the ledger says when another reader was faster. */
-const OVERTAKEN = ['previous-amended', 'kit-serial-wrong', 'sharing-off'] as const;
+const CONFLICT_CODES = ['previous-amended', 'kit-serial-wrong', 'sharing-off'] as const;
 
-export class EmergencyUpkeep {
-  readonly #parts: EmergencyParts;
+export class EmergencySummaryUpdater {
+  readonly #parts: EmergencyDependencies;
   readonly #writer: SummaryWriter;
   /** The last task for each patient, by hex id. No task may call `loadToSeal`: its follow-up step would wait for that task. */
   readonly #queues = new Map<string, Promise<unknown>>();
@@ -34,14 +39,14 @@ export class EmergencyUpkeep {
   /** Patients for whom `deposit` is preparing a deposit, which an automatic renewal would only duplicate. */
   readonly #depositing = new Set<string>();
 
-  constructor(parts: EmergencyParts) {
+  constructor(parts: EmergencyDependencies) {
     this.#parts = parts;
     this.#writer = new SummaryWriter(parts);
   }
 
   /** Makes a deposit at the user's request, of a new generation if `isNewGeneration`. */
   async deposit(
-    init: DepositInit,
+    init: EmergencyDepositInit,
     isNewGeneration: boolean,
     options: CallOptions,
   ): Promise<{ moved: number; deposit: Submitted }> {
@@ -62,13 +67,13 @@ export class EmergencyUpkeep {
         keyrings.ensureSeeds(patient, [EMERGENCY_COMPARTMENT.category]);
         if (!mine.isPublished) await keyrings.publish(patient, { renewed: false }, options);
         const serial = keyrings.kitSerial(patient);
-        moved += await this.#inTurn(patient, () => moveToNewest(this.#parts, patient, options));
-        const body = await dealEmergency(this.#parts, init, options);
+        moved += await this.#inTurn(patient, () => moveToNewestGeneration(this.#parts, patient, options));
+        const body = await createEmergencyDeposit(this.#parts, init, options);
         const deposit = await connection.submission.submit('emergency.share', body, options);
         // A generation that began just before this block would pass for the one that was deposited.
         const { get } = await connection.state.read([stateKeys.kits(patient)], options);
         if (readKitSerial(get, patient) !== serial) continue;
-        await quietly(this.#update(patient, [], options));
+        await bestEffort(this.#update(patient, [], options));
         return { moved, deposit };
       }
       throw new ClientError('contended', { what: 'deposit' });
@@ -91,7 +96,7 @@ export class EmergencyUpkeep {
     this.#off.delete(name);
     const deposit = await this.#read(patient, options);
     if (deposit === undefined) this.#off.add(name);
-    else if (deposit.isOutdated) await quietly(this.#update(patient, [], options));
+    else if (deposit.isOutdated) await bestEffort(this.#update(patient, [], options));
   }
 
   async afterUpload(
@@ -101,11 +106,11 @@ export class EmergencyUpkeep {
   ): Promise<void> {
     const { patient, records } = init;
     if (options.summary === 'later' || this.#off.has(toHex(patient)) || records.every(isFilePart)) return;
-    await quietly(this.#update(patient, records.some(mayChangeSummary) ? [] : uploaded, options));
+    await bestEffort(this.#update(patient, records.some(mayChangeSummary) ? [] : uploaded, options));
   }
 
   async afterErasure(patient: Uint8Array, options: CallOptions): Promise<void> {
-    if (options.summary !== 'later') await quietly(this.refresh(patient, options));
+    if (options.summary !== 'later') await bestEffort(this.refresh(patient, options));
   }
 
   /** @param unrelated records just written that cannot change the summary */
@@ -123,7 +128,7 @@ export class EmergencyUpkeep {
             : await this.#updateSummary(deposit, unrelated, options);
           if (!isChanged) return;
         } catch (error) {
-          if (!isLedgerRefusal(error, ...OVERTAKEN)) throw error;
+          if (!isLedgerRefusal(error, ...CONFLICT_CODES)) throw error;
         }
       }
     });
@@ -134,12 +139,12 @@ export class EmergencyUpkeep {
     const { connection, keyrings } = this.#parts;
     const { sharing, serial, coverage } = deposit;
     const { patient } = sharing;
-    if (keyrings.kitSerial(patient) !== serial || !(await mayRenew(connection, deposit, options)))
+    if (keyrings.kitSerial(patient) !== serial || !(await mayRenewDeposit(connection, deposit, options)))
       return false;
     // The records go first: a deposit that came before them would open an empty compartment for a while.
-    const moved = await moveToNewest(this.#parts, patient, options);
-    const threshold = await keptThreshold(connection, sharing, options);
-    const body = await dealEmergency(this.#parts, { patient, threshold }, options);
+    const moved = await moveToNewestGeneration(this.#parts, patient, options);
+    const threshold = await currentDepositThreshold(connection, sharing, options);
+    const body = await createEmergencyDeposit(this.#parts, { patient, threshold }, options);
     const renewal = deposit.hasRenewals ? { ...body, renewsFor: serial } : body;
     await connection.submission.submit('emergency.share', renewal, options);
     if (coverage !== undefined) {
@@ -160,7 +165,7 @@ export class EmergencyUpkeep {
     if (!hasRenewals && unrelated.length > 0) return false;
     // Counted before anything is searched, so that the search sees every record that is counted.
     const counts = await countRecords(this.#parts.connection, deposit, options);
-    const status = statusOf(deposit, counts);
+    const status = computeSummaryStatus(deposit, counts);
     if (status === 'current' || (status === 'devices' && !this.#writer.hasClinicalDevice(patient)))
       return false;
     if (coverage !== undefined) {
@@ -170,7 +175,7 @@ export class EmergencyUpkeep {
         return false;
       }
     }
-    const moved = await moveToNewest(this.#parts, patient, options);
+    const moved = await moveToNewestGeneration(this.#parts, patient, options);
     const { written, isComplete } = await this.#writer.write(patient, options);
     if (!hasRenewals || !isComplete) return false;
     await this.#confirm(sharing, counts, moved + written, options);
@@ -209,7 +214,7 @@ export class EmergencyUpkeep {
 const isFilePart = ({ isUnlisted }: QueuedRecord): boolean => isUnlisted === true;
 
 /** A failed update must not fail the write that caused it. The summary's status shows it, and the next write tries again. */
-async function quietly(update: Promise<void>): Promise<void> {
+async function bestEffort(update: Promise<void>): Promise<void> {
   try {
     await update;
   } catch (error) {

@@ -1,13 +1,13 @@
 import { toHex } from '#crypto';
-import { CATEGORIES, HOLDING_CATEGORIES, HOLDING_KEYWORDS } from '#client/clinical';
+import { CATEGORIES, KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from '#client/clinical';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { EmergencyParts } from './deposit.ts';
+import type { EmergencyDependencies } from './deposit.ts';
 import { EMERGENCY_COMPARTMENT } from './open-records.ts';
 import {
-  isLeftOut,
-  KEY_CATEGORIES,
+  isOmittedFromSummary,
+  SUMMARY_SOURCE_CATEGORIES,
   newestSummary,
   nextSummary,
   SUMMARY_KEYWORD,
@@ -16,22 +16,24 @@ import {
 /** A hospital stay leaves thousands of these, and a summary shows none. */
 const SINGLE_DOSES = ['type:medicationadministration', 'type:medicationdispense'];
 
-type Wanted = Pick<SearchInit, 'anyOf'> & { categories: readonly string[]; keywords?: string };
+type SourceQuery = Pick<SearchInit, 'anyOf'> & { categories: readonly string[]; keywords?: string };
 
 /** Reads a patient's key information and writes her emergency summary anew when that has changed. */
 export class SummaryWriter {
-  readonly #parts: EmergencyParts;
+  readonly #parts: EmergencyDependencies;
   /** The records behind the last summary, by id, so that the next change opens only what is new. */
   #opened = new Map<string, OpenedRecord>();
 
-  constructor(parts: EmergencyParts) {
+  constructor(parts: EmergencyDependencies) {
     this.#parts = parts;
   }
 
   /** Whether one of the patient's devices has keys to write allergies, medication or conditions. */
   hasClinicalDevice(patient: Uint8Array): boolean {
     const { devices } = this.#parts.keyrings.remembered(patient);
-    return devices.some(({ categories }) => categories.some((one) => KEY_CATEGORIES.includes(one)));
+    return devices.some(({ categories }) =>
+      categories.some((one) => SUMMARY_SOURCE_CATEGORIES.includes(one)),
+    );
   }
 
   /**
@@ -40,10 +42,10 @@ export class SummaryWriter {
    */
   async write(patient: Uint8Array, options: CallOptions): Promise<{ written: number; isComplete: boolean }> {
     const { connection, uploader } = this.#parts;
-    const find = (wanted: Wanted) => this.#find(patient, wanted, options);
+    const find = (wanted: SourceQuery) => this.#find(patient, wanted, options);
     const summaries = await find({ categories: [EMERGENCY_COMPARTMENT.category], keywords: SUMMARY_KEYWORD });
-    const byKeyword = await find({ categories: HOLDING_CATEGORIES, anyOf: HOLDING_KEYWORDS });
-    const byCategory = await find({ categories: KEY_CATEGORIES });
+    const byKeyword = await find({ categories: KEY_INFORMATION_CATEGORIES, anyOf: KEY_INFORMATION_KEYWORDS });
+    const byCategory = await find({ categories: SUMMARY_SOURCE_CATEGORIES });
     const doses = new Set((await find({ categories: ['medication'], anyOf: SINGLE_DOSES })).hits.map(idOf));
     const hits = [...byKeyword.hits, ...byCategory.hits.filter((hit) => !doses.has(idOf(hit)))];
     const opened = await this.#open([...summaries.hits, ...hits], options);
@@ -54,12 +56,12 @@ export class SummaryWriter {
     const before = newestSummary(opened.filter(isSummary));
     const next = nextSummary({ patient, sources, isComplete, before, timeMs: connection.clock.now() });
     const written = next === undefined ? [] : await uploader.upload({ patient, records: [next] }, options);
-    return { written: written.length, isComplete: isComplete && !sources.some(isLeftOut) };
+    return { written: written.length, isComplete: isComplete && !sources.some(isOmittedFromSummary) };
   }
 
   async #find(
     patient: Uint8Array,
-    wanted: Wanted,
+    wanted: SourceQuery,
     options: CallOptions,
   ): Promise<Pick<SearchResult, 'hits' | 'complete'>> {
     const isByPeople = !this.hasClinicalDevice(patient);

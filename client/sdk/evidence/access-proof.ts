@@ -19,15 +19,15 @@ import {
   stateKeys,
 } from '#consensus/ledger';
 import type { AccessRequestBody, Genesis, Get, Grant, RecordEntry, SetChange } from '#consensus/ledger';
-import { COMMITTED_FIELDS, committedFields, committedOf } from '#node/api';
+import { COMMITTED_FIELDS, committedTransactionFields, committedTransactionFromFields } from '#node/api';
 import type { CommittedTransaction } from '#node/api';
-import { isSignedBy, verifyCommitted } from '../ledger/inclusion-proof.ts';
-import { holdersOf, joinedHolders } from '../threshold/verify-conversion.ts';
+import { isSignedBy, verifyInclusionProof } from '../ledger/inclusion-proof.ts';
+import { shareHoldersOf, joinedHolders } from '../threshold/verify-conversion.ts';
 import type { ConvertedAccess } from '../threshold/verify-conversion.ts';
-import { certifiedState, evidenceFrom, evidenceValue } from '#node/api';
+import { verifyStateEvidence, parseStateEvidence, stateEvidenceToCbor } from '#node/api';
 import type { StateEvidence } from '../ledger/proven-state.ts';
-import { bytesOf, demand } from '#node/api';
-import { changesField, changesFrom, changesNames, historyAlong } from '#node/api';
+import { expectProofBytes, assertProof } from '#node/api';
+import { setChangesField, parseSetChanges, setChangesFieldKeys, buildValidatorHistory } from '#node/api';
 
 /** Everything that shows, without a network, that an access request was committed, by whom, for what. */
 export interface AccessProof extends CommittedTransaction {
@@ -48,7 +48,7 @@ export interface VerifiedAccess {
 }
 
 /** Ids of the records of a request, each once, in the order of the items. */
-export function recordsOf(body: Pick<AccessRequestBody, 'items'>): Uint8Array[] {
+export function requestedRecordIds(body: Pick<AccessRequestBody, 'items'>): Uint8Array[] {
   return [...new Map(body.items.map(({ record }) => [toHex(record), record])).values()];
 }
 
@@ -64,35 +64,37 @@ export function accessStateKeys(
     stateKeys.grant(body.grant),
     stateKeys.person(sender),
     stateKeys.keyHistory(sender),
-    ...recordsOf(body).map((id) => stateKeys.record(id)),
+    ...requestedRecordIds(body).map((id) => stateKeys.record(id)),
     ...joined.map((id) => stateKeys.institution(id)),
   ];
 }
 
 /** For canonical DAG-CBOR. */
-export function accessProofValue(proof: AccessProof): object {
+export function accessProofToCbor(proof: AccessProof): object {
   const { state, recordHeaders, changes } = proof;
   return {
-    ...committedFields(proof),
-    state: evidenceValue(state),
+    ...committedTransactionFields(proof),
+    state: stateEvidenceToCbor(state),
     recordHeaders: [...recordHeaders],
-    ...changesField(changes),
+    ...setChangesField(changes),
   };
 }
 
 /** Shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
-export function accessProofFrom(value: unknown): AccessProof {
+export function parseAccessProof(value: unknown): AccessProof {
   const fields = [...COMMITTED_FIELDS, 'state', 'recordHeaders'];
   const map: Readonly<Record<string, unknown>> = expectMap(
     value,
-    [...fields, ...changesNames(value)],
+    [...fields, ...setChangesFieldKeys(value)],
     'access',
   );
   return {
-    ...committedOf(map),
-    state: evidenceFrom(map['state']),
-    recordHeaders: expectList(map['recordHeaders'], 1, ACCESS_ITEMS_MAX, 'recordHeaders').map(bytesOf),
-    changes: changesFrom(value),
+    ...committedTransactionFromFields(map),
+    state: parseStateEvidence(map['state']),
+    recordHeaders: expectList(map['recordHeaders'], 1, ACCESS_ITEMS_MAX, 'recordHeaders').map(
+      expectProofBytes,
+    ),
+    changes: parseSetChanges(value),
   };
 }
 
@@ -101,13 +103,13 @@ export function accessProofFrom(value: unknown): AccessProof {
  * records are the patient's and these are their headers. @throws ClientError `proof-invalid`, LedgerError, CryptoError
  */
 export function verifyAccessProof(backend: Backend, genesis: Genesis, proof: AccessProof): VerifiedAccess {
-  const history = historyAlong(backend, genesis, proof.changes);
-  const { block, decoded } = verifyCommitted(history, proof);
+  const history = buildValidatorHistory(backend, genesis, proof.changes);
+  const { block, decoded } = verifyInclusionProof(history, proof);
   const { transaction, hash } = decoded;
-  demand(transaction.kind === 'access.request', 'not an access request');
+  assertProof(transaction.kind === 'access.request', 'not an access request');
   const { body, sender } = transaction;
-  const state = certifiedState(history, proof.state);
-  demand(state.height >= block.height, 'a state before the access');
+  const state = verifyStateEvidence(history, proof.state);
+  assertProof(state.height >= block.height, 'a state before the access');
   const entries = (joined: readonly Uint8Array[]): Get =>
     state.entries(accessStateKeys(hash, sender, body, joined));
   const get = entries([]);
@@ -116,19 +118,19 @@ export function verifyAccessProof(backend: Backend, genesis: Genesis, proof: Acc
     readGrant(get, body.grant),
     readPerson(get, sender),
   ];
-  demand(access !== undefined && grant !== undefined && person !== undefined, 'absent from the state');
-  demand(access.height === block.height && access.timeMs === block.time, 'the block of the access');
-  demand(equalBytes(access.delegate, sender) && equalBytes(grant.delegate, sender), 'the delegate');
-  demand(equalBytes(access.patient, grant.patient) && equalBytes(access.grant, grant.id), 'the grant');
+  assertProof(access !== undefined && grant !== undefined && person !== undefined, 'absent from the state');
+  assertProof(access.height === block.height && access.timeMs === block.time, 'the block of the access');
+  assertProof(equalBytes(access.delegate, sender) && equalBytes(grant.delegate, sender), 'the delegate');
+  assertProof(equalBytes(access.patient, grant.patient) && equalBytes(access.grant, grant.id), 'the grant');
   // He may have other keys by the time of the state: what counts is the key of the block.
   const isSigned = readSignKeysAt(get, sender, block.height).some((key) => isSignedBy(backend, decoded, key));
-  demand(isSigned, 'the delegate’s signature');
-  demand(grant.revokedHeight === null || grant.revokedHeight > block.height, 'a grant that was revoked');
-  demand(grant.expiresAtMs > block.time, 'a grant that was over');
-  demand(grant.sharesHeight <= block.height, 'shares that others held');
+  assertProof(isSigned, 'the delegate’s signature');
+  assertProof(grant.revokedHeight === null || grant.revokedHeight > block.height, 'a grant that was revoked');
+  assertProof(grant.expiresAtMs > block.time, 'a grant that was over');
+  assertProof(grant.sharesHeight <= block.height, 'shares that others held');
   const capsules = capsulesOf(proof, body, grant, (id) => readRecord(get, id));
   const items = body.items.map((item, i) => ({ ...item, E: capsules[i] ?? new Uint8Array() }));
-  const holders = holdersOf(genesis, grant, entries(joinedHolders(genesis, grant)));
+  const holders = shareHoldersOf(genesis, grant, entries(joinedHolders(genesis, grant)));
   const converted = { chainId: transaction.chainId, grant, id: hash, height: block.height, items, holders };
   return { access: converted, block, provenAtHeight: state.height };
 }
@@ -139,20 +141,20 @@ function capsulesOf(
   grant: Grant,
   recordOf: (id: Uint8Array) => RecordEntry | undefined,
 ): Uint8Array[] {
-  const ids = recordsOf(body);
-  demand(ids.length === proof.recordHeaders.length, 'number of headers');
+  const ids = requestedRecordIds(body);
+  assertProof(ids.length === proof.recordHeaders.length, 'number of headers');
   const headers = new Map(
     ids.map((id, i) => {
       const [entry, bytes] = [recordOf(id), proof.recordHeaders[i] ?? new Uint8Array()];
-      demand(entry !== undefined && bytes.length <= RECORD_HEADER_BYTES_MAX, 'a record');
-      demand(matchesLink(entry.header, bytes), 'another header');
-      demand(equalBytes(entry.patient, grant.patient), 'another patient');
+      assertProof(entry !== undefined && bytes.length <= RECORD_HEADER_BYTES_MAX, 'a record');
+      assertProof(matchesLink(entry.header, bytes), 'another header');
+      assertProof(equalBytes(entry.patient, grant.patient), 'another patient');
       return [toHex(id), decodeRecordHeader(bytes)];
     }),
   );
   return body.items.map(({ record, slot }) => {
     const E = headers.get(toHex(record))?.slots[slot]?.E;
-    demand(E !== undefined, 'no such slot');
+    assertProof(E !== undefined, 'no such slot');
     return E;
   });
 }

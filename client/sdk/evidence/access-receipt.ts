@@ -2,11 +2,25 @@ import { decode, encode, expectList, expectMap, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import { INSTITUTIONS_MAX } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
-import { institutionName, judge, signedAnswer } from '../threshold/verify-conversion.ts';
-import { accessProofFrom, accessProofValue, recordsOf, verifyAccessProof } from './access-proof.ts';
+import {
+  resolveInstitutionName,
+  judgeProxyAnswer,
+  authenticateProxyAnswer,
+} from '../threshold/verify-conversion.ts';
+import {
+  parseAccessProof,
+  accessProofToCbor,
+  requestedRecordIds,
+  verifyAccessProof,
+} from './access-proof.ts';
 import type { AccessProof } from './access-proof.ts';
-import { bytesOf, demand } from '#node/api';
-import { demandAnswers, frameProof, PROOF_FILE_BYTES_MAX, verifyFramed } from '#node/api';
+import { expectProofBytes, assertProof } from '#node/api';
+import {
+  assertThresholdAnswers,
+  encodeProofEnvelope,
+  PROOF_FILE_BYTES_MAX,
+  verifyProofEnvelope,
+} from '#node/api';
 import type { ProofFacts } from '#node/api';
 
 /** What a receipt proves to anybody who has the genesis: a delegate's access, and who made it possible. */
@@ -33,19 +47,19 @@ export interface VerifiedReceipt {
  * answers of at least as many proxies as the grant demands, in the order of their share indices.
  * @throws ClientError `proof-invalid` when what is given does not make a good receipt.
  */
-export function encodeReceipt(
+export function encodeAccessReceipt(
   backend: Backend,
   genesis: Genesis,
   access: AccessProof,
   answers: readonly Uint8Array[],
 ): Uint8Array {
-  const proof = encode({ access: accessProofValue(access), answers: [...answers] });
-  return frameProof('phr-mesh-receipt', checkReceipt(backend, genesis, proof).facts, proof);
+  const proof = encode({ access: accessProofToCbor(access), answers: [...answers] });
+  return encodeProofEnvelope('phr-mesh-receipt', checkReceipt(backend, genesis, proof).facts, proof);
 }
 
 /** Verifies a receipt offline. @throws ClientError `input-invalid`, `proof-invalid`. */
 export function verifyReceipt(backend: Backend, genesis: Uint8Array, file: Uint8Array): VerifiedReceipt {
-  return verifyFramed('phr-mesh-receipt', { genesis, file }, (known, proof) =>
+  return verifyProofEnvelope('phr-mesh-receipt', { genesis, file }, (known, proof) =>
     checkReceipt(backend, known, proof),
   );
 }
@@ -56,14 +70,14 @@ function checkReceipt(
   proof: Uint8Array,
 ): { value: VerifiedReceipt; facts: ProofFacts; proof: Uint8Array } {
   const map = expectMap(decode(proof, PROOF_FILE_BYTES_MAX), ['access', 'answers'], 'receipt');
-  const { access, block, provenAtHeight } = verifyAccessProof(backend, genesis, accessProofFrom(map.access));
+  const { access, block, provenAtHeight } = verifyAccessProof(backend, genesis, parseAccessProof(map.access));
   const answers = expectList(map.answers, 1, INSTITUTIONS_MAX, 'answers').map((value) => {
-    const answer = signedAnswer(backend, access, bytesOf(value));
-    demand(answer !== undefined, 'an answer that its proxy did not sign');
-    demand(judge(backend, access, answer).kind === 'honest', 'a conversion that is none');
+    const answer = authenticateProxyAnswer(backend, access, expectProofBytes(value));
+    assertProof(answer !== undefined, 'an answer that its proxy did not sign');
+    assertProof(judgeProxyAnswer(backend, access, answer).kind === 'honest', 'a conversion that is none');
     return answer;
   });
-  demandAnswers(answers, access.grant);
+  assertThresholdAnswers(answers, access.grant);
   const value: VerifiedReceipt = {
     access: access.id,
     height: block.height,
@@ -71,9 +85,9 @@ function checkReceipt(
     grant: access.grant.id,
     patient: access.grant.patient,
     delegate: access.grant.delegate,
-    records: recordsOf(access),
+    records: requestedRecordIds(access),
     proxies: answers.map(({ node }) => node),
-    proxyNames: answers.map(({ node }) => institutionName(genesis, node, access.holders)),
+    proxyNames: answers.map(({ node }) => resolveInstitutionName(genesis, node, access.holders)),
     provenAtHeight,
   };
   return { value, facts: receiptFacts(genesis, value), proof };

@@ -20,19 +20,24 @@ import type {
   SetChange,
   ValidatorHistory,
 } from '#consensus/ledger';
-import { committedFields, committedFrom } from '#node/api';
+import { committedTransactionFields, parseCommittedTransaction } from '#node/api';
 import type { CommittedTransaction } from '#node/api';
-import { gatherCommitted, isSignedBy, verifyCommitted } from '../ledger/inclusion-proof.ts';
+import { fetchInclusionProof, isSignedBy, verifyInclusionProof } from '../ledger/inclusion-proof.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { holdersOf, institutionName, joinedHolders } from '../threshold/verify-conversion.ts';
-import type { Holder } from '../threshold/verify-conversion.ts';
-import { certifiedState, evidenceFrom, evidenceValue } from '#node/api';
+import { shareHoldersOf, resolveInstitutionName, joinedHolders } from '../threshold/verify-conversion.ts';
+import type { HolderInstitution } from '../threshold/verify-conversion.ts';
+import { verifyStateEvidence, parseStateEvidence, stateEvidenceToCbor } from '#node/api';
 import type { StateEvidence } from '../ledger/proven-state.ts';
-import { demand } from '#node/api';
-import { demandAnswers, frameProof, PROOF_FILE_BYTES_MAX, verifyFramed } from '#node/api';
+import { assertProof } from '#node/api';
+import {
+  assertThresholdAnswers,
+  encodeProofEnvelope,
+  PROOF_FILE_BYTES_MAX,
+  verifyProofEnvelope,
+} from '#node/api';
 import type { ProofFacts } from '#node/api';
-import { changesField, changesFrom, changesNames, historyAlong } from '#node/api';
+import { setChangesField, parseSetChanges, setChangesFieldKeys, buildValidatorHistory } from '#node/api';
 import { decodeReleasePayload, verifyReleaseAnswer } from '#node/api';
 import type { UnverifiedRelease } from '#node/api';
 
@@ -84,15 +89,15 @@ function stateKeysOf(
  * deposit's in that state: another than `joined` are of, and it proves nothing about them.
  * @throws ClientError `proof-invalid`
  */
-export async function gatherEmergencyProof(
+export async function fetchEmergencyProof(
   connection: Connection,
   emergency: Emergency,
   joined: readonly Uint8Array[],
   options: CallOptions,
 ): Promise<{ proof: EmergencyProof; sharesHeight: number }> {
   const { id, height, countersignedHeight } = emergency;
-  const request = await gatherCommitted(connection, height, ({ hash }) => equalBytes(hash, id), options);
-  const countersignature = await gatherCommitted(
+  const request = await fetchInclusionProof(connection, height, ({ hash }) => equalBytes(hash, id), options);
+  const countersignature = await fetchInclusionProof(
     connection,
     countersignedHeight ?? 0,
     ({ transaction: { kind, body } }) =>
@@ -116,13 +121,17 @@ export function encodeEmergencyReceipt(
   answers: readonly UnverifiedRelease[],
 ): Uint8Array {
   const bytes = encode({
-    request: committedFields(proof.request),
-    countersignature: committedFields(proof.countersignature),
-    state: evidenceValue(proof.state),
+    request: committedTransactionFields(proof.request),
+    countersignature: committedTransactionFields(proof.countersignature),
+    state: stateEvidenceToCbor(proof.state),
     answers: answers.map(({ payload, signature }) => [payload, signature]),
-    ...changesField(proof.changes),
+    ...setChangesField(proof.changes),
   });
-  return frameProof('phr-mesh-emergency-receipt', check(backend, genesis, bytes).facts, bytes);
+  return encodeProofEnvelope(
+    'phr-mesh-emergency-receipt',
+    checkEmergencyReceipt(backend, genesis, bytes).facts,
+    bytes,
+  );
 }
 
 /** Verifies the receipt of an emergency offline. @throws ClientError `input-invalid`, `proof-invalid`. */
@@ -131,26 +140,26 @@ export function verifyEmergencyReceipt(
   genesis: Uint8Array,
   file: Uint8Array,
 ): VerifiedEmergency {
-  return verifyFramed('phr-mesh-emergency-receipt', { genesis, file }, (known, proof) =>
-    check(backend, known, proof),
+  return verifyProofEnvelope('phr-mesh-emergency-receipt', { genesis, file }, (known, proof) =>
+    checkEmergencyReceipt(backend, known, proof),
   );
 }
 
-function check(
+function checkEmergencyReceipt(
   backend: Backend,
   genesis: Genesis,
   proof: Uint8Array,
 ): { value: VerifiedEmergency; facts: ProofFacts; proof: Uint8Array } {
   const content = decode(proof, PROOF_FILE_BYTES_MAX);
-  const fields = ['request', 'countersignature', 'state', 'answers', ...changesNames(content)];
+  const fields = ['request', 'countersignature', 'state', 'answers', ...setChangesFieldKeys(content)];
   const map: Readonly<Record<string, unknown>> = expectMap(content, fields, 'receipt');
-  const history = historyAlong(backend, genesis, changesFrom(content));
+  const history = buildValidatorHistory(backend, genesis, parseSetChanges(content));
   const { emergency, sharing, block, holders } = checkLedger(backend, history, map);
   const answers = checkAnswers(backend, { emergency, sharing, holders }, map['answers']);
   const [first] = answers;
-  demand(first !== undefined, 'an answer');
+  assertProof(first !== undefined, 'an answer');
   const { id, patient, doctor, reason, countersignedBy, expiresAtMs } = emergency;
-  demand(countersignedBy !== null && expiresAtMs !== null, 'a countersignature');
+  assertProof(countersignedBy !== null && expiresAtMs !== null, 'a countersignature');
   const value: VerifiedEmergency = {
     emergency: id,
     patient,
@@ -162,7 +171,7 @@ function check(
     expiresAtMs,
     records: [...new Map(first.items.map(({ record }) => [toHex(record), record])).values()],
     nodes: answers.map(({ node }) => node),
-    nodeNames: answers.map(({ node }) => institutionName(genesis, node, holders)),
+    nodeNames: answers.map(({ node }) => resolveInstitutionName(genesis, node, holders)),
   };
   return { value, facts: { network: genesis.name, ...emergencyFacts(value) }, proof };
 }
@@ -171,7 +180,7 @@ function check(
  * The keys that people had before they changed them. Files of release 0.1.0 do not prove them: there the keys of the state
  * must have signed. @throws LedgerError
  */
-function ifProven(formerKeys: () => Get): Get | undefined {
+function formerKeysIfProven(formerKeys: () => Get): Get | undefined {
   try {
     return formerKeys();
   } catch (error) {
@@ -182,17 +191,17 @@ function ifProven(formerKeys: () => Get): Get | undefined {
 
 /** The doctor asked, somebody else of the institution vouched, both are committed, and the state agrees. */
 function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<Record<string, unknown>>) {
-  const asked = verifyCommitted(history, committedFrom(map['request']));
-  const vouched = verifyCommitted(history, committedFrom(map['countersignature']));
+  const asked = verifyInclusionProof(history, parseCommittedTransaction(map['request']));
+  const vouched = verifyInclusionProof(history, parseCommittedTransaction(map['countersignature']));
   const { transaction: request, hash: id } = asked.decoded;
   const { transaction: word } = vouched.decoded;
-  demand(request.kind === 'emergency.request', 'not a request');
-  demand(
+  assertProof(request.kind === 'emergency.request', 'not a request');
+  assertProof(
     word.kind === 'emergency.countersign' && equalBytes(word.body.emergency, id),
     'not its countersignature',
   );
-  const state = certifiedState(history, evidenceFrom(map['state']));
-  demand(state.height >= vouched.block.height, 'a state before the countersignature');
+  const state = verifyStateEvidence(history, parseStateEvidence(map['state']));
+  assertProof(state.height >= vouched.block.height, 'a state before the countersignature');
   const { patient } = request.body;
   const keys = [
     stateKeys.emergency(id),
@@ -204,18 +213,18 @@ function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<
   const get = entries([]);
   const [emergency, sharing] = [readEmergency(get, id), readSharing(get, patient)];
   const [doctor, second] = [readPerson(get, request.sender), readPerson(get, word.sender)];
-  demand(emergency !== undefined && sharing !== undefined, 'absent from the state');
-  demand(doctor !== undefined && second !== undefined, 'absent from the state');
-  const then = ifProven(() => entries([doctor, second].map(({ id }) => stateKeys.keyHistory(id))));
+  assertProof(emergency !== undefined && sharing !== undefined, 'absent from the state');
+  assertProof(doctor !== undefined && second !== undefined, 'absent from the state');
+  const then = formerKeysIfProven(() => entries([doctor, second].map(({ id }) => stateKeys.keyHistory(id))));
   const isSigned = ({ block, decoded }: typeof asked, { id, keys }: Person): boolean =>
     (then === undefined ? [keys.sign] : readSignKeysAt(then, id, block.height)).some((key) =>
       isSignedBy(backend, decoded, key),
     );
-  demand(isSigned(asked, doctor), 'the doctor’s signature');
-  demand(isSigned(vouched, second), 'the countersigner’s signature');
+  assertProof(isSigned(asked, doctor), 'the doctor’s signature');
+  assertProof(isSigned(vouched, second), 'the countersigner’s signature');
   const { countersignedBy, countersignedHeight, height } = emergency;
-  demand(equalBytes(emergency.doctor, doctor.id) && height === asked.block.height, 'the request');
-  demand(
+  assertProof(equalBytes(emergency.doctor, doctor.id) && height === asked.block.height, 'the request');
+  assertProof(
     countersignedBy !== null &&
       equalBytes(countersignedBy, second.id) &&
       countersignedHeight === vouched.block.height &&
@@ -223,9 +232,9 @@ function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<
       equalBytes(second.home, doctor.home),
     'the countersignature',
   );
-  demand(equalBytes(sharing.id, emergency.sharing), 'the deposit');
+  assertProof(equalBytes(sharing.id, emergency.sharing), 'the deposit');
   const joined = joinedHolders(history.genesis, sharing);
-  const holders = holdersOf(history.genesis, sharing, entries(joined.map(stateKeys.institution)));
+  const holders = shareHoldersOf(history.genesis, sharing, entries(joined.map(stateKeys.institution)));
   return { emergency, sharing, block: vouched.block, holders };
 }
 
@@ -235,27 +244,30 @@ function checkAnswers(
     emergency,
     sharing,
     holders,
-  }: { emergency: Emergency; sharing: EmergencySharing; holders: readonly Holder[] },
+  }: { emergency: Emergency; sharing: EmergencySharing; holders: readonly HolderInstitution[] },
   value: unknown,
 ): UnverifiedRelease[] {
   const answers = expectList(value, 1, INSTITUTIONS_MAX, 'answers').map((one) => {
     const [payload, signature] = expectList(one, 2, 2, 'answer');
     const answer = decodeReleasePayload(payload, signature);
     const node = holders.find(({ id }) => equalBytes(id, answer.node));
-    demand(node !== undefined && node.index === answer.index, 'a node');
-    demand(verifyReleaseAnswer(backend, answer, node.validatorKey), 'an answer that its node did not sign');
-    demand(answer.ground === 'emergency' && equalBytes(answer.id, emergency.id), 'another emergency');
-    demand(answer.height === emergency.countersignedHeight, 'the height');
-    demand(answer.sharesHeight === sharing.sharesHeight, 'another share');
-    demand(answer.view.height >= answer.height, 'a release before the countersignature');
+    assertProof(node !== undefined && node.index === answer.index, 'a node');
+    assertProof(
+      verifyReleaseAnswer(backend, answer, node.validatorKey),
+      'an answer that its node did not sign',
+    );
+    assertProof(answer.ground === 'emergency' && equalBytes(answer.id, emergency.id), 'another emergency');
+    assertProof(answer.height === emergency.countersignedHeight, 'the height');
+    assertProof(answer.sharesHeight === sharing.sharesHeight, 'another share');
+    assertProof(answer.view.height >= answer.height, 'a release before the countersignature');
     return answer;
   });
   const itemsOf = ({ items }: UnverifiedRelease): string =>
     items.map(({ record, slot }) => `${toHex(record)}/${slot}`).join();
   const [first] = answers;
   const areSame = answers.every((answer) => first !== undefined && itemsOf(answer) === itemsOf(first));
-  demand(areSame, 'releases of different records');
-  demandAnswers(answers, sharing);
+  assertProof(areSame, 'releases of different records');
+  assertThresholdAnswers(answers, sharing);
   return answers;
 }
 

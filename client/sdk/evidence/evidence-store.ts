@@ -7,7 +7,7 @@ const FILES_MAX = 64;
  * Evidence files that came up in a client's calls, for whoever can act on them: lying proxies, two certificates for one
  * height. In memory, oldest first; also what a call found that failed in the end.
  */
-export class EvidenceShelf {
+export class ClientEvidenceStore {
   readonly #files: Uint8Array[] = [];
   readonly #reported = new Set<string>();
 

@@ -3,15 +3,19 @@ import type { Backend } from '#crypto';
 import { decodeCertificate, decodeHeader, hashHeader, signersOf } from '#consensus';
 import { ACCESS_ITEMS_MAX, readInstitution, stateKeys, verifyHead } from '#consensus/ledger';
 import type { Genesis, SetChange, ValidatorHistory } from '#consensus/ledger';
-import { certifiedState, evidenceFrom, evidenceValue } from '#node/api';
+import { verifyStateEvidence, parseStateEvidence, stateEvidenceToCbor } from '#node/api';
 import type { StateEvidence } from '../ledger/proven-state.ts';
-import { institutionName, judge, signedAnswer } from '../threshold/verify-conversion.ts';
-import { accessProofFrom, accessProofValue, verifyAccessProof } from './access-proof.ts';
+import {
+  resolveInstitutionName,
+  judgeProxyAnswer,
+  authenticateProxyAnswer,
+} from '../threshold/verify-conversion.ts';
+import { parseAccessProof, accessProofToCbor, verifyAccessProof } from './access-proof.ts';
 import type { AccessProof } from './access-proof.ts';
-import { bytesOf, demand } from '#node/api';
-import { frameProof, PROOF_FILE_BYTES_MAX, verifyFramed } from '#node/api';
+import { expectProofBytes, assertProof } from '#node/api';
+import { encodeProofEnvelope, PROOF_FILE_BYTES_MAX, verifyProofEnvelope } from '#node/api';
 import type { ProofFacts } from '#node/api';
-import { changesField, changesFrom, changesNames, historyAlong } from '#node/api';
+import { setChangesField, parseSetChanges, setChangesFieldKeys, buildValidatorHistory } from '#node/api';
 
 /** A node signed, for a committed access request, a conversion that its own proof does not support. */
 export interface FalseConversion {
@@ -39,7 +43,7 @@ export interface TwoCertificates {
   readonly signedBothNames: readonly string[];
 }
 
-interface Checked<T> {
+interface CheckedProof<T> {
   readonly value: T;
   readonly facts: ProofFacts;
   readonly proof: Uint8Array;
@@ -53,12 +57,12 @@ export function encodeFalseConversion(
   answer: Uint8Array,
 ): Uint8Array {
   const { access: converted } = verifyAccessProof(backend, genesis, access);
-  const signed = signedAnswer(backend, converted, answer);
-  const verdict = signed === undefined ? undefined : judge(backend, converted, signed);
-  demand(verdict?.kind === 'false', 'no lie');
-  const proof = encode({ access: accessProofValue(access), answer, item: verdict.item });
+  const signed = authenticateProxyAnswer(backend, converted, answer);
+  const verdict = signed === undefined ? undefined : judgeProxyAnswer(backend, converted, signed);
+  assertProof(verdict?.kind === 'false', 'no lie');
+  const proof = encode({ access: accessProofToCbor(access), answer, item: verdict.item });
   const { facts } = checkFalseConversion(backend, genesis, proof);
-  return frameProof('phr-mesh-false-conversion', facts, proof);
+  return encodeProofEnvelope('phr-mesh-false-conversion', facts, proof);
 }
 
 /** Verifies such a file offline. @throws ClientError `input-invalid`, `proof-invalid`. */
@@ -67,7 +71,7 @@ export function verifyFalseConversion(
   genesis: Uint8Array,
   file: Uint8Array,
 ): FalseConversion {
-  return verifyFramed('phr-mesh-false-conversion', { genesis, file }, (known, proof) =>
+  return verifyProofEnvelope('phr-mesh-false-conversion', { genesis, file }, (known, proof) =>
     checkFalseConversion(backend, known, proof),
   );
 }
@@ -76,15 +80,15 @@ function checkFalseConversion(
   backend: Backend,
   genesis: Genesis,
   proof: Uint8Array,
-): Checked<FalseConversion> {
+): CheckedProof<FalseConversion> {
   const map = expectMap(decode(proof, PROOF_FILE_BYTES_MAX), ['access', 'answer', 'item'], 'evidence');
-  const { access, block } = verifyAccessProof(backend, genesis, accessProofFrom(map.access));
-  const answer = signedAnswer(backend, access, bytesOf(map.answer));
-  demand(answer !== undefined, 'an answer that its proxy did not sign');
-  const verdict = judge(backend, access, answer);
+  const { access, block } = verifyAccessProof(backend, genesis, parseAccessProof(map.access));
+  const answer = authenticateProxyAnswer(backend, access, expectProofBytes(map.answer));
+  assertProof(answer !== undefined, 'an answer that its proxy did not sign');
+  const verdict = judgeProxyAnswer(backend, access, answer);
   const item = expectInteger(map.item, 0, ACCESS_ITEMS_MAX - 1, 'item');
-  demand(verdict.kind === 'false' && verdict.item === item, 'no lie');
-  const nodeName = institutionName(genesis, answer.node, access.holders);
+  assertProof(verdict.kind === 'false' && verdict.item === item, 'no lie');
+  const nodeName = resolveInstitutionName(genesis, answer.node, access.holders);
   const value = { node: answer.node, nodeName, access: access.id, item, height: block.height };
   const facts = {
     network: genesis.name,
@@ -98,13 +102,13 @@ function checkFalseConversion(
 }
 
 /** The head of a block: header and certificate, as a node gives them. */
-export interface HeadBytes {
+export interface EncodedHead {
   readonly header: Uint8Array;
   readonly certificate: Uint8Array;
 }
 
 /** Two certified heads of one height. */
-export type ForkHeads = readonly [HeadBytes, HeadBytes];
+export type ForkHeads = readonly [EncodedHead, EncodedHead];
 
 /** What a file about two heads says besides them. */
 export interface ForkContext {
@@ -122,14 +126,14 @@ export function unnamedSigners(
   changes: readonly SetChange[],
 ): Uint8Array[] {
   const { value } = checkTwoCertificates(backend, genesis, forkProof(heads, { changes }));
-  return joinedOf(genesis, value.signedBoth);
+  return nonGenesisIds(genesis, value.signedBoth);
 }
 
 function forkProof(heads: ForkHeads, { changes = [], names }: ForkContext): Uint8Array {
   return encode({
     heads: heads.map(({ header, certificate }) => ({ header, certificate })),
-    ...changesField(changes),
-    ...(names && { names: evidenceValue(names) }),
+    ...setChangesField(changes),
+    ...(names && { names: stateEvidenceToCbor(names) }),
   });
 }
 
@@ -142,7 +146,7 @@ export function encodeTwoCertificates(
 ): Uint8Array {
   const proof = forkProof(heads, context);
   const { facts } = checkTwoCertificates(backend, genesis, proof);
-  return frameProof('phr-mesh-two-certificates', facts, proof);
+  return encodeProofEnvelope('phr-mesh-two-certificates', facts, proof);
 }
 
 /** Verifies such a file offline. @throws ClientError `input-invalid`, `proof-invalid`. */
@@ -151,7 +155,7 @@ export function verifyTwoCertificates(
   genesis: Uint8Array,
   file: Uint8Array,
 ): TwoCertificates {
-  return verifyFramed('phr-mesh-two-certificates', { genesis, file }, (known, proof) =>
+  return verifyProofEnvelope('phr-mesh-two-certificates', { genesis, file }, (known, proof) =>
     checkTwoCertificates(backend, known, proof),
   );
 }
@@ -160,17 +164,17 @@ function checkTwoCertificates(
   backend: Backend,
   genesis: Genesis,
   proof: Uint8Array,
-): Checked<TwoCertificates> {
+): CheckedProof<TwoCertificates> {
   const decoded = decode(proof, PROOF_FILE_BYTES_MAX);
   const map: Readonly<Record<string, unknown>> = expectMap(
     decoded,
-    ['heads', ...changesNames(decoded), ...namesName(decoded)],
+    ['heads', ...setChangesFieldKeys(decoded), ...namesFieldKeys(decoded)],
     'evidence',
   );
-  const changes = changesFrom(decoded);
+  const changes = parseSetChanges(decoded);
   const heads = expectList(map['heads'], 2, 2, 'heads').map((value) => {
     const head = expectMap(value, ['header', 'certificate'], 'head');
-    const [bytes, certificate] = [bytesOf(head.header), bytesOf(head.certificate)];
+    const [bytes, certificate] = [expectProofBytes(head.header), expectProofBytes(head.certificate)];
     // A block of a set's last height may promise another set than the one that came: later changes say nothing of it.
     const { height } = decodeHeader(bytes);
     const before = changes.filter((change) => decodeHeader(change.header).height < height);
@@ -178,17 +182,17 @@ function checkTwoCertificates(
     return { header, hash: hashHeader(header), certificate: decodeCertificate(certificate) };
   });
   const [first, second] = heads;
-  demand(first !== undefined && second !== undefined, 'two heads');
-  demand(first.header.height === second.header.height, 'two heights');
-  demand(!equalBytes(first.hash, second.hash), 'one block twice');
-  const history = historyAlong(backend, genesis, changes);
+  assertProof(first !== undefined && second !== undefined, 'two heads');
+  assertProof(first.header.height === second.header.height, 'two heights');
+  assertProof(!equalBytes(first.hash, second.hash), 'one block twice');
+  const history = buildValidatorHistory(backend, genesis, changes);
   const validators = history.setAt(first.header.height);
   const others = new Set(signersOf(second.certificate.bitmap, validators.length));
   const both = (signersOf(first.certificate.bitmap, validators.length) ?? [])
     .filter((index) => others.has(index))
     .flatMap((index) => validators[index]?.id ?? []);
-  const named = namedIn(history, joinedOf(genesis, both), map['names']);
-  const names = both.map((id) => institutionName(genesis, id, named));
+  const named = provenInstitutionNames(history, nonGenesisIds(genesis, both), map['names']);
+  const names = both.map((id) => resolveInstitutionName(genesis, id, named));
   const value: TwoCertificates = {
     height: first.header.height,
     blocks: [first.hash, second.hash],
@@ -204,24 +208,26 @@ function checkTwoCertificates(
   return { value, facts, proof };
 }
 
-const namesName = (value: unknown): string[] =>
+const namesFieldKeys = (value: unknown): string[] =>
   typeof value === 'object' && value !== null && 'names' in value ? ['names'] : [];
 
-const joinedOf = (genesis: Genesis, ids: readonly Uint8Array[]): Uint8Array[] =>
+const nonGenesisIds = (genesis: Genesis, ids: readonly Uint8Array[]): Uint8Array[] =>
   ids.filter((id) => !genesis.institutions.some((institution) => equalBytes(institution.id, id)));
 
 /** The institutions as the state under a certified head has them; none when the file proves no names. */
-function namedIn(
+function provenInstitutionNames(
   history: ValidatorHistory,
   joined: readonly Uint8Array[],
   names: unknown,
 ): { id: Uint8Array; name: string }[] {
   if (names === undefined) return [];
-  demand(joined.length > 0, 'names of nobody');
-  const get = certifiedState(history, evidenceFrom(names)).entries(joined.map(stateKeys.institution));
+  assertProof(joined.length > 0, 'names of nobody');
+  const get = verifyStateEvidence(history, parseStateEvidence(names)).entries(
+    joined.map(stateKeys.institution),
+  );
   return joined.map((id) => {
     const institution = readInstitution(get, id);
-    demand(institution !== undefined, 'a name');
+    assertProof(institution !== undefined, 'a name');
     return institution;
   });
 }

@@ -2,7 +2,7 @@ import { encodeRecordHeader, equalBytes } from '#crypto';
 import type { RecordHeader } from '#crypto';
 import { provenReader, readGrant } from '#consensus/ledger';
 import type { AccessRequestBody } from '#consensus/ledger';
-import { gatherCommitted } from '../ledger/inclusion-proof.ts';
+import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { accessStateKeys } from './access-proof.ts';
@@ -14,7 +14,7 @@ import type { AccessProof } from './access-proof.ts';
  * state: above the access, the holders changed meanwhile, and the proof is none.
  * @throws ClientError `proof-invalid` when the node shows a block without the transaction.
  */
-export async function gatherAccessProof(
+export async function fetchAccessProof(
   connection: Connection,
   init: {
     access: { hash: Uint8Array; height: number };
@@ -28,7 +28,12 @@ export async function gatherAccessProof(
 ): Promise<{ proof: AccessProof; sharesHeight: number }> {
   const { keys, state } = connection;
   const { hash, height } = init.access;
-  const committed = await gatherCommitted(connection, height, (one) => equalBytes(one.hash, hash), options);
+  const committed = await fetchInclusionProof(
+    connection,
+    height,
+    (one) => equalBytes(one.hash, hash),
+    options,
+  );
   const wanted = accessStateKeys(hash, keys.id, init.body, init.joined);
   const { evidence, values } = await state.readWithEvidence(wanted, options);
   const recordHeaders = init.headers.map(encodeRecordHeader);

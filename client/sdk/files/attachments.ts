@@ -1,13 +1,13 @@
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { fileInUrl } from './manifest.ts';
-import type { FilePlace, Files, StoredFile } from './files.ts';
+import type { FileLocation, Files, StoredFile } from './files.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 
-type Naming = Pick<OpenedRecord, 'hit' | 'resource'>;
+type ReferencingRecord = Pick<OpenedRecord, 'hit' | 'resource'>;
 
 /** A file that a record names. */
-export interface AttachedFile extends FilePlace {
+export interface AttachedFile extends FileLocation {
   readonly url: string;
   readonly title: string;
   readonly contentType: string;
@@ -16,7 +16,7 @@ export interface AttachedFile extends FilePlace {
 }
 
 /** What the DocumentReferences among these records name as a file, newest first. */
-export function filesIn(records: readonly Naming[]): AttachedFile[] {
+export function listAttachedFiles(records: readonly ReferencingRecord[]): AttachedFile[] {
   const newestFirst = records.toSorted((a, b) => b.hit.height - a.hit.height);
   return newestFirst.flatMap(({ resource, hit }) => {
     const attachment = attachmentOf(resource);
@@ -37,10 +37,10 @@ export interface AttachedFiles {
 /** Every file that the records of a patient name, once; nothing of their contents is in memory yet. @throws ClientError */
 export async function openAttached(
   files: Pick<Files, 'open'>,
-  init: { readonly patient: Uint8Array; readonly records: readonly Naming[] },
+  init: { readonly patient: Uint8Array; readonly records: readonly ReferencingRecord[] },
   options: CallOptions = {},
 ): Promise<AttachedFiles> {
-  const named = [...new Map(filesIn(init.records).map((one) => [one.file, one])).values()];
+  const named = [...new Map(listAttachedFiles(init.records).map((one) => [one.file, one])).values()];
   const found: (AttachedFile & { stored: StoredFile })[] = [];
   for (const one of named) {
     try {

@@ -3,9 +3,15 @@ import { ERASE_RECORDS_MAX, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { decodeManifest, MANIFEST_TYPE, manifestKeyword, PART_TYPE, partKeyword } from './manifest.ts';
+import {
+  decodeManifest,
+  FILE_MANIFEST_TYPE,
+  manifestKeyword,
+  FILE_PART_TYPE,
+  partKeyword,
+} from './manifest.ts';
 import type { FileManifest } from './manifest.ts';
-import { FileUploading } from './upload.ts';
+import { FileUploadTask } from './upload.ts';
 import type { FileUpload, UploadedFile } from './upload.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -16,7 +22,7 @@ import type { Sharing } from '../sharing/sharing.ts';
 const ATTEMPTS_MAX = 3;
 
 /** Which file, and where the record that shows it lies. */
-export interface FilePlace {
+export interface FileLocation {
   /** Hex, see `fileInUrl`. */
   readonly file: string;
   readonly category: string;
@@ -38,7 +44,7 @@ export interface StoredFile {
 }
 
 /** Somebody's way to search and open, with own seeds or through a grant. */
-interface Reader {
+interface FileAccess {
   search(keyword: string): Promise<readonly Hit[]>;
   openEach(hits: readonly Hit[]): AsyncGenerator<OpenedRecord>;
 }
@@ -65,7 +71,7 @@ export class Files {
   async upload(init: FileUpload, options: CallOptions = {}): Promise<UploadedFile> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await new FileUploading(this.#parts, init, options).run();
+        return await new FileUploadTask(this.#parts, init, options).run();
       } catch (error) {
         // The same file was sent from somewhere else at the same time: what is there now is found and left out.
         if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
@@ -74,12 +80,15 @@ export class Files {
   }
 
   /** A file of a patient whose seeds this person holds. @throws ClientError `not-found`, `no-access` */
-  async open(init: FilePlace & { patient: Uint8Array }, options: CallOptions = {}): Promise<StoredFile> {
+  async open(init: FileLocation & { patient: Uint8Array }, options: CallOptions = {}): Promise<StoredFile> {
     return await this.#open(fromHex(init.file), this.#readerOf(init, options));
   }
 
   /** A file under a grant: an access request for every 64 parts, like other records. */
-  async openShared(init: FilePlace & { grant: Uint8Array }, options: CallOptions = {}): Promise<StoredFile> {
+  async openShared(
+    init: FileLocation & { grant: Uint8Array },
+    options: CallOptions = {},
+  ): Promise<StoredFile> {
     const { grant, category, month } = init;
     const place = { grant, categories: [category], months: [month] };
     return await this.#open(fromHex(init.file), {
@@ -93,7 +102,7 @@ export class Files {
    * guardian. Resolves with the number of records.
    */
   async discard(
-    init: FilePlace & { patient: Uint8Array },
+    init: FileLocation & { patient: Uint8Array },
     options: CallOptions = {},
   ): Promise<{ parts: number; height: number | null }> {
     const reader = this.#readerOf(init, options);
@@ -116,7 +125,7 @@ export class Files {
     return { parts: alive.length, height };
   }
 
-  #readerOf(init: FilePlace & { patient: Uint8Array }, options: CallOptions): Reader {
+  #readerOf(init: FileLocation & { patient: Uint8Array }, options: CallOptions): FileAccess {
     const { patient, category, month } = init;
     const place = { patient, categories: [category], months: [month] };
     return {
@@ -125,8 +134,8 @@ export class Files {
     };
   }
 
-  async #open(file: Uint8Array, reader: Reader): Promise<StoredFile> {
-    const manifest = await manifestOf(file, reader);
+  async #open(file: Uint8Array, reader: FileAccess): Promise<StoredFile> {
+    const manifest = await findManifest(file, reader);
     const hits = await reader.search(partKeyword(file));
     const byId = new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
     const { mediaType, size } = manifest;
@@ -134,19 +143,19 @@ export class Files {
     return {
       mediaType,
       size,
-      pieces: (range = {}) => piecesOf(manifest, byId, { ...range, reader, sha256 }),
+      pieces: (range = {}) => readParts(manifest, byId, { ...range, reader, sha256 }),
     };
   }
 }
 
 /** The newest manifest that is one of this file: others may be erased, or somebody's mistake. */
-async function manifestOf(file: Uint8Array, reader: Reader): Promise<FileManifest> {
+async function findManifest(file: Uint8Array, reader: FileAccess): Promise<FileManifest> {
   const hits = await reader.search(manifestKeyword(file));
   let reason: unknown = new ClientError('not-found', { what: 'file' });
   for (const hit of hits.toSorted((a, b) => b.height - a.height)) {
     try {
       for await (const { mediaType, resource } of reader.openEach([hit])) {
-        if (mediaType === MANIFEST_TYPE) return decodeManifest(resource, file);
+        if (mediaType === FILE_MANIFEST_TYPE) return decodeManifest(resource, file);
       }
     } catch (error) {
       const isOfThisOne =
@@ -158,17 +167,17 @@ async function manifestOf(file: Uint8Array, reader: Reader): Promise<FileManifes
   throw reason;
 }
 
-interface Reading {
+interface FileReadOptions {
   readonly from?: number;
   readonly to?: number;
-  readonly reader: Reader;
+  readonly reader: FileAccess;
   readonly sha256: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
 }
 
-async function* piecesOf(
+async function* readParts(
   { size, partBytes, parts }: FileManifest,
   byId: ReadonlyMap<string, Hit>,
-  { from = 0, to = size, reader, sha256 }: Reading,
+  { from = 0, to = size, reader, sha256 }: FileReadOptions,
 ): AsyncGenerator<Uint8Array> {
   if (!(from >= 0 && from <= to && to <= size)) throw new ClientError('input-invalid', { what: 'range' });
   if (from === to) return;
@@ -181,7 +190,7 @@ async function* piecesOf(
   for await (const { mediaType, resource } of reader.openEach(found)) {
     const start = part * partBytes;
     const isItself =
-      mediaType === PART_TYPE &&
+      mediaType === FILE_PART_TYPE &&
       resource.length === Math.min(partBytes, size - start) &&
       equalBytes(await sha256(resource), parts[part]?.digest ?? new Uint8Array());
     if (!isItself) throw new ClientError('record-invalid', { what: 'part of a file', part });

@@ -29,8 +29,8 @@ export const FILE_BYTES_MAX = 2 ** 31 - 1;
 const PARTS_MAX = 4096;
 const MANIFEST_BYTES_MAX = PARTS_MAX * 96;
 
-export const MANIFEST_TYPE = 'application/vnd.phr-mesh.file';
-export const PART_TYPE = 'application/vnd.phr-mesh.file-part';
+export const FILE_MANIFEST_TYPE = 'application/vnd.phr-mesh.file';
+export const FILE_PART_TYPE = 'application/vnd.phr-mesh.file-part';
 
 /** Bytes that can be read again: a Blob, or a file of this machine. */
 export interface FileSource {
@@ -66,8 +66,8 @@ export function fileIdOf(size: number, partBytes: number, digests: readonly Uint
 }
 
 /** Places of records of a file that are no parts. */
-export const MANIFEST_PLACE = 0xffff_ffff;
-export const SHOWN_PLACE = 0xffff_fffe;
+export const MANIFEST_INDEX = 0xffff_ffff;
+export const REFERENCE_INDEX = 0xffff_fffe;
 
 /**
  * The nonce of a part: PRF(ix, file id, u32 place, u32 attempt). Whoever holds the patient's seeds computes the same for

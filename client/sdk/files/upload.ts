@@ -2,7 +2,7 @@ import { equalBytes, recordIdOf, toHex, webBodies } from '#crypto';
 import { epochAt, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import {
   encodeManifest,
@@ -10,13 +10,13 @@ import {
   FILE_PART_BYTES,
   fileIdOf,
   fileUrlOf,
-  MANIFEST_PLACE,
-  MANIFEST_TYPE,
+  MANIFEST_INDEX,
+  FILE_MANIFEST_TYPE,
   manifestKeyword,
-  PART_TYPE,
+  FILE_PART_TYPE,
   partNonceOf,
   partKeyword,
-  SHOWN_PLACE,
+  REFERENCE_INDEX,
 } from './manifest.ts';
 import type { FileSource } from './manifest.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
@@ -75,7 +75,7 @@ export interface UploadedFile {
 }
 
 /** Where a record of the file is, or will be. */
-interface Place {
+interface PartLocation {
   readonly nonce: Uint8Array;
   readonly recordId: Uint8Array;
   /** Block in which it was found committed. */
@@ -83,7 +83,7 @@ interface Place {
 }
 
 /** One upload of one file (SCHEME 4: every part is a record of its own). */
-export class FileUploading {
+export class FileUploadTask {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #records: Records;
@@ -122,9 +122,9 @@ export class FileUploading {
     if (resumes !== undefined && resumes !== toHex(file)) throw new ClientError('file-changed');
     this.#file = toHex(file);
     const shown = this.#init.describe({ url: fileUrlOf(file), size });
-    const numbers = [...digests.keys(), MANIFEST_PLACE, SHOWN_PLACE];
+    const numbers = [...digests.keys(), MANIFEST_INDEX, REFERENCE_INDEX];
     const places = await this.#places(file, shown, numbers);
-    const [manifest, record] = [places.get(MANIFEST_PLACE), places.get(SHOWN_PLACE)];
+    const [manifest, record] = [places.get(MANIFEST_INDEX), places.get(REFERENCE_INDEX)];
     if (manifest === undefined || record === undefined) throw new ClientError('contended', { what: 'file' });
     const parts = digests.map((digest, i) => ({ digest, place: places.get(i) }));
     const known = this.#countKnown(parts.map(({ place }) => place?.height !== undefined));
@@ -142,7 +142,7 @@ export class FileUploading {
     });
     const last: QueuedRecord[] = [
       {
-        ...this.#beside(shown, MANIFEST_TYPE, manifestKeyword(file)),
+        ...this.#beside(shown, FILE_MANIFEST_TYPE, manifestKeyword(file)),
         resource: contents,
         nonce: manifest.nonce,
       },
@@ -159,7 +159,7 @@ export class FileUploading {
   async #digests(): Promise<Uint8Array[]> {
     const digests: Uint8Array[] = [];
     for (let i = 0; i * FILE_PART_BYTES < this.#init.source.size; i += 1) {
-      checkAborted(this.#options);
+      throwIfAborted(this.#options);
       digests.push(await this.#sha256(await this.#bytesOf(i)));
       this.#tell();
     }
@@ -186,14 +186,14 @@ export class FileUploading {
     file: Uint8Array,
     { category, month }: UploadRecord,
     numbers: readonly number[],
-  ): Promise<Map<number, Place>> {
+  ): Promise<Map<number, PartLocation>> {
     const { patient } = this.#init;
     const { keys } = this.#connection;
     await this.#keyrings.loadToSeal(patient, this.#options);
     if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, [category]);
     const compartments = this.#keyrings.compartments(patient, [category], [month]);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
-    const places = new Map<number, Place>();
+    const places = new Map<number, PartLocation>();
     for (let attempt = 0; attempt < ATTEMPTS_MAX && places.size < numbers.length; attempt += 1) {
       const asked = numbers
         .filter((number) => !places.has(number))
@@ -233,7 +233,7 @@ export class FileUploading {
     file: Uint8Array,
     shown: UploadRecord,
     digests: readonly Uint8Array[],
-    places: ReadonlyMap<number, Place>,
+    places: ReadonlyMap<number, PartLocation>,
   ): Promise<void> {
     const missing = digests.flatMap((digest, i): { i: number; record: QueuedRecord }[] => {
       const place = places.get(i);
@@ -243,7 +243,7 @@ export class FileUploading {
         {
           i,
           record: {
-            ...this.#beside(shown, PART_TYPE, partKeyword(file)),
+            ...this.#beside(shown, FILE_PART_TYPE, partKeyword(file)),
             nonce: place.nonce,
             resource: { length: this.#lengthOf(i), read: () => this.#readAgain(i, digest) },
             onStored: (bytes) => this.#onStored(i, bytes),

@@ -10,7 +10,7 @@ export function keysUnderId(keys: PersonKeys, id: Uint8Array): PersonKeys {
  * What `run` gives for the first key with which it does not throw: in a block that changed somebody's keys there are
  * two. @throws what the last one threw; ClientError `not-found` without a key
  */
-export function withOneOf<T>(signKeys: readonly Uint8Array[], run: (signPublicKey: Uint8Array) => T): T {
+export function tryEachKey<T>(signKeys: readonly Uint8Array[], run: (signPublicKey: Uint8Array) => T): T {
   let fault: unknown = new ClientError('not-found', { what: 'key of the signer' });
   for (const signPublicKey of signKeys) {
     try {

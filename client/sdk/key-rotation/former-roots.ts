@@ -17,7 +17,7 @@ import {
 import type { PersonKeys } from '#crypto';
 import { unlockedSchema } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
-import { NodeApi } from '../transport/http-client.ts';
+import { NodeHttpClient } from '../transport/http-client.ts';
 import type { AccountNode } from '../account/account.ts';
 import { keysUnderId } from './former-keys.ts';
 
@@ -28,7 +28,7 @@ const FORMER_ROOTS_MAX = 16;
  * `keys` as the successor of `former`, which is ordered newest first. The oldest keys are always kept, because the
  * person's registration is sealed to them.
  */
-export function succeeding(keys: PersonKeys, former: readonly PersonKeys[]): PersonKeys {
+export function linkFormerKeys(keys: PersonKeys, former: readonly PersonKeys[]): PersonKeys {
   const kept = former.filter((_, i) => i < FORMER_ROOTS_MAX - 1 || i === former.length - 1);
   return { ...keys, seal: { ...keys.seal, former: kept.map(({ seal }) => seal) }, former: kept };
 }
@@ -43,7 +43,10 @@ export async function withFormerKeys(
   options: CallOptions = {},
 ): Promise<PersonKeys> {
   if (keys.former !== undefined || equalBytes(keys.id, personIdOf(keys.publicKeys))) return keys;
-  const api = new NodeApi(node.baseUrl, node.fetch ?? ((input, init) => globalThis.fetch(input, init)));
+  const api = new NodeHttpClient(
+    node.baseUrl,
+    node.fetch ?? ((input, init) => globalThis.fetch(input, init)),
+  );
   const secrets = secretsOfFormerRoots(keys.root);
   const request = { method: 'POST', path: '/unlock', json: { lookup: toHex(secrets.lookup) } } as const;
   const { box } = await api.json(request, unlockedSchema, options, 'no-session');
@@ -54,7 +57,7 @@ export async function withFormerKeys(
       return keysUnderId(derivePersonKeys(node.backend, root), keys.id);
     });
     wipe(roots);
-    return succeeding(keys, former);
+    return linkFormerKeys(keys, former);
   } catch (error) {
     // The keys came from a recovery by administrators, or were replaced at another node.
     if (error instanceof CryptoError) return keys;

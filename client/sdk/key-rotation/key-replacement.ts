@@ -23,9 +23,9 @@ import {
 import type { PhrClient } from '../client.ts';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { Unlock, WrapLine } from '../account/account.ts';
+import type { Unlock, CredentialInfo } from '../account/account.ts';
 import { keysUnderId } from './former-keys.ts';
-import { succeeding } from './former-roots.ts';
+import { linkFormerKeys } from './former-roots.ts';
 import { resealAfterKeyChange } from './resealing.ts';
 import type { Resealing } from './resealing.ts';
 
@@ -61,7 +61,7 @@ export interface AccountAccess {
 export const newRecoveryCode = (backend: Backend): string => recoveryCodeOf(backend.random(ROOT_BYTES));
 
 /** See `Rotation.obstacle`. */
-export async function obstacleOf(
+export async function findReplacementObstacle(
   client: PhrClient,
   options: CallOptions,
 ): Promise<ReplacementObstacle | undefined> {
@@ -74,7 +74,7 @@ export async function obstacleOf(
 }
 
 /** See `Rotation.replaceKeys`. */
-export async function replaceKeys(
+export async function runKeyReplacement(
   access: AccountAccess,
   keys: PersonKeys,
   { recoveryCode, credential }: ReplaceKeysInit,
@@ -87,14 +87,14 @@ export async function replaceKeys(
   const old = access.clientOf(previous);
   let staged: string | undefined;
   if (await holdsAccount(old, options)) {
-    const obstacle = await obstacleOf(old, options);
+    const obstacle = await findReplacementObstacle(old, options);
     if (obstacle !== undefined) throw new ClientError('input-invalid', { what: obstacle });
     if (credential !== undefined) await requireNewPassphrase(access, old, next, credential, options);
     // The old keys still sign for the account; what they store is the new root.
     const staging = access.clientOf({ ...previous, root: next.root, former: next.former ?? [] });
     await staging.signIn(options);
-    await makeRoom(staging, options);
-    await keepRoots(staging, options);
+    await freeCredentialSlots(staging, options);
+    await storeWrappedRoots(staging, options);
     if (credential !== undefined) staged = (await staging.account.addPassphrase(credential, options)).lookup;
     await old.rotation.rotate(next, options);
   }
@@ -102,7 +102,7 @@ export async function replaceKeys(
   await requireHolder(client, options);
   const kept = await removeOldCredentials(client, options);
   // Again, because whoever else held the old keys could remove credentials until the ledger changed.
-  await keepRoots(client, options);
+  await storeWrappedRoots(client, options);
   if (credential !== undefined && !kept.some(({ lookup }) => lookup === staged)) {
     await requireNewPassphrase(access, client, next, credential, options);
     await client.account.addPassphrase(credential, options);
@@ -141,7 +141,7 @@ async function nextKeys(
   if (equalBytes(drawn.root, keys.root) || !(await holdsAccount(client, options)))
     return await access.withFormerKeys(drawn, options);
   const { former = [] } = await access.withFormerKeys(keys, options);
-  return succeeding(drawn, [keys, ...former]);
+  return linkFormerKeys(drawn, [keys, ...former]);
 }
 
 /** Whether the proven state names this client's keys. A node gives no session to other keys. */
@@ -184,8 +184,8 @@ async function requireNewPassphrase(
 }
 
 /** A full list of credentials must not block a replacement. Passphrases go last: the person may need hers to try again. */
-async function makeRoom({ account }: PhrClient, options: CallOptions): Promise<void> {
-  const order: readonly WrapLine['kind'][] = ['passphrase', 'recovery-code', 'passkey'];
+async function freeCredentialSlots({ account }: PhrClient, options: CallOptions): Promise<void> {
+  const order: readonly CredentialInfo['kind'][] = ['passphrase', 'recovery-code', 'passkey'];
   const old = (await account.wraps(options))
     .filter(({ isStale }) => isStale)
     .toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
@@ -193,13 +193,13 @@ async function makeRoom({ account }: PhrClient, options: CallOptions): Promise<v
 }
 
 /** The former roots first: with them, each new credential can finish the replacement by itself. */
-async function keepRoots({ account }: PhrClient, options: CallOptions): Promise<void> {
+async function storeWrappedRoots({ account }: PhrClient, options: CallOptions): Promise<void> {
   await account.keepFormerRoots(options);
   await account.addRecoveryCode(options);
 }
 
 /** Returns the credentials that remain. */
-async function removeOldCredentials({ account }: PhrClient, options: CallOptions): Promise<WrapLine[]> {
+async function removeOldCredentials({ account }: PhrClient, options: CallOptions): Promise<CredentialInfo[]> {
   const wraps = await account.wraps(options);
   for (const { lookup, isStale } of wraps) if (isStale) await account.removeWrap(lookup, options);
   return wraps.filter(({ isStale }) => !isStale);

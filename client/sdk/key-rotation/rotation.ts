@@ -5,7 +5,7 @@ import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { keysUnderId } from './former-keys.ts';
-import { obstacleOf, replaceKeys, resumeReplacement } from './key-replacement.ts';
+import { findReplacementObstacle, runKeyReplacement, resumeReplacement } from './key-replacement.ts';
 import type { AccountAccess, ReplacedKeys, ReplaceKeysInit, ReplacementObstacle } from './key-replacement.ts';
 import type { Resealing } from './resealing.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -33,7 +33,7 @@ export class Rotation {
    * or an `obstacle`
    */
   async replaceKeys(init: ReplaceKeysInit, options: CallOptions = {}): Promise<ReplacedKeys> {
-    return await replaceKeys(this.#access, this.#connection.keys, init, options);
+    return await runKeyReplacement(this.#access, this.#connection.keys, init, options);
   }
 
   /**
@@ -44,13 +44,13 @@ export class Rotation {
     return await resumeReplacement(this.#access, this.#connection.keys, options);
   }
 
-  /** Why `replaceKeys` would be refused now; undefined when nothing stands in its way (proven). */
+  /** Why `runKeyReplacement` would be refused now; undefined when nothing stands in its way (proven). */
   async obstacle(options: CallOptions = {}): Promise<ReplacementObstacle | undefined> {
-    return await obstacleOf(this.#access.clientOf(this.#connection.keys), options);
+    return await findReplacementObstacle(this.#access.clientOf(this.#connection.keys), options);
   }
 
   /**
-   * Only the ledger's part of `replaceKeys`: from the returned block on, only `next` signs for this person. Credentials,
+   * Only the ledger's part of `runKeyReplacement`: from the returned block on, only `next` signs for this person. Credentials,
    * keyrings and deposits stay as they are.
    */
   async rotate(next: PersonKeys, options: CallOptions = {}): Promise<Submitted & { keys: PersonKeys }> {

@@ -12,7 +12,7 @@ import {
 import type { WriterKit } from '#crypto';
 
 /** One generation seed of one category (SCHEME 3). */
-export interface Seed {
+export interface GenerationSeed {
   category: string;
   generation: number;
   /** 32 bytes. */
@@ -29,7 +29,7 @@ export interface DevicePlan {
 /** What a sealed keyring entry holds: seeds for the patient and her custodians, writer kits for a device. */
 export interface KeyringContents {
   patient: Uint8Array;
-  seeds: Seed[];
+  seeds: GenerationSeed[];
   kits: WriterKit[];
   /** Sealed to the patient and her custodians only. */
   devices: DevicePlan[];
@@ -39,11 +39,11 @@ export const KEYRING_CONTENTS_BYTES_MAX = 900 * 1024;
 /** Some 650 generations of all categories. */
 const SEEDS_MAX = 12_000;
 const KITS_MAX = 4096;
-export const DEVICES_MAX = 256;
+export const KEYRING_DEVICES_MAX = 256;
 const PLAN_MAX = 2048;
 
 /** Canonical bytes, in the order in which they are given. */
-export function contentsOf({ patient, seeds, kits, devices }: KeyringContents): Uint8Array {
+export function encodeKeyringContents({ patient, seeds, kits, devices }: KeyringContents): Uint8Array {
   return encode({
     version: 1,
     patient,
@@ -61,10 +61,10 @@ export function contentsOf({ patient, seeds, kits, devices }: KeyringContents): 
 }
 
 /** Device of a plan that only fills up: nobody's id. */
-export const NOBODY = new Uint8Array(32);
+export const PADDING_DEVICE_ID = new Uint8Array(32);
 
-/** Inverse of `contentsOf`, whether it was filled up or not. @throws CryptoError `encoding` or `input-invalid`. */
-export function decodeContents(bytes: Uint8Array): KeyringContents {
+/** Inverse of `encodeKeyringContents`, whether it was filled up or not. @throws CryptoError `encoding` or `input-invalid`. */
+export function decodeKeyringContents(bytes: Uint8Array): KeyringContents {
   const map = expectMap(
     decode(bytes, KEYRING_CONTENTS_BYTES_MAX),
     ['version', 'patient', 'seeds', 'kits', 'devices'],
@@ -75,15 +75,15 @@ export function decodeContents(bytes: Uint8Array): KeyringContents {
     patient: expectBytes(map.patient, 32, 'patient'),
     seeds: expectList(map.seeds, 0, SEEDS_MAX, 'seeds').map((value) => {
       const seed = expectMap(value, ['category', 'generation', 'seed'], 'seed');
-      const name = nameOf(seed.category, seed.generation, 'all');
+      const name = parseCompartmentName(seed.category, seed.generation, 'all');
       return {
         category: name.category,
         generation: name.generation,
         seed: expectBytes(seed.seed, 32, 'seed'),
       };
     }),
-    kits: expectList(map.kits, 0, KITS_MAX, 'kits').map(kitOf),
-    devices: expectList(map.devices, 0, DEVICES_MAX, 'devices')
+    kits: expectList(map.kits, 0, KITS_MAX, 'kits').map(parseKit),
+    devices: expectList(map.devices, 0, KEYRING_DEVICES_MAX, 'devices')
       .map((value) => {
         const plan = expectMap(value, ['device', 'categories', 'months'], 'device');
         return {
@@ -94,11 +94,11 @@ export function decodeContents(bytes: Uint8Array): KeyringContents {
           months: expectList(plan.months, 0, PLAN_MAX, 'months').map((text) => expectText(text, 16, 'month')),
         };
       })
-      .filter(({ device }) => !equalBytes(device, NOBODY)),
+      .filter(({ device }) => !equalBytes(device, PADDING_DEVICE_ID)),
   };
 }
 
-function nameOf(category: unknown, generation: unknown, period: unknown) {
+function parseCompartmentName(category: unknown, generation: unknown, period: unknown) {
   const name = {
     category: expectText(category, 64, 'category'),
     generation: expectInteger(generation, 0, 0xffff_ffff, 'generation'),
@@ -108,11 +108,11 @@ function nameOf(category: unknown, generation: unknown, period: unknown) {
   return name;
 }
 
-function kitOf(value: unknown): WriterKit {
+function parseKit(value: unknown): WriterKit {
   const kit = expectMap(value, ['name', 'A', 'kappaLane', 'ixLane', 'serial', 'writer'], 'kit');
   const name = expectMap(kit.name, ['category', 'generation', 'period'], 'name');
   return {
-    name: nameOf(name.category, name.generation, name.period),
+    name: parseCompartmentName(name.category, name.generation, name.period),
     A: expectBytes(kit.A, 32, 'A'),
     kappaLane: expectBytes(kit.kappaLane, 32, 'kappaLane'),
     ixLane: expectBytes(kit.ixLane, 32, 'ixLane'),

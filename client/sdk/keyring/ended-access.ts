@@ -29,7 +29,7 @@ const LINES_MAX = 8 * STATE_KEYS_MAX;
 const LINES_FIRST = 32;
 
 /** Ends of somebody who may have had keys; whether he had shows in the boxes that were sealed to him. */
-const ENDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+const ACCESS_END_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'assignment.end',
   'cover.end',
   'guardianship.end',
@@ -37,7 +37,10 @@ const ENDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
 ]);
 
 /** Lines that give a delegate keys of the generation in which they stand. */
-const GRANTS: ReadonlySet<TransactionKind> = new Set<TransactionKind>(['grant.create', 'grant.extend']);
+const KEY_GRANTING_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+  'grant.create',
+  'grant.extend',
+]);
 
 /** The newest generation of a patient's keys: when it began, and what her list says since. */
 interface Generation {
@@ -67,7 +70,7 @@ export async function hasEndedAccess(
   const nowMs = first.header?.time ?? genesis.timeMs;
   const generation = await newestGeneration(connection, patient, first.get, options);
   if (generation === undefined) return true;
-  if (isOverByTime(first.get, patient, nowMs, generation)) return true;
+  if (hasExpired(first.get, patient, nowMs, generation)) return true;
   if (await hasEndedEmergency(connection, generation, nowMs, options)) return true;
   const inCharge = inChargeOf(first.get, patient, nowMs);
   const since = await changesSince(connection, patient, generation, nowMs, options);
@@ -110,7 +113,7 @@ async function newestGeneration(
 }
 
 /** Covers and guardianships that ran out. Who names a new cover has looked first: that drops those which are over. */
-function isOverByTime(get: Get, patient: Uint8Array, nowMs: number, { sinceMs }: Generation): boolean {
+function hasExpired(get: Get, patient: Uint8Array, nowMs: number, { sinceMs }: Generation): boolean {
   const running = readGuardianships(get, patient).filter(({ status }) => status === 'active');
   return [...readCovers(get, patient), ...running].some(
     ({ untilMs }) => sinceMs < untilMs && untilMs <= nowMs,
@@ -172,9 +175,13 @@ async function changesSince(
   nowMs: number,
   options: CallOptions,
 ): Promise<{ holders: { id: Uint8Array; isReader: boolean }[]; grants: Grant[] }> {
-  const gone = distinct(lines.flatMap(({ kind, subject }) => (ENDS.has(kind) && subject ? [subject] : [])));
+  const gone = distinct(
+    lines.flatMap(({ kind, subject }) => (ACCESS_END_KINDS.has(kind) && subject ? [subject] : [])),
+  );
   const senders = distinct(lines.flatMap(({ kind, actor }) => (kind === 'keyring.update' ? [actor] : [])));
-  const grants = distinct(lines.flatMap(({ kind, grant }) => (GRANTS.has(kind) && grant ? [grant] : [])));
+  const grants = distinct(
+    lines.flatMap(({ kind, grant }) => (KEY_GRANTING_KINDS.has(kind) && grant ? [grant] : [])),
+  );
   const holders = senders.map((id) => ({ id, isReader: true }));
   if (gone.length + grants.length === 0) return { holders, grants: [] };
   const { get } = await state.read(

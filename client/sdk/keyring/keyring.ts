@@ -5,23 +5,23 @@ import type { KeyringEntry, Person } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { isWiped, newestSeed, seedOf } from './merge-seeds.ts';
-import type { DevicePlan, Seed } from './contents.ts';
+import { isWiped, newestSeed, findSeed } from './merge-seeds.ts';
+import type { DevicePlan, GenerationSeed } from './contents.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { VaultKeyring } from '../account/vault.ts';
 import { hasEndedAccess } from './ended-access.ts';
 import { KeyringLoader } from './loader.ts';
 import type { KeyringStatus } from './loader.ts';
-import { firstBoxOf } from './recipients.ts';
-import { NOT_A_READER, sealContents } from './seal-keyring.ts';
+import { findFirstKeyringBox } from './recipients.ts';
+import { NOT_A_READER, sealKeyring } from './seal-keyring.ts';
 
 /** How often keys are sealed again that somebody else was faster to change. */
 const ATTEMPTS_MAX = 5;
 /** Derived compartments that are kept. */
 const COMPARTMENTS_MAX = 20_000;
 /** What the ledger says when others changed the keyring, or who is in charge, while keys were sealed. */
-const OVERTAKEN = ['kit-serial-wrong', 'recipient-not-allowed'] as const;
+const CONFLICT_CODES = ['kit-serial-wrong', 'recipient-not-allowed'] as const;
 
 interface PublishInit {
   /** Counts the kit serial up: the kits given before are superseded. */
@@ -130,11 +130,11 @@ export class Keyrings {
 
   /** The one of this name; undefined without a seed for it. */
   compartment(patient: Uint8Array, name: CompartmentName): Compartment | undefined {
-    const seed = seedOf(this.remembered(patient).seeds, name);
+    const seed = findSeed(this.remembered(patient).seeds, name);
     return seed && this.#derive(seed, name.period);
   }
 
-  #derive({ category, generation, seed }: Seed, period: string): Compartment {
+  #derive({ category, generation, seed }: GenerationSeed, period: string): Compartment {
     // Overwritten when a session ended: what were sealed under it, anybody could open.
     if (isWiped(seed)) throw new ClientError('no-keys');
     const name = `${toHex(seed)}/${category}/${generation}/${period}`;
@@ -269,13 +269,18 @@ export class Keyrings {
         { renewed: true },
         options,
       );
-      const first = await firstBoxOf(this.#connection, mine.patient, this.kitSerial(mine.patient), options);
+      const first = await findFirstKeyringBox(
+        this.#connection,
+        mine.patient,
+        this.kitSerial(mine.patient),
+        options,
+      );
       if (first !== undefined && !mine.boxes.includes(first.box.toString()))
         return await this.#follow(mine, first, options);
       mine.seeds = [...mine.seeds, ...seeds];
       return submitted;
     } catch (error) {
-      if (isLedgerRefusal(error, ...OVERTAKEN)) return undefined;
+      if (isLedgerRefusal(error, ...CONFLICT_CODES)) return undefined;
       throw error;
     }
   }
@@ -307,7 +312,7 @@ export class Keyrings {
       try {
         return await this.#seal(this.remembered(patient), init, options);
       } catch (error) {
-        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, ...OVERTAKEN)) throw error;
+        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, ...CONFLICT_CODES)) throw error;
         await this.load(patient, options);
       }
     }
@@ -349,8 +354,8 @@ export class Keyrings {
     const kitSerial = renewed ? ledgerSerial + 1 : ledgerSerial;
     // Keys from an earlier assignment are handed back under the serial that they belong to.
     const giftSerial = renewed ? kitSerial : serial;
-    const derive = (seed: Seed, period: string): Compartment => this.#derive(seed, period);
-    const { submitted, own } = await sealContents(
+    const derive = (seed: GenerationSeed, period: string): Compartment => this.#derive(seed, period);
+    const { submitted, own } = await sealKeyring(
       this.#connection,
       { contents, kitSerial, giftSerial, derive, newReaders },
       options,

@@ -19,10 +19,10 @@ import type { VaultKeyring } from '../account/vault.ts';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { openKeyring, SHUT } from './open-keyring.ts';
-import type { Seed } from './contents.ts';
-import { FOREIGN_GENERATIONS_MAX, hasNewest, merged, requireRoom } from './merge-seeds.ts';
-import { firstBoxOf, isIdentityUnconfirmed } from './recipients.ts';
+import { openKeyring, BOX_UNOPENABLE } from './open-keyring.ts';
+import type { GenerationSeed } from './contents.ts';
+import { FOREIGN_GENERATIONS_MAX, hasNewestSeeds, mergeSeeds, assertSeedCapacity } from './merge-seeds.ts';
+import { findFirstKeyringBox, isIdentityUnconfirmed } from './recipients.ts';
 
 /** How the keys that a client holds stand to the ledger. */
 export interface KeyringStatus {
@@ -48,14 +48,14 @@ export const keyringKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array
 ];
 
 /** A box whose contents are in the vault. */
-interface Accepted {
+interface AcceptedBox {
   readonly entry: KeyringEntry;
   /** Absent when the box was opened by an earlier call. */
-  readonly opened?: { readonly seeds: readonly Seed[]; readonly isSenderActive: boolean };
+  readonly opened?: { readonly seeds: readonly GenerationSeed[]; readonly isSenderActive: boolean };
 }
 
 const linkOf = ({ box }: KeyringEntry): string => box.toString();
-const serialOf = (accepted: readonly Accepted[]): number =>
+const serialOf = (accepted: readonly AcceptedBox[]): number =>
   Math.max(0, ...accepted.map(({ entry }) => entry.kitSerial ?? 0));
 
 export class KeyringLoader {
@@ -63,7 +63,7 @@ export class KeyringLoader {
   /** Kits that a device found in each box, by its link. */
   readonly #kits = new Map<string, WriterKit[]>();
   /** Seeds that this client drew itself. */
-  readonly drawn = new WeakSet<Seed>();
+  readonly drawn = new WeakSet<GenerationSeed>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -93,7 +93,7 @@ export class KeyringLoader {
     // Keys from before a restart have the same names as the new ones.
     if (restartHeight > 0 && boxes.length > 0 && !boxes.some(({ entry }) => isKnown(entry))) mine.seeds = [];
 
-    const accepted: Accepted[] = [];
+    const accepted: AcceptedBox[] = [];
     let fault: ClientError | undefined;
     for (const { place, entry } of boxes) {
       if (isKnown(entry)) {
@@ -106,7 +106,7 @@ export class KeyringLoader {
       }
       const taken = await this.take(mine, entry, seal, options);
       if (!(taken instanceof ClientError)) accepted.push(taken);
-      else if (taken.facts['what'] !== SHUT && place !== 'custodian') throw taken;
+      else if (taken.facts['what'] !== BOX_UNOPENABLE && place !== 'custodian') throw taken;
       else fault ??= taken;
     }
     if (accepted.length === 0 && fault !== undefined && mine.seeds.length === 0) throw fault;
@@ -119,7 +119,7 @@ export class KeyringLoader {
     const isSuspect =
       newest !== undefined &&
       (isInherited || !(isByInCharge(newest.entry) && this.#hasAllNewest(mine, newest)));
-    const isInState = ({ entry }: Accepted): boolean => boxes.some((box) => box.entry === entry);
+    const isInState = ({ entry }: AcceptedBox): boolean => boxes.some((box) => box.entry === entry);
     // A suspect box is not remembered, so that it is judged again until a newer generation is there.
     mine.boxes = accepted
       .filter((one) => isInState(one) && !(isSuspect && one === newest && one.opened !== undefined))
@@ -138,10 +138,10 @@ export class KeyringLoader {
   }
 
   /** Whether the box has the newest seed of every category. One that it lacks was planted on this client alone. */
-  #hasAllNewest(mine: VaultKeyring, { opened }: Accepted): boolean {
+  #hasAllNewest(mine: VaultKeyring, { opened }: AcceptedBox): boolean {
     if (opened === undefined) return true;
     const given = mine.seeds.filter((seed) => seed.generation > 0 || !this.drawn.has(seed));
-    return opened.isSenderActive && hasNewest(opened.seeds, given);
+    return opened.isSenderActive && hasNewestSeeds(opened.seeds, given);
   }
 
   /**
@@ -153,11 +153,11 @@ export class KeyringLoader {
     present: KeyringEntry,
     range: { after: number; through: number; fromHeight: number; seal: SealKeyPair },
     options: CallOptions,
-  ): Promise<Accepted[]> {
-    const accepted: Accepted[] = [];
+  ): Promise<AcceptedBox[]> {
+    const accepted: AcceptedBox[] = [];
     const last = Math.min(range.through, range.after + FOREIGN_GENERATIONS_MAX);
     for (let serial = range.after + 1; serial <= last; serial += 1) {
-      const first = await firstBoxOf(this.#connection, mine.patient, serial, options);
+      const first = await findFirstKeyringBox(this.#connection, mine.patient, serial, options);
       if (first === undefined || first.height < range.fromHeight || linkOf(first) === linkOf(present))
         continue;
       const taken = await this.take(mine, first, range.seal, options);
@@ -172,7 +172,7 @@ export class KeyringLoader {
     entry: KeyringEntry,
     seal: SealKeyPair,
     options: CallOptions,
-  ): Promise<Accepted | ClientError> {
+  ): Promise<AcceptedBox | ClientError> {
     const { state, keys } = this.#connection;
     const { patient } = mine;
     // Whoever sealed it may have other keys by now: what counts is the one of the entry's block.
@@ -185,9 +185,9 @@ export class KeyringLoader {
       const contents = await openKeyring(this.#connection, entry, seal, { patient, signKeys }, options);
       if (!equalBytes(contents.patient, patient))
         throw new ClientError('record-invalid', { what: 'keyring' });
-      const next = merged(mine, contents);
+      const next = mergeSeeds(mine, contents);
       if (![keys.id, patient].some((id) => equalBytes(entry.by, id)))
-        requireRoom(next, contents.seeds, entry.kitSerial ?? readKitSerial(sender.get, patient));
+        assertSeedCapacity(next, contents.seeds, entry.kitSerial ?? readKitSerial(sender.get, patient));
       Object.assign(mine, next);
       this.#kits.set(
         linkOf(entry),

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { ClientError } from '#node/api';
-import { contentsOf, KEYRING_CONTENTS_BYTES_MAX } from './contents.ts';
-import type { KeyringContents, Seed } from './contents.ts';
+import { encodeKeyringContents, KEYRING_CONTENTS_BYTES_MAX } from './contents.ts';
+import type { KeyringContents, GenerationSeed } from './contents.ts';
 import type { VaultKeyring } from '../account/vault.ts';
 
 /** What a keyring may hold with what somebody else sealed: half of what a box takes, or less. */
@@ -14,16 +14,17 @@ const FOREIGN_BYTES_MAX = KEYRING_CONTENTS_BYTES_MAX / 2;
 /** Seeds are overwritten when a session ends. */
 export const isWiped = (seed: Uint8Array): boolean => seed.every((byte) => byte === 0);
 
-export const newestSeed = (seeds: readonly Seed[], category: string): Seed | undefined =>
+export const newestSeed = (seeds: readonly GenerationSeed[], category: string): GenerationSeed | undefined =>
   seeds.filter((seed) => seed.category === category).toSorted((a, b) => b.generation - a.generation)[0];
 
-export const seedOf = (
-  seeds: readonly Seed[],
-  { category, generation }: Pick<Seed, 'category' | 'generation'>,
-): Seed | undefined => seeds.find((seed) => seed.category === category && seed.generation === generation);
+export const findSeed = (
+  seeds: readonly GenerationSeed[],
+  { category, generation }: Pick<GenerationSeed, 'category' | 'generation'>,
+): GenerationSeed | undefined =>
+  seeds.find((seed) => seed.category === category && seed.generation === generation);
 
 /** Whether `seeds` has the newest of each category in `known`. */
-export const hasNewest = (seeds: readonly Seed[], known: readonly Seed[]): boolean =>
+export const hasNewestSeeds = (seeds: readonly GenerationSeed[], known: readonly GenerationSeed[]): boolean =>
   [...new Set(known.map(({ category }) => category))].every((category) => {
     const [newest, offered] = [newestSeed(known, category), newestSeed(seeds, category)];
     return newest !== undefined && offered !== undefined && equalBytes(newest.seed, offered.seed);
@@ -34,7 +35,11 @@ export const hasNewest = (seeds: readonly Seed[], known: readonly Seed[]): boole
  * departing doctor could plant keys that outrank the generation that follows him.
  * @throws ClientError `record-invalid`
  */
-export function requireRoom(merged: VaultKeyring, offered: readonly Seed[], serial: number): void {
+export function assertSeedCapacity(
+  merged: VaultKeyring,
+  offered: readonly GenerationSeed[],
+  serial: number,
+): void {
   const generations = Map.groupBy(merged.seeds, ({ category }) => category);
   const isInOrder =
     offered.every(({ generation }) => generation <= serial) &&
@@ -42,7 +47,7 @@ export function requireRoom(merged: VaultKeyring, offered: readonly Seed[], seri
   const hasRoom =
     generations.size <= FOREIGN_CATEGORIES_MAX &&
     merged.seeds.length <= FOREIGN_SEEDS_MAX &&
-    contentsOf({ ...merged, kits: [] }).length <= FOREIGN_BYTES_MAX;
+    encodeKeyringContents({ ...merged, kits: [] }).length <= FOREIGN_BYTES_MAX;
   // Nobody could tell these from keys that were overwritten.
   const isSound = !merged.seeds.some(({ seed }) => isWiped(seed));
   if (!isInOrder || !hasRoom || !isSound)
@@ -53,8 +58,8 @@ export function requireRoom(merged: VaultKeyring, offered: readonly Seed[], seri
  * Adds what is new. A seed that is known is never replaced, and a second one under its name does not spoil the rest of the box:
  * otherwise one doctor who gave two people different seeds would cut them off from each other for good.
  */
-export function merged(mine: VaultKeyring, contents: KeyringContents): VaultKeyring {
-  const seeds = [...mine.seeds, ...contents.seeds.filter((seed) => !seedOf(mine.seeds, seed))];
+export function mergeSeeds(mine: VaultKeyring, contents: KeyringContents): VaultKeyring {
+  const seeds = [...mine.seeds, ...contents.seeds.filter((seed) => !findSeed(mine.seeds, seed))];
   const devices = [...mine.devices, ...contents.devices];
   return {
     ...mine,

@@ -2,21 +2,21 @@ import { capsuleIn, DOMAIN, equalBytes, hash, toHex, unsealBox } from '#crypto';
 import type { SealKeyPair } from '#crypto';
 import type { KeyringEntry } from '#consensus/ledger';
 import { openedCapsule } from '#crypto/words';
-import { demand } from '#node/api';
+import { assertProof } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { decodeContents } from './contents.ts';
+import { decodeKeyringContents } from './contents.ts';
 import type { KeyringContents } from './contents.ts';
 
 /** Fact of a box that does not open, as one sealed to a former key does not. */
-export const SHUT = 'keyring-shut';
+export const BOX_UNOPENABLE = 'keyring-shut';
 
 /**
  * Where a device keeps what was in the keyrings of others between sessions, sealed by itself: a doctor has hundreds, and
  * opening each takes milliseconds. With them lies what `Records.digest` makes of records.
  */
-export interface KeptKeyrings {
+export interface KeyringCache {
   get(name: string): Promise<Uint8Array | undefined>;
   /** Never rejects: what is not kept is opened again. */
   keep(name: string, contents: Uint8Array): Promise<void>;
@@ -28,8 +28,11 @@ interface OpenEntry {
 }
 
 /** What the box of one recipient must not be moved away from. */
-export const entryContext = (chainId: Uint8Array, patient: Uint8Array, recipient: Uint8Array): Uint8Array =>
-  hash(DOMAIN.keyring, chainId, patient, recipient);
+export const keyringEntryContext = (
+  chainId: Uint8Array,
+  patient: Uint8Array,
+  recipient: Uint8Array,
+): Uint8Array => hash(DOMAIN.keyring, chainId, patient, recipient);
 
 interface Opening {
   readonly signal: AbortSignal | undefined;
@@ -55,12 +58,12 @@ export async function openKeyring(
   // The same box of the same sender in the same block: what was found true of it stays so.
   const name = `${entry.box.toString()}/${toHex(entry.by)}/${entry.height}`;
   if (recipient !== connection.keys.seal)
-    return await opened(connection, name, { entry, recipient, ...sealed }, options);
+    return await openKeyringBox(connection, name, { entry, recipient, ...sealed }, options);
   const mine = openings.get(connection) ?? new Map<string, Opening>();
   openings.set(connection, mine);
   const known = mine.get(name);
   if (known && known.signal === signal) return await known.contents;
-  const contents = opened(connection, name, { entry, recipient, ...sealed }, options);
+  const contents = openKeyringBox(connection, name, { entry, recipient, ...sealed }, options);
   mine.set(name, { signal, contents });
   try {
     return await contents;
@@ -69,7 +72,7 @@ export async function openKeyring(
   }
 }
 
-async function opened(
+async function openKeyringBox(
   { backend, blocks, chainId, keptKeyrings, keys, signatures }: Connection,
   name: string,
   { entry, recipient, patient, signKeys }: OpenEntry & { entry: KeyringEntry; recipient: SealKeyPair },
@@ -78,23 +81,23 @@ async function opened(
   const isOfOthers = recipient === keys.seal && !equalBytes(patient, keys.id);
   const keeper = isOfOthers ? await keptKeyrings?.() : undefined;
   const kept = await keeper?.get(name);
-  if (kept !== undefined) return decodeContents(kept);
+  if (kept !== undefined) return decodeKeyringContents(kept);
   const box = await blocks.get(entry.box, options);
-  const context = entryContext(chainId, patient, keys.id);
+  const context = keyringEntryContext(chainId, patient, keys.id);
   try {
     // The platform's curves pay off for a doctor, who opens the keyrings of many patients.
     const shared = isOfOthers ? await openedCapsule(capsuleIn(box), recipient) : undefined;
     const sealed = { senderId: entry.by, recipient, context, box, shared };
     const { plaintext, signature, message } = unsealBox(sealed);
     await signatures.expect(signKeys.map((publicKey) => ({ signature, message, publicKey })));
-    demand(
+    assertProof(
       signKeys.some((publicKey) => backend.signatures.verify(signature, message, publicKey)),
       'signature',
     );
-    const contents = decodeContents(plaintext);
+    const contents = decodeKeyringContents(plaintext);
     void keeper?.keep(name, plaintext);
     return contents;
   } catch (cause) {
-    throw new ClientError('record-invalid', { what: SHUT }, { cause });
+    throw new ClientError('record-invalid', { what: BOX_UNOPENABLE }, { cause });
   }
 }

@@ -22,7 +22,7 @@ import {
 import type { DecodedTransaction, Get, KeyringEntry, Person } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { gatherCommitted } from '../ledger/inclusion-proof.ts';
+import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';
 
 /** Devices of one patient, revoked ones included, that are looked at. */
 const DEVICES_MAX = 256;
@@ -30,7 +30,7 @@ const DEVICES_MAX = 256;
 const COVER_MARGIN_MS = 60_000;
 
 /** Somebody to whom a patient's keys may be sealed. */
-export interface Recipient {
+export interface KeyringRecipient {
   readonly person: Person;
   /** A reader or a device: gets new keys without anybody being asked. */
   readonly hasKeys: boolean;
@@ -39,11 +39,11 @@ export interface Recipient {
 }
 
 /** The patient, whoever is in charge of her or covers for one who is, and her active devices, from the proven state. */
-export async function recipientsOf(
+export async function readKeyringRecipients(
   { state, genesis, keys }: Connection,
   patient: Uint8Array,
   options: CallOptions,
-): Promise<Recipient[]> {
+): Promise<KeyringRecipient[]> {
   const first = await state.read([listCountKey('devices-of', patient), ...inChargeKeys(patient)], options);
   const count = Math.min(readCount(first.get, 'devices-of', patient), DEVICES_MAX);
   const positions = Array.from({ length: count }, (_, i) => i);
@@ -115,7 +115,7 @@ const distinct = (ids: readonly Uint8Array[]): Uint8Array[] => [
  * The box that was sealed to this person when the generation of this serial began. The ledger takes a second update under one
  * serial, so of two clients that start a generation at the same time the order of the blocks says whose it is.
  */
-export async function firstBoxOf(
+export async function findFirstKeyringBox(
   connection: Connection,
   patient: Uint8Array,
   kitSerial: number,
@@ -127,7 +127,7 @@ export async function firstBoxOf(
   if (height === undefined) return undefined;
   const began = ({ transaction: { kind, body } }: DecodedTransaction): boolean =>
     kind === 'keyring.update' && equalBytes(body.patient, patient) && body.kitSerial === kitSerial;
-  const { transaction } = await gatherCommitted(connection, height, began, options);
+  const { transaction } = await fetchInclusionProof(connection, height, began, options);
   const { sender: by, kind, body } = decodeTransaction(transaction).transaction;
   const entries = kind === 'keyring.update' ? body.entries : [];
   const mine = entries.find(({ recipient }) => equalBytes(recipient, keys.id));

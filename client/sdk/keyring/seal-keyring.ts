@@ -6,12 +6,17 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { entryContext } from './open-keyring.ts';
-import { contentsOf, DEVICES_MAX, KEYRING_CONTENTS_BYTES_MAX, NOBODY } from './contents.ts';
-import type { KeyringContents, Seed } from './contents.ts';
+import { keyringEntryContext } from './open-keyring.ts';
+import {
+  encodeKeyringContents,
+  KEYRING_DEVICES_MAX,
+  KEYRING_CONTENTS_BYTES_MAX,
+  PADDING_DEVICE_ID,
+} from './contents.ts';
+import type { KeyringContents, GenerationSeed } from './contents.ts';
 import { isWiped, newestSeed } from './merge-seeds.ts';
-import { recipientsOf } from './recipients.ts';
-import type { Recipient } from './recipients.ts';
+import { readKeyringRecipients } from './recipients.ts';
+import type { KeyringRecipient } from './recipients.ts';
 
 /** Fact of the error for a sender who is in charge but was not given the keys. */
 export const NOT_A_READER = 'not a reader';
@@ -21,7 +26,7 @@ interface Sealing {
   readonly kitSerial: number;
   /** The serial of the newest seeds, which a `keyring.give` names. */
   readonly giftSerial: number;
-  readonly derive: (seed: Seed, period: string) => Compartment;
+  readonly derive: (seed: GenerationSeed, period: string) => Compartment;
   /** People whom the user has chosen to make readers. Nobody else who lacks the keys gets a box. */
   readonly newReaders: readonly Uint8Array[];
 }
@@ -31,7 +36,7 @@ interface Sealing {
  * link of the box that this client gets.
  * @throws ClientError `no-access` when this client is no reader, or one of `newReaders` is not in charge of the patient
  */
-export async function sealContents(
+export async function sealKeyring(
   connection: Connection,
   sealing: Sealing,
   options: CallOptions,
@@ -39,7 +44,11 @@ export async function sealContents(
   const { keys, submission, blocks } = connection;
   const { contents, kitSerial, giftSerial } = sealing;
   const { patient } = contents;
-  const recipients = chosen(await recipientsOf(connection, patient, options), keys.id, sealing);
+  const recipients = selectRecipients(
+    await readKeyringRecipients(connection, patient, options),
+    keys.id,
+    sealing,
+  );
   const sealed = recipients.flatMap((recipient) => {
     const bytes = boxFor(connection, sealing, recipient.person);
     return bytes ? { ...recipient, bytes } : [];
@@ -49,7 +58,7 @@ export async function sealContents(
     options,
   );
   const boxes = sealed.flatMap((one, i) => (links[i] ? { ...one, box: links[i] } : []));
-  const isGift = (one: Recipient): boolean => one.needsGift && !equalBytes(one.person.id, keys.id);
+  const isGift = (one: KeyringRecipient): boolean => one.needsGift && !equalBytes(one.person.id, keys.id);
   const entries = boxes
     .filter((one) => !isGift(one))
     .map(({ person, box }) => ({ recipient: person.id, box }));
@@ -74,12 +83,13 @@ export async function sealContents(
 }
 
 /** Those of `all` who get a box from `sender`. */
-function chosen(
-  all: readonly Recipient[],
+function selectRecipients(
+  all: readonly KeyringRecipient[],
   sender: Uint8Array,
   { contents, newReaders }: Sealing,
-): Recipient[] {
-  const find = (id: Uint8Array): Recipient | undefined => all.find(({ person }) => equalBytes(person.id, id));
+): KeyringRecipient[] {
+  const find = (id: Uint8Array): KeyringRecipient | undefined =>
+    all.find(({ person }) => equalBytes(person.id, id));
   const named = newReaders.flatMap((id) => find(id) ?? []);
   if (named.length < newReaders.length)
     throw new ClientError('no-access', { what: 'recipient not in charge' });
@@ -111,8 +121,8 @@ function boxFor(
   return sealBox(connection.backend, {
     sender: { id: connection.keys.id, secretKey: connection.keys.sign.secretKey },
     recipientSeal: seal,
-    context: entryContext(connection.chainId, patient, id),
-    plaintext: paddedContentsOf(contents),
+    context: keyringEntryContext(connection.chainId, patient, id),
+    plaintext: encodePaddedContents(contents),
   });
 }
 
@@ -130,29 +140,32 @@ function kitsFor(
   });
 }
 
-const SIZE_LEAST = 8 * 1024;
+const PADDED_SIZE_MIN = 8 * 1024;
 const SIZE_STEP = 32 * 1024;
 /** A text of 23 letters takes 24 bytes, and one more letter two more. */
 const FILLER_TEXT_BYTES = 24;
 
 /**
- * As `contentsOf`, filled up to one of a few sizes: what is exact would tell how often access was withdrawn. It is filled by
+ * As `encodeKeyringContents`, filled up to one of a few sizes: what is exact would tell how often access was withdrawn. It is filled by
  * a plan for nobody's device, which every release of this format reads.
  */
-function paddedContentsOf(contents: KeyringContents): Uint8Array {
+function encodePaddedContents(contents: KeyringContents): Uint8Array {
   const filledWith = (categories: string[]): Uint8Array =>
-    contentsOf({ ...contents, devices: [...contents.devices, { device: NOBODY, categories, months: [] }] });
+    encodeKeyringContents({
+      ...contents,
+      devices: [...contents.devices, { device: PADDING_DEVICE_ID, categories, months: [] }],
+    });
   const least = filledWith([]).length;
   const size = sizeFor(least);
   const missing = size - least;
-  const isRoom = size <= KEYRING_CONTENTS_BYTES_MAX && contents.devices.length < DEVICES_MAX;
-  return isRoom ? filledWith(fillerTexts(missing)) : contentsOf(contents);
+  const isRoom = size <= KEYRING_CONTENTS_BYTES_MAX && contents.devices.length < KEYRING_DEVICES_MAX;
+  return isRoom ? filledWith(fillerTexts(missing)) : encodeKeyringContents(contents);
 }
 
 /** The next power of two, and above `SIZE_STEP` the next multiple of that. */
 function sizeFor(length: number): number {
   if (length > SIZE_STEP) return Math.ceil(length / SIZE_STEP) * SIZE_STEP;
-  return Math.max(SIZE_LEAST, 2 ** Math.ceil(Math.log2(length)));
+  return Math.max(PADDED_SIZE_MIN, 2 ** Math.ceil(Math.log2(length)));
 }
 
 /** Texts that make an empty list in CBOR longer by exactly this many bytes. */

@@ -14,7 +14,7 @@ import { ledgerBlockSchema, ledgerBlocksSchema } from '#node/api';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** A block that a quorum certified, with all that its header commits to. */
@@ -109,7 +109,7 @@ export class CertifiedBlocks {
     for (let first = range.from; first <= last;) {
       const stretch = await this.#stretch(first, last, options);
       for (const block of stretch) {
-        checkAborted(options);
+        throwIfAborted(options);
         if (parent !== undefined && !equalBytes(parent, block.header.parentHash))
           throw new ClientError('proof-invalid', { what: 'parent', height: block.header.height });
         parent = block.hash;
@@ -129,7 +129,7 @@ export class CertifiedBlocks {
 }
 
 /** A transaction of a certified block. @throws ClientError `proof-invalid`: no quorum certifies what has no shape */
-export function decodeCertified(wire: Uint8Array): DecodedTransaction {
+export function decodeCertifiedTransaction(wire: Uint8Array): DecodedTransaction {
   try {
     return decodeTransaction(wire);
   } catch (cause) {

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { applyTransactions, genesisState, validatorsAt } from '#consensus/ledger';
 import type { Bodies, LedgerEvent, LedgerState, Transaction, TransactionKind } from '#consensus/ledger';
-import { decodeCertified } from './certified-blocks.ts';
+import { decodeCertifiedTransaction } from './certified-blocks.ts';
 import type { CertifiedBlock } from './certified-blocks.ts';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
@@ -111,7 +111,8 @@ export class ChainReplay {
       throw new ClientError('input-invalid', { what: 'a longer chain than a replay keeps', height });
     for (const [i, wire] of block.transactions.entries()) {
       const event = applied.events[i];
-      if (event !== undefined) this.#events.push({ ...event, ...saidBy(decodeCertified(wire).transaction) });
+      if (event !== undefined)
+        this.#events.push({ ...event, ...eventDetails(decodeCertifiedTransaction(wire).transaction) });
     }
     this.#state = applied.state;
     this.#newest = block;
@@ -144,10 +145,10 @@ export class ChainReplay {
   }
 }
 
-type Said = Pick<ReplayedEvent, 'subject' | 'grant' | 'emergency' | 'records' | 'code'>;
+type EventDetails = Pick<ReplayedEvent, 'subject' | 'grant' | 'emergency' | 'records' | 'code'>;
 
 /** What of a body an audit names; every member of every kind that is an id, a code or a number. */
-export function saidBy({ kind, body }: Transaction): Said {
+export function eventDetails({ kind, body }: Transaction): EventDetails {
   const said = body as Partial<Bodies[TransactionKind]> & Readonly<Record<string, unknown>>;
   const idOf = (...names: string[]): Uint8Array | null => {
     const found = names.map((name) => said[name]).find((value) => value instanceof Uint8Array);

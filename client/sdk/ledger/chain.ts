@@ -1,10 +1,10 @@
 import { Directory } from '../directory/directory.ts';
-import type { EventRange, EventStretch } from '../directory/event-pages.ts';
-import type { LedgerLine } from '../directory/ledger-events.ts';
+import type { EventRange, LedgerEventPage } from '../directory/event-pages.ts';
+import type { LedgerEventSummary } from '../directory/ledger-events.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { CertifiedBlocks } from './certified-blocks.ts';
-import type { Newest, NewestOptions } from './newest-items.ts';
+import type { NewestItems, NewestOptions } from './newest-items.ts';
 
 /** The ledger's certified blocks, and the events that `Directory` finds in them. */
 export class Chain extends CertifiedBlocks {
@@ -16,12 +16,12 @@ export class Chain extends CertifiedBlocks {
   }
 
   /** The newest events of the ledger, see `Directory.events`. */
-  async events(options: NewestOptions = {}): Promise<Newest<LedgerLine>> {
+  async events(options: NewestOptions = {}): Promise<NewestItems<LedgerEventSummary>> {
     return await this.#directory.events(options);
   }
 
   /** Events of any time, a stretch at a time, see `Directory.eventsIn`. */
-  async eventsIn(range: EventRange, options: CallOptions = {}): Promise<EventStretch> {
+  async eventsIn(range: EventRange, options: CallOptions = {}): Promise<LedgerEventPage> {
     return await this.#directory.eventsIn(range, options);
   }
 }

@@ -7,7 +7,7 @@ import type { CallOptions } from '../transport/call-options.ts';
  * All items of a counted list of the state, however long it is, in its order. The count is proven, so nothing can be left
  * out; should an item vanish between the two reads (an application that was just decided), it is simply no longer there.
  */
-export async function readList(
+export async function readCountedList(
   connection: Connection,
   list: Exclude<ListName, 'audit'>,
   owner: Uint8Array,
@@ -26,7 +26,7 @@ export async function readList(
 }
 
 /** Entries behind ids, those that exist, in the order of the ids. */
-export async function readEach<T, I = Uint8Array>(
+export async function readEntriesById<T, I = Uint8Array>(
   connection: Connection,
   ids: readonly I[],
   key: (id: I) => Uint8Array,

@@ -9,13 +9,13 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { CommittedTransaction } from '#node/api';
-import { demand, leastCount } from '#node/api';
+import { assertProof, minimalLeafCount } from '#node/api';
 
 /**
  * Fetches the block of a height and keeps what proves one transaction of it.
  * @throws ClientError `proof-invalid` when the node shows another block, or one without it.
  */
-export async function gatherCommitted(
+export async function fetchInclusionProof(
   { api, state }: Connection,
   height: number,
   isWanted: (transaction: DecodedTransaction) => boolean,
@@ -35,7 +35,7 @@ export async function gatherCommitted(
   const transaction = block.transactions[index];
   if (transaction === undefined) throw new ClientError('proof-invalid', { what: 'the block', height });
   const { count, path } = transactionProof(block.transactions, index);
-  return { transaction, header, certificate, place: { index, count: leastCount(index, count), path } };
+  return { transaction, header, certificate, place: { index, count: minimalLeafCount(index, count), path } };
 }
 
 function blockOf(bytes: Uint8Array): Block {
@@ -50,16 +50,16 @@ function blockOf(bytes: Uint8Array): Block {
  * A quorum certified the block, and the block holds the transaction. Who signed it `isSignedBy` says.
  * @throws ClientError `proof-invalid`, LedgerError, CryptoError
  */
-export function verifyCommitted(
+export function verifyInclusionProof(
   history: ValidatorHistory,
   { transaction, header, certificate, place }: CommittedTransaction,
 ): { readonly block: Header; readonly decoded: DecodedTransaction } {
   const block = history.verifyHead(header, certificate);
   verifyTransactionInclusion(block, transaction, place);
   // Neighbouring counts give the same path: the least of them is the one that a file may name.
-  demand(place.count === leastCount(place.index, place.count), 'place in the block');
+  assertProof(place.count === minimalLeafCount(place.index, place.count), 'place in the block');
   const decoded = decodeTransaction(transaction);
-  demand(equalBytes(decoded.transaction.chainId, history.chainId), 'another chain');
+  assertProof(equalBytes(decoded.transaction.chainId, history.chainId), 'another chain');
   return { block, decoded };
 }
 

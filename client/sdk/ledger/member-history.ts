@@ -5,10 +5,10 @@ import type { Header, ValidatorSet } from '#consensus';
 import { LedgerError, ValidatorHistory } from '#consensus/ledger';
 import type { Genesis, SetChange } from '#consensus/ledger';
 import { setChangesSchema } from '#node/api';
-import { ClientError, proofFault } from '#node/api';
+import { ClientError, toProofError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { GoodSignatures } from './signature-preverifier.ts';
-import type { NodeApi } from '../transport/http-client.ts';
+import type { SignaturePreverifier } from './signature-preverifier.ts';
+import type { NodeHttpClient } from '../transport/http-client.ts';
 import type { Vault } from '../account/vault.ts';
 
 /**
@@ -33,8 +33,8 @@ export interface MemberTrust {
 }
 
 export interface MemberHistoryInit {
-  readonly api: NodeApi;
-  readonly signatures: GoodSignatures;
+  readonly api: NodeHttpClient;
+  readonly signatures: SignaturePreverifier;
   readonly genesis: Genesis;
   readonly vault: Vault;
   readonly clock: { now(): number };
@@ -75,17 +75,17 @@ export class MemberHistory {
       return this.#accept(this.#history.verifyHead(header, certificate));
     } catch (cause) {
       const isOther = cause instanceof LedgerError && cause.facts['field'] === 'validatorsHash';
-      if (!isOther) throw proofFault('certificate', cause);
+      if (!isOther) throw toProofError('certificate', cause);
     }
     await this.#follow(options);
     try {
       return this.#accept(this.#history.verifyHead(header, certificate));
     } catch (cause) {
-      throw proofFault('certificate', cause);
+      throw toProofError('certificate', cause);
     }
   }
 
-  /** See `GoodSignatures`: for many heads that are to be verified next. */
+  /** See `SignaturePreverifier`: for many heads that are to be verified next. */
   async expect(heads: readonly { header: Uint8Array; certificate: Uint8Array }[]): Promise<void> {
     await this.#init.signatures.expect(heads.flatMap(({ certificate }) => this.#checksOf(certificate)));
   }
@@ -104,7 +104,7 @@ export class MemberHistory {
 
   #isBehindVault(): boolean {
     const { trust } = this.#init.vault;
-    return trust !== null && !knows(this.#history, trust);
+    return trust !== null && !containsTrustedSet(this.#history, trust);
   }
 
   #accept(header: Header): Header {
@@ -138,9 +138,9 @@ export class MemberHistory {
         });
       }
     } catch (cause) {
-      throw proofFault('change of the members', cause);
+      throw toProofError('change of the members', cause);
     }
-    if (vault.trust !== null && !knows(history, vault.trust))
+    if (vault.trust !== null && !containsTrustedSet(history, vault.trust))
       throw new ClientError('proof-invalid', { what: 'another history' });
     this.#requireTrust(history);
     this.#history = history;
@@ -159,7 +159,7 @@ export class MemberHistory {
   }
 }
 
-function knows(history: ValidatorHistory, { fromHeight, hash }: MemberTrust): boolean {
+function containsTrustedSet(history: ValidatorHistory, { fromHeight, hash }: MemberTrust): boolean {
   return (
     history.fromHeightAt(fromHeight) === fromHeight &&
     equalBytes(validatorsHashOf(history.setAt(fromHeight)), hash)

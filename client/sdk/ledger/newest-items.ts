@@ -5,7 +5,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** The newest of some lists. */
-export interface Newest<T> {
+export interface NewestItems<T> {
   /** Newest first. */
   readonly entries: readonly T[];
   /** Entries that were not looked at because `limit` was reached. */
@@ -27,7 +27,7 @@ export async function readNewest(
   { state }: Connection,
   lists: readonly OwnedList[],
   { limit = Number.POSITIVE_INFINITY, ...options }: NewestOptions,
-): Promise<Newest<Uint8Array>> {
+): Promise<NewestItems<Uint8Array>> {
   const counts = await state.read(
     lists.map(({ list, owner }) => listCountKey(list, owner)),
     options,

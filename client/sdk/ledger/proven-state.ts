@@ -7,16 +7,16 @@ import type { Genesis, Get, SetChange } from '#consensus/ledger';
 import { provenStateSchema, STATE_KEYS_MAX } from '#node/api';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
-import { GatheredReads } from '../transport/read-batcher.ts';
-import type { EvidenceShelf } from '../evidence/evidence-store.ts';
+import { ReadBatcher } from '../transport/read-batcher.ts';
+import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
 import type { MemberHistory } from './member-history.ts';
-import type { NodeApi } from '../transport/http-client.ts';
+import type { NodeHttpClient } from '../transport/http-client.ts';
 import {
   encodeTwoCertificates,
   unnamedSigners,
   verifyTwoCertificates,
 } from '../evidence/false-conversion.ts';
-import type { ForkHeads, HeadBytes } from '../evidence/false-conversion.ts';
+import type { ForkHeads, EncodedHead } from '../evidence/false-conversion.ts';
 
 /** Heights whose certified head is remembered, to notice two certificates for one height. */
 const HEADS_REMEMBERED = 256;
@@ -53,24 +53,24 @@ const getter =
  * checked against the validator set of their height, followed from the genesis, and no head may be older than one seen before.
  */
 export class ProvenState {
-  readonly #api: NodeApi;
+  readonly #api: NodeHttpClient;
   readonly #backend: Backend;
   readonly #genesis: Genesis;
-  readonly #evidence: EvidenceShelf;
+  readonly #evidence: ClientEvidenceStore;
   readonly #history: MemberHistory;
-  readonly #heads = new Map<number, HeadBytes & { readonly hash: Uint8Array }>();
+  readonly #heads = new Map<number, EncodedHead & { readonly hash: Uint8Array }>();
   /** The one that was verified last, or is being verified. */
-  #last: (HeadBytes & { readonly verified: Promise<Header> }) | undefined;
-  readonly #reads = new GatheredReads((names, options) => this.#readAll(names, options));
+  #last: (EncodedHead & { readonly verified: Promise<Header> }) | undefined;
+  readonly #reads = new ReadBatcher((names, options) => this.#readAll(names, options));
   #newestHeight: number;
   #forkedAt: number | undefined;
 
   constructor(
     parts: {
-      api: NodeApi;
+      api: NodeHttpClient;
       backend: Backend;
       genesis: Genesis;
-      evidence: EvidenceShelf;
+      evidence: ClientEvidenceStore;
       history: MemberHistory;
     },
     newestHeight: number,
@@ -173,7 +173,7 @@ export class ProvenState {
   }
 
   /** See `MemberHistory.expect`. */
-  async expect(heads: readonly HeadBytes[]): Promise<void> {
+  async expect(heads: readonly EncodedHead[]): Promise<void> {
     await this.#history.expect(heads);
   }
 
@@ -193,7 +193,7 @@ export class ProvenState {
   }
 
   /** @throws ClientError `ledger-forked`; `proof-invalid` when these are not two certified heads of one height. */
-  async #forked(known: HeadBytes, head: HeadBytes, options: CallOptions): Promise<never> {
+  async #forked(known: EncodedHead, head: EncodedHead, options: CallOptions): Promise<never> {
     const { height } = decodeHeader(head.header);
     const context = { changes: this.changes };
     const file = encodeTwoCertificates(this.#backend, this.#genesis, [known, head], context);

@@ -10,7 +10,7 @@ const REMEMBERED_MAX = 65_536;
  * Has the platform look at signatures that are to be verified next: in JavaScript each costs a browser two milliseconds.
  * Says nothing of what is signed: who verifies does so with `backend`, which remembers what was found good.
  */
-export class GoodSignatures {
+export class SignaturePreverifier {
   readonly backend: Backend;
   /** Names of signatures, the newest last. */
   readonly #good = new Set<string>();
@@ -22,7 +22,7 @@ export class GoodSignatures {
       signatures: {
         ...signatures,
         verify: (signature, message, publicKey) =>
-          this.#good.has(nameOf({ signature, message, publicKey })) ||
+          this.#good.has(cacheKey({ signature, message, publicKey })) ||
           signatures.verify(signature, message, publicKey),
       },
     };
@@ -30,9 +30,9 @@ export class GoodSignatures {
 
   async expect(checks: readonly SignatureCheck[]): Promise<void> {
     if (this.backend.name !== 'noble') return;
-    const open = new Map(checks.map((check) => [nameOf(check), check]));
+    const open = new Map(checks.map((check) => [cacheKey(check), check]));
     for (const name of open.keys()) if (this.#good.has(name)) open.delete(name);
-    for (const one of await goodSignatures([...open.values()])) this.#good.add(nameOf(one));
+    for (const one of await goodSignatures([...open.values()])) this.#good.add(cacheKey(one));
     for (const oldest of this.#good) {
       if (this.#good.size <= REMEMBERED_MAX) break;
       this.#good.delete(oldest);
@@ -40,5 +40,5 @@ export class GoodSignatures {
   }
 }
 
-const nameOf = ({ signature, message, publicKey }: SignatureCheck): string =>
+const cacheKey = ({ signature, message, publicKey }: SignatureCheck): string =>
   [signature, message, publicKey].map(toHex).join('/');

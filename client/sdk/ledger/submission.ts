@@ -12,8 +12,8 @@ import { certifiedHeadSchema, submittedSchema } from '#node/api';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { submitSideBySide } from './submit-batch.ts';
-import { gatherCommitted } from './inclusion-proof.ts';
+import { submitBatch } from './submit-batch.ts';
+import { fetchInclusionProof } from './inclusion-proof.ts';
 
 /** A transaction that was not taken within this many blocks is void: it cannot surprise its sender later. */
 const EXPIRY_HEIGHTS = 1_000;
@@ -27,7 +27,7 @@ export interface Submitted {
 }
 
 /** Signs and submits, one transaction at a time: nonces have no gaps and no order but this one. */
-export class Submission {
+export class TransactionSubmitter {
   readonly #connection: Connection;
   #tail: Promise<unknown> = Promise.resolve();
   /** What was signed first under the nonces that are still to be used, as hex of its hash. */
@@ -61,7 +61,7 @@ export class Submission {
     const send = (body: Bodies[K], nonce: number, height: number): Promise<Submitted> =>
       this.#sendUnder(nonce, this.#sign(kind, body, nonce, height), options);
     const submit = (body: Bodies[K]): Promise<Submitted> => this.#submitNow(kind, body, options);
-    const mine = this.#tail.then(() => submitSideBySide(this.#connection, bodies, { send, submit }, options));
+    const mine = this.#tail.then(() => submitBatch(this.#connection, bodies, { send, submit }, options));
     this.#tail = mine.catch(() => undefined);
     return mine;
   }
@@ -112,7 +112,7 @@ export class Submission {
     const submitted = await this.send(wire, options);
     if (isProven || first !== name) {
       const { hash, height } = submitted;
-      await gatherCommitted(this.#connection, height, (one) => equalBytes(one.hash, hash), options);
+      await fetchInclusionProof(this.#connection, height, (one) => equalBytes(one.hash, hash), options);
     }
     return submitted;
   }

@@ -5,7 +5,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from './submission.ts';
 
 /** How `Submission` sends what it signs. */
-interface Sending<Body> {
+interface BatchSender<Body> {
   /** Under this nonce, of those that count from `height` on. */
   readonly send: (body: Body, nonce: number, height: number) => Promise<Submitted>;
   /** One alone, under the next nonce that there is. */
@@ -16,10 +16,10 @@ interface Sending<Body> {
  * Sends what needs no order under nonces in a row, so that one block can take it all, and proves that each nonce was used.
  * @returns what became of each, in their order
  */
-export async function submitSideBySide<Body>(
+export async function submitBatch<Body>(
   { keys, state }: Pick<Connection, 'keys' | 'state'>,
   bodies: readonly Body[],
-  { send, submit }: Sending<Body>,
+  { send, submit }: BatchSender<Body>,
   options: CallOptions,
 ): Promise<PromiseSettledResult<Submitted>[]> {
   const nonceKey = stateKeys.nonce(keys.id);
@@ -30,7 +30,8 @@ export async function submitSideBySide<Body>(
       try {
         return await send(body, first + i, height);
       } catch (error) {
-        if (isRefused(error)) await fillGap(bodies.slice(i + 1), (other) => send(other, first + i, height));
+        if (isRefused(error))
+          await fillNonceGap(bodies.slice(i + 1), (other) => send(other, first + i, height));
         throw error;
       }
     }),
@@ -41,7 +42,7 @@ export async function submitSideBySide<Body>(
     sent.map(async (one, i) => {
       const body = bodies[i];
       if (one.status === 'rejected') {
-        if (body === undefined || !isOutOfTurn(one.reason)) throw one.reason;
+        if (body === undefined || !isNonceOutOfOrder(one.reason)) throw one.reason;
         return await submit(body);
       }
       if (one.value.height > after.height || first + i >= next)
@@ -52,11 +53,12 @@ export async function submitSideBySide<Body>(
 }
 
 /** Another process of the same person was faster, or the node takes one after the other. */
-const isOutOfTurn = (error: unknown): boolean => isLedgerRefusal(error, 'nonce-used', 'nonce-ahead');
-const isRefused = (error: unknown): boolean => ledgerRefusalOf(error) !== undefined && !isOutOfTurn(error);
+const isNonceOutOfOrder = (error: unknown): boolean => isLedgerRefusal(error, 'nonce-used', 'nonce-ahead');
+const isRefused = (error: unknown): boolean =>
+  ledgerRefusalOf(error) !== undefined && !isNonceOutOfOrder(error);
 
 /** What comes after one that was refused waits for its nonce: one of those takes it as well, and is there twice. */
-async function fillGap<Body>(
+async function fillNonceGap<Body>(
   followers: readonly Body[],
   send: (body: Body) => Promise<unknown>,
 ): Promise<void> {

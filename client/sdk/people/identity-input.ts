@@ -14,7 +14,7 @@ export interface Identity {
 export type IdentityBasis = 'names' | 'number';
 
 /** Letters that do not come apart into a base letter and a mark. */
-const LETTERS: Readonly<Record<string, string>> = {
+const TRANSLITERATIONS: Readonly<Record<string, string>> = {
   ß: 'ss',
   æ: 'a',
   œ: 'o',
@@ -38,7 +38,7 @@ export function nameWords(name: string): string[] {
     .toLowerCase()
     .normalize('NFKD')
     .replaceAll(/\p{M}/gu, '')
-    .replaceAll(/[ßæœøđðþłı]/g, (letter) => LETTERS[letter] ?? letter)
+    .replaceAll(/[ßæœøđðþłı]/g, (letter) => TRANSLITERATIONS[letter] ?? letter)
     .replaceAll(/([aou])e/g, '$1')
     .replaceAll('aa', 'a')
     .replaceAll(/['’ʼ`.]/g, '');

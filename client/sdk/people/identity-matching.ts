@@ -89,7 +89,7 @@ export class Identities {
     return await this.#matches(id, asked, options);
   }
 
-  async #ask(about: Uint8Array, identity: Identity, options: CallOptions): Promise<Asked> {
+  async #ask(about: Uint8Array, identity: Identity, options: CallOptions): Promise<TagLookup> {
     const { api, backend, state } = this.#connection;
     const inputs = identityInputs(identity);
     const items = inputs.map(({ input }) => blindIdentity(backend, input));
@@ -99,7 +99,7 @@ export class Identities {
     const members = await new Consortium(this.#connection).members(options);
     const institutions = members.map(({ id }) => id);
     const published = await state.read(institutions.map(stateKeys.identityKey), options);
-    const asked: Asked = { bases: inputs.map(({ basis }) => basis), tagged: [], unchecked: [] };
+    const asked: TagLookup = { bases: inputs.map(({ basis }) => basis), tagged: [], unchecked: [] };
     for (const institution of institutions) {
       const name = toHex(institution);
       const answer = answers.find(({ node }) => node === name);
@@ -115,7 +115,7 @@ export class Identities {
   /** Registrations under these tags, but that of `except`. */
   async #matches(
     except: Uint8Array,
-    { bases, tagged, unchecked }: Asked,
+    { bases, tagged, unchecked }: TagLookup,
     options: CallOptions,
   ): Promise<IdentitySearch> {
     const pairs = tagged.flatMap((home) =>
@@ -152,20 +152,20 @@ export class Identities {
   }
 }
 
-interface Tagged {
+interface InstitutionTags {
   readonly institution: Uint8Array;
   readonly tags: Uint8Array[];
 }
 
-interface Asked {
+interface TagLookup {
   /** Of each tag. */
   readonly bases: readonly IdentityBasis[];
-  readonly tagged: Tagged[];
+  readonly tagged: InstitutionTags[];
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
 }
 
 /** The own institution's tags, each with those that come next after it in the order of ids. */
-function witnessedTags(tagged: readonly Tagged[], own: Tagged): Uint8Array[] {
+function witnessedTags(tagged: readonly InstitutionTags[], own: InstitutionTags): Uint8Array[] {
   const place = tagged.indexOf(own);
   const others = [...tagged.slice(place + 1), ...tagged.slice(0, place)].slice(0, WITNESSES);
   return own.tags.flatMap((tag, i) =>

@@ -8,11 +8,11 @@ import type { CallOptions } from '../transport/call-options.ts';
 /** Hospitals that wrote down who she is; of more the newest. */
 const PATIENTS_MAX = 16;
 
-type Reader = Pick<PhrClient, 'people' | 'profiles' | 'records'>;
+type PatientLookupClient = Pick<PhrClient, 'people' | 'profiles' | 'records'>;
 
 /** Who a patient is by the application of her account, as a Patient; undefined where this person may not read it. */
 export async function accountPatient(
-  client: Reader,
+  client: PatientLookupClient,
   patient: Uint8Array,
   options: CallOptions = {},
 ): Promise<Resource | undefined> {
@@ -31,19 +31,19 @@ export async function accountPatient(
  * @throws ClientError
  */
 export async function knownPatients(
-  client: Reader,
+  client: PatientLookupClient,
   patient: Uint8Array,
   options: CallOptions = {},
 ): Promise<Resource[]> {
   const known = await accountPatient(client, patient, options);
   if (known !== undefined) return [known];
-  const records = await patientRecords(client, { patient, limit: PATIENTS_MAX }, options);
-  return records.flatMap(({ resource }) => patientIn(resource));
+  const records = await openPatientResources(client, { patient, limit: PATIENTS_MAX }, options);
+  return records.flatMap(({ resource }) => parsePatientResource(resource));
 }
 
 /** The Patients in her record, opened; none for who may not read them. @throws ClientError */
-export async function patientRecords(
-  client: Reader,
+export async function openPatientResources(
+  client: PatientLookupClient,
   init: { patient: Uint8Array; limit?: number },
   options: CallOptions,
 ): Promise<OpenedRecord[]> {
@@ -59,7 +59,7 @@ export async function patientRecords(
   }
 }
 
-export function patientIn(bytes: Uint8Array): Resource[] {
+export function parsePatientResource(bytes: Uint8Array): Resource[] {
   try {
     const resource = parseResource(bytes);
     return resource.resourceType === 'Patient' ? [resource] : [];

@@ -4,17 +4,17 @@ import { approvalsNeeded, readMove, readPerson, stateKeys } from '#consensus/led
 import type { Move, Person, PersonRole } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEach, readList } from '../ledger/counted-list.ts';
+import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { profileBlock, profileLink } from './profile-block.ts';
 import type { Profile } from './profile.ts';
-import type { Act } from '#node/api';
+import type { PersonEvent } from '#node/api';
 import { Directory } from '../directory/directory.ts';
-import type { Listed } from '../directory/directory.ts';
-import type { Newest, NewestOptions } from '../ledger/newest-items.ts';
+import type { ListedPerson } from '../directory/directory.ts';
+import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readRoster } from '../consortium/roster.ts';
-import { storeNote } from '../sharing/sealed-note.ts';
+import { storeSealedNote } from '../sharing/sealed-note.ts';
 
 export interface RegisterInit {
   readonly role: PersonRole;
@@ -35,12 +35,12 @@ export class People {
   }
 
   /** People who came to some institutions, newest first, see `Directory.people`. */
-  async listed(...asked: Parameters<Directory['people']>): Promise<Newest<Listed>> {
+  async listed(...asked: Parameters<Directory['people']>): Promise<NewestItems<ListedPerson>> {
     return await this.#directory.people(...asked);
   }
 
   /** What somebody did about people, and what was decided about her, newest first. */
-  async acts(person: Uint8Array, options: NewestOptions = {}): Promise<Newest<Act>> {
+  async acts(person: Uint8Array, options: NewestOptions = {}): Promise<NewestItems<PersonEvent>> {
     return await this.#directory.acts(person, options);
   }
 
@@ -82,8 +82,8 @@ export class People {
 
   /** Applications that wait at an institution. */
   async waiting(home: Uint8Array, options: CallOptions = {}): Promise<Person[]> {
-    const ids = await readList(this.#connection, 'pending-at', home, options);
-    return await readEach(this.#connection, ids, stateKeys.person, readPerson, options);
+    const ids = await readCountedList(this.#connection, 'pending-at', home, options);
+    return await readEntriesById(this.#connection, ids, stateKeys.person, readPerson, options);
   }
 
   /**
@@ -114,7 +114,7 @@ export class People {
 
   /** Patients who ask an institution to be their home, with the profile that is meant for it. */
   async moving(home: Uint8Array, options: CallOptions = {}): Promise<(Move & { patient: Person })[]> {
-    const ids = await readList(this.#connection, 'moves-to', home, options);
+    const ids = await readCountedList(this.#connection, 'moves-to', home, options);
     const distinct = [...new Map(ids.map((id) => [toHex(id), id])).values()];
     const proven = await this.#connection.state.read(
       distinct.flatMap((id) => [stateKeys.move(id), stateKeys.person(id)]),
@@ -177,7 +177,7 @@ export class People {
     if (reason !== undefined) {
       const recipient = await this.find(person, options);
       if (!recipient) throw new ClientError('not-found', { what: 'person' });
-      link = await storeNote(this.#connection, reason, recipient, options);
+      link = await storeSealedNote(this.#connection, reason, recipient, options);
     }
     return await this.#connection.submission.submit(kind, { person, reason: link }, options);
   }

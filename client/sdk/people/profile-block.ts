@@ -4,7 +4,7 @@ import type { PersonRole } from '#consensus/ledger';
 import { PROFILE_BYTES_MAX } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { contextOf, profileSchema, RECIPIENTS_MAX } from './profile.ts';
+import { profileBoxContext, profileSchema, PROFILE_RECIPIENTS_MAX } from './profile.ts';
 import type { Profile } from './profile.ts';
 
 /**
@@ -30,16 +30,18 @@ export function profileBlock(
   const parsed = profileSchema.safeParse(init.profile);
   if (!parsed.success) throw new ClientError('input-invalid', { what: 'profile' });
   const shown = { ...parsed.data, birthDate: '', sex: '', contact: '', message: '' } satisfies Profile;
-  const boxes = [keys.publicKeys, ...init.administrators].slice(0, RECIPIENTS_MAX).map((recipient) => {
-    const to = recipient === keys.publicKeys ? keys.id : personIdOf(recipient);
-    const box = sealBox(backend, {
-      sender: { id: keys.id, secretKey: keys.sign.secretKey },
-      recipientSeal: recipient.seal,
-      context: contextOf(chainId, keys.id, to),
-      plaintext: encode({ profile: parsed.data, salt: backend.random(16) }),
+  const boxes = [keys.publicKeys, ...init.administrators]
+    .slice(0, PROFILE_RECIPIENTS_MAX)
+    .map((recipient) => {
+      const to = recipient === keys.publicKeys ? keys.id : personIdOf(recipient);
+      const box = sealBox(backend, {
+        sender: { id: keys.id, secretKey: keys.sign.secretKey },
+        recipientSeal: recipient.seal,
+        context: profileBoxContext(chainId, keys.id, to),
+        plaintext: encode({ profile: parsed.data, salt: backend.random(16) }),
+      });
+      return { to, box };
     });
-    return { to, box };
-  });
   const block = encode({ version: 1, shown: isPublic(init.role) ? shown : null, boxes });
   if (block.length > PROFILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'profile' });
   return block;

@@ -7,16 +7,16 @@ import { PROFILE_BYTES_MAX } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { withOneOf } from '../key-rotation/former-keys.ts';
+import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { choice, object, text } from '#node/api/wire-shape.ts';
 import type { ShapeOf } from '#node/api/wire-shape.ts';
 
-export const RECIPIENTS_MAX = 12;
+export const PROFILE_RECIPIENTS_MAX = 12;
 
 const line = (max: number, min = 0) => text({ isTrimmed: true, min, max });
 
 /** Empty, or a day of the calendar. */
-const dayOrNothing = text({
+const optionalDate = text({
   pattern: /^(?:\d{4}-\d{2}-\d{2})?$/,
   isGood: (day) => day === '' || isDay(day),
 });
@@ -32,7 +32,7 @@ export const profileSchema = object({
   family: line(80, 1),
   given: line(80, 1),
   /** `YYYY-MM-DD`. */
-  birthDate: dayOrNothing,
+  birthDate: optionalDate,
   /** FHIR administrative gender. */
   sex: choice(['', 'female', 'male', 'other', 'unknown']),
   /** Number that the institution knows her by: a record number, or a licence to practise. */
@@ -46,7 +46,7 @@ export const profileSchema = object({
 export type Profile = ShapeOf<typeof profileSchema>;
 
 /** Of a box in the block of a profile. */
-export const contextOf = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>
+export const profileBoxContext = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>
   hash(DOMAIN.profile, chainId, from, to);
 
 /** Profiles of people, each read once. */
@@ -86,12 +86,12 @@ export class Profiles {
   #open(box: Uint8Array, senderId: Uint8Array, signKeys: readonly PublicKeys['sign'][]): Profile {
     const { backend, chainId, keys } = this.#connection;
     try {
-      const plaintext = withOneOf(signKeys, (senderPublicKey) =>
+      const plaintext = tryEachKey(signKeys, (senderPublicKey) =>
         openBox(backend, {
           senderPublicKey,
           senderId,
           recipient: keys.seal,
-          context: contextOf(chainId, senderId, keys.id),
+          context: profileBoxContext(chainId, senderId, keys.id),
           box,
         }),
       );
@@ -112,7 +112,7 @@ function decodeBlock(block: Uint8Array): {
     if (map.version !== 1) throw new ClientError('record-invalid', { what: 'profile' });
     return {
       shown: map.shown === null ? null : profileSchema.parse(map.shown),
-      boxes: expectList(map.boxes, 0, RECIPIENTS_MAX, 'boxes').map((value) => {
+      boxes: expectList(map.boxes, 0, PROFILE_RECIPIENTS_MAX, 'boxes').map((value) => {
         const entry = expectMap(value, ['to', 'box'], 'box');
         if (!(entry.box instanceof Uint8Array)) throw new ClientError('record-invalid', { what: 'profile' });
         return { to: expectBytes(entry.to, 32, 'to'), box: entry.box };

@@ -2,10 +2,10 @@ import { toHex } from '#crypto';
 import { encodeResource, keywordsOf, parseResource, PERIOD_ALL } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { patientIn, patientRecords } from './patient-lookup.ts';
+import { parsePatientResource, openPatientResources } from './patient-lookup.ts';
 import { isOwner, OWNER_RECORD, ownerResource } from './owner-resource.ts';
 
-type Writer = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
+type OwnerWriterClient = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
 
 /**
  * Puts into the record who she is, by her own application, when it has no word of it: the application is sealed to the
@@ -14,18 +14,19 @@ type Writer = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
  * @throws ClientError
  */
 export async function writeOwnerOnce(
-  client: Writer,
+  client: OwnerWriterClient,
   patient: Uint8Array,
   options: CallOptions = {},
 ): Promise<void> {
   const { hit, nonce } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   if (hit !== undefined) return;
   // One from before it had a name gets it with a new version.
-  const before = (await patientRecords(client, { patient }, options)).find(
+  const before = (await openPatientResources(client, { patient }, options)).find(
     (record) =>
-      record.hit.amendedBy === null && patientIn(record.resource).some((one) => isOwner(one, patient)),
+      record.hit.amendedBy === null &&
+      parsePatientResource(record.resource).some((one) => isOwner(one, patient)),
   );
-  const resource = before?.resource ?? (await byApplication(client, patient, options));
+  const resource = before?.resource ?? (await ownerFromApplication(client, patient, options));
   if (resource === undefined) return;
   const place = { category: OWNER_RECORD.category, month: PERIOD_ALL };
   const keywords = keywordsOf(parseResource(resource), { ...place, author: toHex(client.keys.id) });
@@ -33,8 +34,8 @@ export async function writeOwnerOnce(
   await client.records.upload({ patient, records: [record] }, options);
 }
 
-async function byApplication(
-  client: Writer,
+async function ownerFromApplication(
+  client: OwnerWriterClient,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<Uint8Array | undefined> {

@@ -34,7 +34,7 @@ const BYTE_STRING = 2;
  * Canonical bytes of a record's content in three pieces, with the resource in the middle as it is: nothing of it is
  * copied. @throws ClientError `input-invalid` above CONTENT_BYTES_MAX.
  */
-export function contentPieces({ mediaType, resource, keywords }: RecordContent): Uint8Array[] {
+export function encodeContentPieces({ mediaType, resource, keywords }: RecordContent): Uint8Array[] {
   const hollow = encode({
     version: 1,
     mediaType,
@@ -45,7 +45,7 @@ export function contentPieces({ mediaType, resource, keywords }: RecordContent):
   const behind = hollow.length - encode('mediaType').length - encode(mediaType).length;
   const pieces = [
     hollow.subarray(0, behind - 1),
-    headOf(BYTE_STRING, resource.length),
+    encodeCborHead(BYTE_STRING, resource.length),
     resource,
     hollow.subarray(behind),
   ];
@@ -56,14 +56,14 @@ export function contentPieces({ mediaType, resource, keywords }: RecordContent):
 
 /** The same in one piece. */
 export function encodeContent(content: RecordContent): Uint8Array {
-  return concatBytes(...contentPieces(content));
+  return concatBytes(...encodeContentPieces(content));
 }
 
 /** @throws ClientError `record-invalid`: the record opened, but its writer put something else in it. */
 export function decodeContent(bytes: Uint8Array): RecordContent {
   try {
     if (bytes.length > CONTENT_BYTES_MAX) throw new CryptoError('encoding', 'content');
-    const { head, start, end } = resourceIn(bytes);
+    const { head, start, end } = locateResource(bytes);
     // What is around the resource is read strictly; the resource, of many megabytes perhaps, is not gone through.
     const hollow = concatBytes(bytes.subarray(0, head), Uint8Array.of(EMPTY_BYTES), bytes.subarray(end));
     const map = expectMap(
@@ -89,7 +89,7 @@ export function decodeContent(bytes: Uint8Array): RecordContent {
 }
 
 /** The shortest head of CBOR (RFC 8949, 3) for a major type and a length below 2^32. */
-function headOf(major: number, length: number): Uint8Array {
+function encodeCborHead(major: number, length: number): Uint8Array {
   const top = major << 5;
   if (length < 24) return Uint8Array.of(top | length);
   if (length < 0x100) return Uint8Array.of(top | 24, length);
@@ -101,8 +101,8 @@ function headOf(major: number, length: number): Uint8Array {
 }
 
 /** Where the resource begins, its head before it, and ends. @throws CryptoError `encoding` */
-function resourceIn(bytes: Uint8Array): { head: number; start: number; end: number } {
-  const reader = new HeadReader(bytes);
+function locateResource(bytes: Uint8Array): { head: number; start: number; end: number } {
+  const reader = new CborHeadReader(bytes);
   reader.next(5);
   reader.skip(reader.next(3));
   reader.next(0);
@@ -116,14 +116,14 @@ function resourceIn(bytes: Uint8Array): { head: number; start: number; end: numb
   const head = reader.at;
   const length = reader.next(BYTE_STRING);
   const start = reader.at;
-  const canonical = headOf(BYTE_STRING, length).length;
+  const canonical = encodeCborHead(BYTE_STRING, length).length;
   if (start - head !== canonical || start + length > bytes.length)
     throw new CryptoError('encoding', 'resource');
   return { head, start, end: start + length };
 }
 
 /** Walks the heads of CBOR items; whether they are the right and the shortest ones is for the strict decoder to say. */
-class HeadReader {
+class CborHeadReader {
   readonly #view: DataView;
   at = 0;
 

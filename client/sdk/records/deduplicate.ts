@@ -8,14 +8,14 @@ import type { Connection } from '../connection.ts';
 import { contentNonceOf } from './content-nonce.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { openContent, verifiedHeaders } from './open-record.ts';
-import { hitOf } from '../search/remote-search.ts';
+import { openContent, fetchVerifiedHeaders } from './open-record.ts';
+import { toSearchHit } from '../search/remote-search.ts';
 import type { Hit } from '../search/search.ts';
 import type { Records } from './records.ts';
 import type { UploadedRecord, UploadRecord } from './seal-and-upload.ts';
 
 /** What is to be anchored yet, and what had to be opened to say so. */
-export interface Unanchored {
+export interface UnanchoredRecords {
   readonly fresh: UploadRecord[];
   readonly anchored: number;
   readonly opened: readonly Hit[];
@@ -35,7 +35,7 @@ export interface UnanchoredInit {
 const BATCH_ATTEMPTS_MAX = 4;
 
 /** See `Records.uploadOnce`. */
-export async function uploadedOnce(
+export async function uploadIfAbsent(
   client: Pick<Records, 'upload' | 'withoutAnchored'>,
   init: UnanchoredInit,
   options: CallOptions,
@@ -55,13 +55,13 @@ export async function uploadedOnce(
  * See `Records.withoutAnchored`. What this writer anchored counts. A nonce is no proof of another's content: what
  * another writer of the patient anchored with the same one is opened and compared.
  */
-export async function unanchored(
+export async function findUnanchored(
   connection: Connection,
   keyrings: Keyrings,
   { patient, records, isRestoring = false }: UnanchoredInit,
   options: CallOptions,
   attempt = 0,
-): Promise<Unanchored> {
+): Promise<UnanchoredRecords> {
   const named = records.map((record) => {
     const compartments = keyrings.compartments(patient, [record.category], [record.month]);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
@@ -79,7 +79,7 @@ export async function unanchored(
     patient,
   );
   const writers = [own, ...listed.filter((id) => !equalBytes(id, own))];
-  const idsOf = ({ nonce }: Place): Uint8Array[] =>
+  const idsOf = ({ nonce }: NonceSlot): Uint8Array[] =>
     writers.map((writer) => recordIdOf(patient, writer, nonce));
   const keys = named.flatMap(({ places }) => places.flatMap(idsOf).map(stateKeys.record));
   const { get } = await connection.state.read(keys, options);
@@ -87,7 +87,7 @@ export async function unanchored(
   const erased: UploadRecord[] = [];
   const left = await mapConcurrently(named, async ({ record, places }) => {
     const [first] = places;
-    const others = foreign(places, idsOf, get, own);
+    const others = findForeignAnchors(places, idsOf, get, own);
     if (others === 'erased') erased.push(record);
     if (first === undefined || others === 'anchored' || others === 'erased') return undefined;
     for (const hit of others) {
@@ -101,7 +101,7 @@ export async function unanchored(
   const fresh = new Map(left.flatMap((one) => (one ? [[one.name, one.record]] : [])));
   const again =
     isRestoring && erased.length > 0 && attempt < ATTEMPTS_MAX
-      ? await unanchored(
+      ? await findUnanchored(
           connection,
           keyrings,
           { patient, records: erased, isRestoring },
@@ -116,27 +116,27 @@ export async function unanchored(
   };
 }
 
-interface Place {
+interface NonceSlot {
   readonly compartment: Compartment;
   readonly nonce: Uint8Array;
 }
 
-type Opened = Hit & { readonly key: Compartment };
+type KeyedHit = Hit & { readonly key: Compartment };
 
 /** What other writers anchored with these nonces, or that this writer did, or the patient has erased it. */
-function foreign(
-  places: readonly Place[],
-  idsOf: (place: Place) => readonly Uint8Array[],
+function findForeignAnchors(
+  places: readonly NonceSlot[],
+  idsOf: (place: NonceSlot) => readonly Uint8Array[],
   get: Get,
   writer: Uint8Array,
-): 'anchored' | 'erased' | readonly Opened[] {
-  const found: Opened[] = [];
+): 'anchored' | 'erased' | readonly KeyedHit[] {
+  const found: KeyedHit[] = [];
   for (const place of places) {
     for (const entry of idsOf(place).map((id) => readRecord(get, id))) {
       if (entry === undefined) continue;
       if (entry.erasedHeight !== null) return 'erased';
       if (equalBytes(entry.writer, writer)) return 'anchored';
-      found.push({ ...hitOf(entry, place.compartment.name), key: place.compartment });
+      found.push({ ...toSearchHit(entry, place.compartment.name), key: place.compartment });
     }
   }
   return found;
@@ -145,11 +145,11 @@ function foreign(
 /** Undefined for what does not open as a record of this compartment. */
 async function resourceOf(
   connection: Connection,
-  { key, ...hit }: Opened,
+  { key, ...hit }: KeyedHit,
   options: CallOptions,
 ): Promise<Uint8Array | undefined> {
   try {
-    const [anchored] = await verifiedHeaders(connection, [hit], options);
+    const [anchored] = await fetchVerifiedHeaders(connection, [hit], options);
     if (anchored === undefined) return undefined;
     const opening = { kind: 'owner', compartment: key } as const;
     return (await openContent(connection, anchored.header, opening, options)).resource;

@@ -10,7 +10,7 @@ import type { QueuedRecord, UploadedRecord, UploadInit } from './seal-and-upload
 /** The oldest are forgotten first. */
 const REMEMBERED_MAX = 10_000;
 
-interface Addressed {
+interface FingerprintedRecord {
   record: QueuedRecord;
   /** Names the content; undefined when the caller answers for sending it once. */
   readonly key: string | undefined;
@@ -22,7 +22,7 @@ interface Addressed {
  * Uploads, and remembers what got no answer: whoever sends the same again means the same record. It gets the nonce that it
  * had, and is not written a second time when the ledger has it.
  */
-export class AnsweredUploader {
+export class IdempotentUploader {
   readonly #connection: Connection;
   readonly #uploader: Uploader;
   readonly #nonces = new Map<string, Uint8Array>();
@@ -44,7 +44,7 @@ export class AnsweredUploader {
     return all.flatMap((one) => there.get(one) ?? next.next().value ?? []);
   }
 
-  #addressed({ patient, records }: UploadInit): Addressed[] {
+  #addressed({ patient, records }: UploadInit): FingerprintedRecord[] {
     const { backend, keys } = this.#connection;
     const seen = new Map<string, number>();
     return records.map((record) => {
@@ -70,7 +70,10 @@ export class AnsweredUploader {
     if (this.#nonces.size > REMEMBERED_MAX && oldest !== undefined) this.#nonces.delete(oldest);
   }
 
-  async #anchored(all: readonly Addressed[], options: CallOptions): Promise<Map<Addressed, UploadedRecord>> {
+  async #anchored(
+    all: readonly FingerprintedRecord[],
+    options: CallOptions,
+  ): Promise<Map<FingerprintedRecord, UploadedRecord>> {
     const doubtful = all.filter((one) => one.doubtful !== undefined);
     if (doubtful.length === 0) return new Map();
     const { state, genesis } = this.#connection;

@@ -4,41 +4,41 @@ import { readIndex, readRecord, stateKeys } from '#consensus/ledger';
 import type { ReplacedRecord } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { isWithoutLog, logsOf } from '../search/record-log.ts';
+import { isLogUnavailable, patientLogCacheFor } from '../search/record-log.ts';
 import type { LaneLog } from '../search/lane-log.ts';
-import { LISTED } from '../search/tag-match.ts';
-import { noteTried, placesToTry, untriedRow } from '../search/length-probe.ts';
-import type { Row } from '../search/length-probe.ts';
+import { LISTING_KEYWORD } from '../search/tag-match.ts';
+import { recordProbeResults, nextProbePositions, newLengthProbe } from '../search/length-probe.ts';
+import type { LengthProbe } from '../search/length-probe.ts';
 
 /** Probes of one counter in one round: two rounds find a counter below 8 and four one below 2,000. */
 const PROBES_MAX = 8;
 
 /** A counter that is being found. */
-interface Hunt extends Row {
+interface CounterProbe extends LengthProbe {
   readonly name: string;
   readonly key: Uint8Array;
 }
 
-export interface WantedPlaces {
+export interface CounterRequest {
   readonly kit: WriterKit;
   readonly keywords: readonly string[];
 }
 
 /** What of this device's lane its next anchor has to name, see `AnchorBody`. */
-export async function provisionalOf(
+export async function readAnchorProvisional(
   connection: Connection,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<ReplacedRecord[]> {
   const all = (): Promise<number> => Promise.resolve(Number.POSITIVE_INFINITY);
-  const { records, provisionalFrom } = await logsOf(connection).own(patient, options, all);
+  const { records, provisionalFrom } = await patientLogCacheFor(connection).own(patient, options, all);
   if (provisionalFrom === null) return [];
   return records.slice(provisionalFrom).flatMap(({ id, tag }) => (tag ? [{ record: id, tag }] : []));
 }
 
-const nameOf = (kit: WriterKit, keyword: string): string =>
+const counterKey = (kit: WriterKit, keyword: string): string =>
   `${toHex(kit.ixLane)}:${normaliseKeyword(keyword)}`;
 
 /**
@@ -66,15 +66,15 @@ export class LaneCounters {
       wanted,
       isIndexed,
       end,
-    }: { wanted: readonly WantedPlaces[]; isIndexed: boolean; end?: number | undefined },
+    }: { wanted: readonly CounterRequest[]; isIndexed: boolean; end?: number | undefined },
     options: CallOptions,
   ): Promise<void> {
-    const hunts = new Map<string, Hunt>();
+    const hunts = new Map<string, CounterProbe>();
     for (const { kit, keywords } of wanted) {
       for (const keyword of keywords) {
-        const name = nameOf(kit, keyword);
+        const name = counterKey(kit, keyword);
         if (this.#next.has(name) || hunts.has(name)) continue;
-        hunts.set(name, { name, key: keywordKey(kit.ixLane, keyword), ...untriedRow() });
+        hunts.set(name, { name, key: keywordKey(kit.ixLane, keyword), ...newLengthProbe() });
       }
     }
     if (hunts.size === 0) return;
@@ -83,7 +83,7 @@ export class LaneCounters {
       this.#next.set(name, lane?.placesOf(key, end) ?? 0);
     let open = lane ? [] : [...hunts.values()];
     while (open.length > 0) {
-      checkAborted(options);
+      throwIfAborted(options);
       await this.#round(patient, open, options);
       for (const { name, low, high } of open) if (low === high) this.#next.set(name, low);
       open = open.filter(({ low, high }) => low < high);
@@ -92,15 +92,15 @@ export class LaneCounters {
 
   async #lane(
     patient: Uint8Array,
-    { wanted, isIndexed }: { wanted: readonly WantedPlaces[]; isIndexed: boolean },
+    { wanted, isIndexed }: { wanted: readonly CounterRequest[]; isIndexed: boolean },
     options: CallOptions,
   ): Promise<LaneLog | undefined> {
     if (isIndexed && this.#connection.matching === 'questions') return undefined;
     try {
       const firstOf = (): Promise<number> => this.#firstOf(patient, wanted, options);
-      return await logsOf(this.#connection).own(patient, options, firstOf);
+      return await patientLogCacheFor(this.#connection).own(patient, options, firstOf);
     } catch (error) {
-      if (isIndexed && isWithoutLog(error)) return undefined;
+      if (isIndexed && isLogUnavailable(error)) return undefined;
       throw error;
     }
   }
@@ -111,13 +111,16 @@ export class LaneCounters {
    */
   async #firstOf(
     patient: Uint8Array,
-    wanted: readonly WantedPlaces[],
+    wanted: readonly CounterRequest[],
     options: CallOptions,
   ): Promise<number> {
     const { keys, state } = this.#connection;
     const rows = new Map(
       wanted.flatMap(({ kit, keywords }) =>
-        [LISTED, ...keywords].map((keyword) => [nameOf(kit, keyword), keywordKey(kit.ixLane, keyword)]),
+        [LISTING_KEYWORD, ...keywords].map((keyword) => [
+          counterKey(kit, keyword),
+          keywordKey(kit.ixLane, keyword),
+        ]),
       ),
     );
     const tags = [...rows.values()].map((key) => searchTag(key, 0));
@@ -133,12 +136,12 @@ export class LaneCounters {
 
   /** The next place; `discover` must have run for it. */
   peek(kit: WriterKit, keyword: string): number {
-    return this.#next.get(nameOf(kit, keyword)) ?? 0;
+    return this.#next.get(counterKey(kit, keyword)) ?? 0;
   }
 
   /** After a commit: `n` and everything below it is taken. */
   take(kit: WriterKit, keyword: string, n: number): void {
-    this.#next.set(nameOf(kit, keyword), n + 1);
+    this.#next.set(counterKey(kit, keyword), n + 1);
   }
 
   /** Forgets everything: another process of the same writer has moved the lanes. */
@@ -146,17 +149,17 @@ export class LaneCounters {
     this.#next.clear();
   }
 
-  async #round(patient: Uint8Array, hunts: readonly Hunt[], options: CallOptions): Promise<void> {
+  async #round(patient: Uint8Array, hunts: readonly CounterProbe[], options: CallOptions): Promise<void> {
     const { keys, state } = this.#connection;
     const probesMax = Math.max(1, Math.min(PROBES_MAX, Math.floor(STATE_KEYS_MAX / hunts.length)));
     const probes = hunts.flatMap((hunt) =>
-      placesToTry(hunt, probesMax).map((n) => ({ hunt, n, tag: searchTag(hunt.key, n) })),
+      nextProbePositions(hunt, probesMax).map((n) => ({ hunt, n, tag: searchTag(hunt.key, n) })),
     );
     const proven = await state.read(
       probes.map(({ tag }) => stateKeys.index(patient, keys.id, tag)),
       options,
     );
     for (const { hunt, n, tag } of probes)
-      noteTried(hunt, n, readIndex(proven.get, patient, keys.id, tag) !== undefined);
+      recordProbeResults(hunt, n, readIndex(proven.get, patient, keys.id, tag) !== undefined);
   }
 }

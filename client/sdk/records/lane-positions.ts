@@ -2,11 +2,11 @@ import { readNextSequence, readProvisional, RULES, rulesAt, stateKeys } from '#c
 import type { ReplacedRecord } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { provisionalOf } from './lane-counters.ts';
-import type { LaneCounters, WantedPlaces } from './lane-counters.ts';
+import { readAnchorProvisional } from './lane-counters.ts';
+import type { LaneCounters, CounterRequest } from './lane-counters.ts';
 
 /** The next free places, counted on from what is anchored over all batches that are on their way. */
-export interface Places {
+export interface LanePositions {
   readonly isProvisional: boolean;
   /** What the next anchor takes the place of. */
   replaces: readonly ReplacedRecord[];
@@ -18,20 +18,20 @@ export interface Places {
   readonly next: Map<string, number>;
 }
 
-interface PlacesInit {
+interface LanePositionsInit {
   readonly patient: Uint8Array;
-  readonly wanted: readonly WantedPlaces[];
+  readonly wanted: readonly CounterRequest[];
   readonly isProvisional: boolean;
   readonly isReplacing: boolean;
 }
 
 /** What of a writer's lane is free for records with these keywords. */
-export async function placesFor(
+export async function nextLanePositions(
   connection: Connection,
   counters: LaneCounters,
-  { patient, wanted, isProvisional, ...how }: PlacesInit,
+  { patient, wanted, isProvisional, ...how }: LanePositionsInit,
   options: CallOptions,
-): Promise<Places> {
+): Promise<LanePositions> {
   const { keys, state } = connection;
   const about = [
     stateKeys.lane(patient, keys.id),
@@ -49,7 +49,7 @@ export async function placesFor(
   await counters.discover(patient, { wanted, isIndexed, end }, options);
   return {
     isProvisional: isProvisional && rules >= RULES.provisionalRecords,
-    replaces: isReplacing ? await provisionalOf(connection, patient, options) : [],
+    replaces: isReplacing ? await readAnchorProvisional(connection, patient, options) : [],
     isIndexed,
     sequence: readNextSequence(get, patient, keys.id),
     sealed: 0,

@@ -6,8 +6,8 @@ import type { Connection } from '../connection.ts';
 import { contentNonceOf } from './content-nonce.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Hit } from '../search/search.ts';
-import { placesIn } from '../search/search-compartments.ts';
-import { hitOf } from '../search/remote-search.ts';
+import { searchCompartmentsFor } from '../search/search-compartments.ts';
+import { toSearchHit } from '../search/remote-search.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 
 /** Each erased one has used up a nonce. */
@@ -34,14 +34,14 @@ export interface NamedRecord {
  * long life no log is read. A node sees the id, as it does when the record is opened.
  * @param seeds of the category, the newest first
  */
-export async function findNamed(
+export async function findNamedRecord(
   connection: Connection,
   seeds: readonly SearchSeed[],
   { patient, name }: RecordName,
   options: CallOptions,
 ): Promise<NamedRecord> {
   const { backend, state } = connection;
-  const places = placesIn(seeds, [PERIOD_ALL]);
+  const places = searchCompartmentsFor(seeds, [PERIOD_ALL]);
   const first = places.at(-1);
   if (first === undefined) return { nonce: backend.random(32) };
   const nonces = Array.from({ length: NONCES_TRIED }, (_, i) => contentNonceOf(first, utf8(name), i));
@@ -57,7 +57,7 @@ export async function findNamed(
   if (record === undefined) return { nonce };
   const header = decodeRecordHeader(await connection.blocks.get(record.header, options));
   const place = places.find((one) => slotFor(header, one) >= 0);
-  return place === undefined ? { nonce } : { nonce, hit: hitOf(record, place.name) };
+  return place === undefined ? { nonce } : { nonce, hit: toSearchHit(record, place.name) };
 }
 
 /** Undefined when it was erased, or has more versions than anybody makes of one. */

@@ -16,7 +16,7 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { CONTENT_BYTES_MAX, decodeContent } from './content.ts';
 import type { RecordContent } from './content.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Hit } from '../search/search.ts';
 
@@ -46,7 +46,7 @@ export interface OpenedRecord extends RecordContent {
  * @param keyOf what opens each, of who has it: knowing the scalar of a capsule spares her most of the proof
  * @throws ClientError `proof-invalid`, `record-invalid`, `not-found`.
  */
-export async function verifiedHeaders(
+export async function fetchVerifiedHeaders(
   connection: Connection,
   hits: readonly Hit[],
   options: CallOptions,
@@ -68,7 +68,7 @@ export async function verifiedHeaders(
   blocks.expect(present.map(({ header }) => header));
   const headers = await mapConcurrently(present, (hit) =>
     unlessErased(connection, hit, options, () =>
-      verifiedHeader(connection, hit, { get: proven.get, key: keyOf(hit) }, options),
+      fetchVerifiedHeader(connection, hit, { get: proven.get, key: keyOf(hit) }, options),
     ),
   );
   const found = headers.filter((one) => one !== undefined);
@@ -105,13 +105,13 @@ function isErased({ recordId, patient }: Hit, get: Get): boolean {
   return readRecord(get, recordId)?.erasedHeight !== null || readPerson(get, patient)?.status === 'revoked';
 }
 
-async function verifiedHeader(
+async function fetchVerifiedHeader(
   { blocks, backend, chainId, signatures }: Connection,
   hit: Hit,
   { get, key }: { readonly get: Get; readonly key: OpeningKey | undefined },
   options: CallOptions,
 ): Promise<AnchoredHeader> {
-  checkAborted(options);
+  throwIfAborted(options);
   const record = readRecord(get, hit.recordId);
   const isKnown = record && readPerson(get, hit.writer);
   if (!isKnown) throw new ClientError('not-found', { what: 'record', id: toHex(hit.recordId) });

@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { unanchored, uploadedOnce } from './deduplicate.ts';
+import { findUnanchored, uploadIfAbsent } from './deduplicate.ts';
 import type { UnanchoredInit } from './deduplicate.ts';
 import type { OpeningKey } from '#crypto';
 import type { RecordEntry, ReportAction } from '#consensus/ledger';
@@ -7,27 +7,27 @@ import { readKitSince, readRecord, REPORT_RECORDS_MAX, stateKeys } from '#consen
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { keyringKeys } from '../keyring/loader.ts';
-import { AccessReports, reportsAbout } from '../audit/access-reports.ts';
+import { AccessReports, buildAccessReports } from '../audit/access-reports.ts';
 import type { ReportedRecord } from '../audit/access-reports.ts';
-import { findNamed } from './named-record.ts';
+import { findNamedRecord } from './named-record.ts';
 import type { NamedRecord, RecordName } from './named-record.ts';
-import { openContent, unlessErased, verifiedHeaders } from './open-record.ts';
+import { openContent, unlessErased, fetchVerifiedHeaders } from './open-record.ts';
 import type { AnchoredHeader, OpenedRecord } from './open-record.ts';
 import { search } from '../search/search.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import { isWrittenSince, withGap } from '../search/search-gaps.ts';
-import { placesIn, seedsOf } from '../search/search-compartments.ts';
+import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
 import { watchedSchema } from '#node/api';
-import { laneKeysOf, writersIn } from '../search/record-log.ts';
+import { laneStateKeys, listWriters } from '../search/record-log.ts';
 
 /** Which of one patient's records to search: what the patient or a custodian asks for. */
-export interface Selection {
+export interface RecordSelection {
   readonly patient: Uint8Array;
   readonly categories: readonly string[];
   /** `YYYY-MM` and `all`; `monthsBetween` of #node/records makes a range. */
@@ -110,7 +110,7 @@ export class Records {
     await this.#keyrings.load(patient, options);
     if (equalBytes(patient, this.#connection.keys.id))
       this.#keyrings.ensureSeeds(patient, [...new Set(records.map(({ category }) => category))]);
-    const { opened, ...left } = await unanchored(this.#connection, this.#keyrings, init, options);
+    const { opened, ...left } = await findUnanchored(this.#connection, this.#keyrings, init, options);
     await this.#reports.opened(opened, options);
     return left;
   }
@@ -124,7 +124,7 @@ export class Records {
     init: UnanchoredInit,
     options: CallOptions = {},
   ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
-    return await uploadedOnce(this, init, options);
+    return await uploadIfAbsent(this, init, options);
   }
 
   /**
@@ -132,7 +132,7 @@ export class Records {
    * @throws ClientError `no-access` for another's record; in her own, a category that has no keys yet is an empty one
    */
   async search(
-    init: Omit<Selection, 'months'> & {
+    init: Omit<RecordSelection, 'months'> & {
       months?: readonly string[];
     } & Pick<SearchInit, 'keywords' | 'anyOf' | 'isByPeople' | 'limit' | 'sinceMs' | 'isFirstLook'>,
     options: CallOptions = {},
@@ -141,13 +141,13 @@ export class Records {
     const { patient } = wanted;
     const keyring = await this.#keyrings.load(patient, options);
     const held = (names: readonly string[]): SearchSeed[] =>
-      seedsOf(keyring, names, this.#keyrings.kitSerial(patient));
+      searchSeedsFor(keyring, names, this.#keyrings.kitSerial(patient));
     if (held(categories).length === 0 && equalBytes(patient, this.#connection.keys.id))
       this.#keyrings.ensureSeeds(patient, categories);
     const seeds = held(categories);
     if (seeds.length === 0 || months?.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     const all = keyring.seeds.map(({ category }) => category);
-    const where = months === undefined ? { seeds } : { compartments: placesIn(seeds, months) };
+    const where = months === undefined ? { seeds } : { compartments: searchCompartmentsFor(seeds, months) };
     const searched = await search(this.#connection, { ...wanted, ...where, held: held(all) }, options);
     const found = (await this.#isBehind(patient, options)) ? withGap(searched, 'keys-missing') : searched;
     if (options.reports !== 'openings') await this.#reports.searched(patient, options);
@@ -182,18 +182,18 @@ export class Records {
     ]);
     const { get } = await state.read(about, options);
     const lanes = patients.flatMap((patient) =>
-      writersIn(get, patient).flatMap((writer) => laneKeysOf(patient, writer)),
+      listWriters(get, patient).flatMap((writer) => laneStateKeys(patient, writer)),
     );
     await state.read(lanes, options);
   }
 
-  /** See `findNamed`: one record by its name, also of a life whose log would take long. */
+  /** See `findNamedRecord`: one record by its name, also of a life whose log would take long. */
   async named(name: RecordName, options: CallOptions = {}): Promise<NamedRecord> {
     const { patient, category } = name;
     const keyring = await this.#keyrings.load(patient, options);
     if (equalBytes(patient, this.#connection.keys.id)) this.#keyrings.ensureSeeds(patient, [category]);
-    const seeds = seedsOf(keyring, [category], this.#keyrings.kitSerial(patient));
-    return await findNamed(this.#connection, seeds, name, options);
+    const seeds = searchSeedsFor(keyring, [category], this.#keyrings.kitSerial(patient));
+    return await findNamedRecord(this.#connection, seeds, name, options);
   }
 
   /**
@@ -302,9 +302,9 @@ export class Records {
   /** The proven headers of hits, and what opens one of them. */
   async #anchored(hits: readonly Hit[], options: CallOptions) {
     const keys = new Map(hits.map((hit) => [hit, this.#keyOf(hit)]));
-    const anchored = await verifiedHeaders(this.#connection, hits, options, (hit) => keys.get(hit));
+    const anchored = await fetchVerifiedHeaders(this.#connection, hits, options, (hit) => keys.get(hit));
     const open = async ({ hit, header, opened }: AnchoredHeader): Promise<OpenedRecord | undefined> => {
-      checkAborted(options);
+      throwIfAborted(options);
       const key = opened ?? keys.get(hit);
       if (!key) throw new ClientError('no-access', { what: 'no seed' });
       const content = await unlessErased(this.#connection, hit, options, () =>
@@ -342,7 +342,7 @@ export class Records {
     action: ReportAction,
     options: CallOptions = {},
   ): Promise<void> {
-    await this.#reports.commit(reportsAbout(patient, records, action), options);
+    await this.#reports.commit(buildAccessReports(patient, records, action), options);
   }
 
   /**

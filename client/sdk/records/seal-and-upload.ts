@@ -17,15 +17,15 @@ import type { AnchorBody, AnchoredRecord, Receipt } from '#consensus/ledger';
 import type { StoredBlock } from '../transport/block-client.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { contentPieces } from './content.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { encodeContentPieces } from './content.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { LISTED } from '../search/tag-match.ts';
+import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import { LaneCounters } from './lane-counters.ts';
-import { TAG_PADDING, tagsShown } from './tag-padding.ts';
-import { placesFor } from './lane-positions.ts';
-import type { Places } from './lane-positions.ts';
+import { TAG_PADDING, padAndSortTags } from './tag-padding.ts';
+import { nextLanePositions } from './lane-positions.ts';
+import type { LanePositions } from './lane-positions.ts';
 
 /** An anchor stays well below the ledger's 256 KiB, receipts and envelope included. */
 const ANCHOR_BYTES_MAX = 192 * 1024;
@@ -99,21 +99,21 @@ export interface UploadedRecord {
   readonly isProvisional?: boolean;
 }
 
-interface Wanted {
-  readonly batches: readonly (readonly Prepared[])[];
+interface UploadPlan {
+  readonly batches: readonly (readonly PreparedRecord[])[];
   readonly isProvisional: boolean;
   readonly isReplacing: boolean;
   readonly onUploaded: UploadInit['onUploaded'];
 }
 
-interface Prepared {
+interface PreparedRecord {
   readonly record: QueuedRecord;
   /** Of the category first, then of the labels. */
   readonly kits: readonly WriterKit[];
   readonly keywords: readonly string[];
 }
 
-interface Sealed {
+interface SealedUpload {
   readonly recordId: Uint8Array;
   readonly anchored: AnchoredRecord;
   readonly blocks: readonly StoredBlock[];
@@ -150,7 +150,7 @@ export class Uploader {
   ): Promise<UploadedRecord[]> {
     await this.#keyrings.load(patient, options);
     // No seed is looked at after the end of a session has been heard of.
-    checkAborted(options);
+    throwIfAborted(options);
     const prepared = records.map((record) => this.#prepare(patient, record));
     const batches = [...batchesOf(prepared)];
     const uploaded: UploadedRecord[] = [];
@@ -175,12 +175,12 @@ export class Uploader {
     return uploaded;
   }
 
-  #prepare(patient: Uint8Array, record: QueuedRecord): Prepared {
+  #prepare(patient: Uint8Array, record: QueuedRecord): PreparedRecord {
     const { category, month, labels = [] } = record;
     const names = [category, ...new Set(labels)];
     if (names.length > RECORD_SLOTS_MAX || !labels.every(isLabel))
       throw new ClientError('input-invalid', { what: 'labels' });
-    const listed = record.isUnlisted === true ? [] : [LISTED];
+    const listed = record.isUnlisted === true ? [] : [LISTING_KEYWORD];
     const keywords = [...new Set([...listed, ...record.keywords].map(normaliseKeyword))];
     if (keywords.length === 0 || keywords.length > RECORD_TAGS_MAX)
       throw new ClientError('input-invalid', { what: 'number of keywords' });
@@ -199,12 +199,12 @@ export class Uploader {
    */
   async *#anchorAll(
     patient: Uint8Array,
-    { batches, onUploaded, ...how }: Wanted,
+    { batches, onUploaded, ...how }: UploadPlan,
     options: CallOptions,
   ): AsyncGenerator<UploadedRecord[]> {
     const wanted = batches.flat().flatMap(({ kits, keywords }) => kits.map((kit) => ({ kit, keywords })));
     const about = { patient, wanted, ...how };
-    const places = await placesFor(this.#connection, this.#counters, about, options);
+    const places = await nextLanePositions(this.#connection, this.#counters, about, options);
     const total = batches.reduce((sum, { length }) => sum + length, 0);
     const onSealed = (done: number): void => options.onProgress?.({ what: 'sealed', done, total });
     const inFlight: Promise<UploadedRecord[]>[] = [];
@@ -233,13 +233,13 @@ export class Uploader {
 
   async #seal(
     patient: Uint8Array,
-    batch: readonly Prepared[],
-    { places, onSealed }: { places: Places; onSealed(done: number): void },
+    batch: readonly PreparedRecord[],
+    { places, onSealed }: { places: LanePositions; onSealed(done: number): void },
     options: CallOptions,
-  ): Promise<Sealed[]> {
-    const sealed: Sealed[] = [];
+  ): Promise<SealedUpload[]> {
+    const sealed: SealedUpload[] = [];
     for (const one of batch) {
-      checkAborted(options);
+      throwIfAborted(options);
       sealed.push(await this.#sealOne(patient, one, places, options));
       places.sealed += 1;
       onSealed(places.sealed);
@@ -249,10 +249,10 @@ export class Uploader {
 
   async #sealOne(
     patient: Uint8Array,
-    { record, kits, keywords }: Prepared,
-    places: Places,
+    { record, kits, keywords }: PreparedRecord,
+    places: LanePositions,
     options: CallOptions,
-  ): Promise<Sealed> {
+  ): Promise<SealedUpload> {
     const { backend, chainId, keys } = this.#connection;
     const taken = kits.flatMap((kit) =>
       keywords.map((keyword) => {
@@ -264,7 +264,7 @@ export class Uploader {
       }),
     );
     const { resource } = record;
-    const pieces = contentPieces({
+    const pieces = encodeContentPieces({
       mediaType: record.mediaType ?? 'application/fhir+json',
       resource: resource instanceof Uint8Array ? resource : await resource.read(),
       keywords: taken.slice(0, keywords.length).map(({ keyword, n }) => ({ keyword, n })),
@@ -291,7 +291,7 @@ export class Uploader {
       put,
       reuse: isLarge,
     });
-    const tags = tagsShown(taken, places.isIndexed, (length) => backend.random(length));
+    const tags = padAndSortTags(taken, places.isIndexed, (length) => backend.random(length));
     return {
       recordId,
       anchored: {
@@ -307,7 +307,7 @@ export class Uploader {
   }
 
   async #storeNow(block: BodyBlock, { onStored }: QueuedRecord, options: CallOptions): Promise<void> {
-    checkAborted(options);
+    throwIfAborted(options);
     // Its own progress: that of the whole is counted in records.
     const { onProgress: _, ...quiet } = options;
     await this.#connection.blocks.put([storedBlock(block)], quiet);
@@ -316,7 +316,7 @@ export class Uploader {
 
   async #store(
     patient: Uint8Array,
-    sealed: readonly Sealed[],
+    sealed: readonly SealedUpload[],
     options: CallOptions,
   ): Promise<readonly Receipt[]> {
     const { blocks } = this.#connection;
@@ -330,8 +330,8 @@ export class Uploader {
 
   async #anchor(
     patient: Uint8Array,
-    sealed: readonly Sealed[],
-    { places, receipts }: { places: Places; receipts: readonly Receipt[] },
+    sealed: readonly SealedUpload[],
+    { places, receipts }: { places: LanePositions; receipts: readonly Receipt[] },
     options: CallOptions,
   ): Promise<UploadedRecord[]> {
     const records = sealed.map(({ anchored }) => anchored);
@@ -369,8 +369,8 @@ async function* piecesOf(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
 /** Whether this names a label: `study-` and up to 58 lower-case letters, digits and hyphens. */
 export const isLabel = (name: string): boolean => /^study-[a-z0-9-]{1,58}$/.test(name);
 
-function* batchesOf(prepared: readonly Prepared[]): Generator<Prepared[]> {
-  let batch: Prepared[] = [];
+function* batchesOf(prepared: readonly PreparedRecord[]): Generator<PreparedRecord[]> {
+  let batch: PreparedRecord[] = [];
   let anchorBytes = 0;
   let bodyBytes = 0;
   for (const one of prepared) {

@@ -1,6 +1,6 @@
 import { SEARCH_TAG_BYTES, SHORT_TAG_BYTES } from '#crypto';
 import { RECORD_TAGS_MAX } from '#consensus/ledger';
-import { LISTED } from '../search/tag-match.ts';
+import { LISTING_KEYWORD } from '../search/tag-match.ts';
 
 /** Tags of a record come in multiples of this: how many keywords it has is only roughly visible (SCHEME 6). */
 export const TAG_PADDING = 8;
@@ -10,14 +10,14 @@ export const TAG_PADDING = 8;
  * would tell too. Whole tags get an entry in the ledger's index. A record that is listed needs one in each lane: whoever has
  * found it there finds its words in the anchor. `isIndexed`: all are whole.
  */
-export function tagsShown(
+export function padAndSortTags(
   tags: readonly { readonly keyword: string; readonly tag: Uint8Array }[],
   isIndexed: boolean,
   random: (length: number) => Uint8Array,
 ): Uint8Array[] {
-  const isWhole = isIndexed || !tags.some(({ keyword }) => keyword === LISTED);
+  const isWhole = isIndexed || !tags.some(({ keyword }) => keyword === LISTING_KEYWORD);
   const shown = tags.map(({ keyword, tag }) =>
-    isWhole || keyword === LISTED ? tag : tag.subarray(0, SHORT_TAG_BYTES),
+    isWhole || keyword === LISTING_KEYWORD ? tag : tag.subarray(0, SHORT_TAG_BYTES),
   );
   const count = Math.min(RECORD_TAGS_MAX, Math.ceil(tags.length / TAG_PADDING) * TAG_PADDING);
   while (shown.length < count) shown.push(random(isIndexed ? SEARCH_TAG_BYTES : SHORT_TAG_BYTES));

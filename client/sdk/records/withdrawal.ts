@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import {
   CATEGORIES,
-  isWithdrawnBy,
+  isRetractedBy,
   keywordsOf,
   parseResource,
-  struckCopyOf,
-  withdrawnIn,
+  enteredInErrorCopy,
+  retractionIn,
 } from '#client/clinical';
 import type { ImportItem, Resource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
@@ -19,14 +19,14 @@ import type { UploadedRecord, UploadRecord } from './seal-and-upload.ts';
  * @returns the ids of the new versions, for `restore`
  * @throws ClientError
  */
-export async function withdraw(
+export async function withdrawImported(
   client: Pick<PhrClient, 'keys' | 'records'>,
   patient: Uint8Array,
   items: readonly ImportItem[],
   options: CallOptions = {},
 ): Promise<Uint8Array[]> {
   const withdrawn = Map.groupBy(
-    items.flatMap((item) => withdrawnIn(item) ?? []),
+    items.flatMap((item) => retractionIn(item) ?? []),
     ({ resourceType }) => resourceType,
   );
   const author = toHex(client.keys.id);
@@ -36,9 +36,9 @@ export async function withdraw(
     const { hits } = await client.records.search(init, options);
     const current = hits.filter(({ amendedBy }) => amendedBy === null);
     for await (const opened of client.records.openEach(current, options)) {
-      const stored = resourceIn(opened);
-      const by = stored && group.find((one) => isWithdrawnBy(stored, one));
-      if (stored && by) records.push(versionOf(opened, struckCopyOf(stored, by), author));
+      const stored = tryParseResource(opened);
+      const by = stored && group.find((one) => isRetractedBy(stored, one));
+      if (stored && by) records.push(buildNextVersion(opened, enteredInErrorCopy(stored, by), author));
     }
   }
   if (records.length === 0) return [];
@@ -53,7 +53,7 @@ export async function withdraw(
  * @returns those that were brought back
  * @throws ClientError
  */
-export async function restore(
+export async function restoreWithdrawn(
   client: Pick<PhrClient, 'keys' | 'records'>,
   patient: Uint8Array,
   versions: readonly Uint8Array[],
@@ -70,15 +70,16 @@ export async function restore(
     struck.some(({ previous }) => previous !== null && equalBytes(previous, recordId)),
   );
   for await (const opened of client.records.openEach(before, options)) {
-    const stored = resourceIn(opened);
+    const stored = tryParseResource(opened);
     const by = struck.find(({ previous }) => previous !== null && equalBytes(previous, opened.hit.recordId));
-    if (stored && by) records.push({ ...versionOf({ hit: by }, stored, author), resource: opened.resource });
+    if (stored && by)
+      records.push({ ...buildNextVersion({ hit: by }, stored, author), resource: opened.resource });
   }
   return records.length === 0 ? [] : await client.records.upload({ patient, records }, options);
 }
 
 /** A version in the place of this one. */
-export function versionOf(
+export function buildNextVersion(
   { hit }: Pick<OpenedRecord, 'hit'>,
   resource: Resource,
   author: string,
@@ -93,7 +94,7 @@ export function versionOf(
   };
 }
 
-function resourceIn({ resource }: OpenedRecord): Resource | undefined {
+function tryParseResource({ resource }: OpenedRecord): Resource | undefined {
   try {
     return parseResource(resource);
   } catch {

@@ -3,15 +3,15 @@ import { wordsOf } from '#crypto/words';
 import type { DecodedTransaction, RecordEntry } from '#consensus/ledger';
 import { LOG_STRETCHES_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { gatherCommitted } from '../ledger/inclusion-proof.ts';
+import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';
 import type { CommittedTransaction } from '#node/api';
-import { demand } from '#node/api';
-import { anchorsOf, certified } from './fetch-anchors.ts';
-import type { Heads } from './fetch-anchors.ts';
-import type { LaneStretch } from './lane-log.ts';
-import { isWithoutLog } from './record-log.ts';
+import { assertProof } from '#node/api';
+import { fetchAnchors, verifyLogTransaction } from './fetch-anchors.ts';
+import type { VerifiedHeadCache } from './fetch-anchors.ts';
+import type { LaneRange } from './lane-log.ts';
+import { isLogUnavailable } from './record-log.ts';
 import { TagTable } from '#node/api';
 
 interface Lane {
@@ -24,7 +24,7 @@ interface Lane {
  * The tags of some records, out of their anchors: for who takes those of a few compartments, not the log of a life. A node
  * sees which records these are, and no word.
  */
-export class AnchoredWords {
+export class AnchorTagCache {
   readonly #lanes = new Map<string, Lane>();
 
   /** The record of this writer that has the tag. */
@@ -41,20 +41,20 @@ export class AnchoredWords {
     options: CallOptions,
   ): Promise<void> {
     const missing = new Map(records.map((record) => [toHex(record.id), record]));
-    const heads: Heads = new Map();
+    const heads: VerifiedHeadCache = new Map();
     while (missing.size > 0) {
-      checkAborted(options);
+      throwIfAborted(options);
       const wanted = [...missing.values()];
-      for (const anchor of await someOf(connection, patient, wanted, options)) {
-        const { transaction } = await certified(connection, anchor, heads, options);
-        demand(transaction.kind === 'record.anchor', 'no anchor');
+      for (const anchor of await fetchSomeAnchors(connection, patient, wanted, options)) {
+        const { transaction } = await verifyLogTransaction(connection, anchor, heads, options);
+        assertProof(transaction.kind === 'record.anchor', 'no anchor');
         const { sender, body } = transaction;
         for (const { nonce, sequence, tags } of body.records) {
           const id = recordIdOf(body.patient, sender, nonce);
           if (missing.delete(toHex(id))) this.#add(sender, { id, sequence, tags });
         }
       }
-      demand(missing.size < wanted.length, 'an anchor is missing');
+      assertProof(missing.size < wanted.length, 'an anchor is missing');
     }
   }
 
@@ -70,30 +70,30 @@ export class AnchoredWords {
 }
 
 /** Anchors of some of these records; of a node that has no log yet that of one, out of its block. */
-async function someOf(
+async function fetchSomeAnchors(
   connection: Connection,
   patient: Uint8Array,
   records: readonly RecordEntry[],
   options: CallOptions,
 ): Promise<readonly CommittedTransaction[]> {
   try {
-    const stretches = stretchesOf(records).slice(0, LOG_STRETCHES_MAX);
-    return await anchorsOf(connection, patient, stretches, options);
+    const stretches = toRanges(records).slice(0, LOG_STRETCHES_MAX);
+    return await fetchAnchors(connection, patient, stretches, options);
   } catch (error) {
     const [first] = records;
-    if (first === undefined || !isWithoutLog(error)) throw error;
+    if (first === undefined || !isLogUnavailable(error)) throw error;
     const { height, writer, sequence } = first;
     const isIt = ({ transaction: { kind, sender, body } }: DecodedTransaction): boolean =>
       kind === 'record.anchor' &&
       equalBytes(sender, writer) &&
       equalBytes(body.patient, patient) &&
       body.records.some((one) => one.sequence === sequence);
-    return [await gatherCommitted(connection, height, isIt, options)];
+    return [await fetchInclusionProof(connection, height, isIt, options)];
   }
 }
 
 /** Places of records, those that follow each other together. */
-function stretchesOf(records: readonly RecordEntry[]): LaneStretch[] {
+function toRanges(records: readonly RecordEntry[]): LaneRange[] {
   const lanes = Map.groupBy(records, ({ writer }) => toHex(writer));
   return [...lanes.values()].flatMap((lane) => {
     const stretches: { writer: Uint8Array; from: number; to: number }[] = [];

@@ -1,19 +1,19 @@
 import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
-import { demand } from '#node/api';
-import type { LaneStretch } from './lane-log.ts';
+import { assertProof } from '#node/api';
+import type { LaneRange } from './lane-log.ts';
 
 /** As whose lane a patient's log has the erasures of her records: nobody has this id. */
-export const ERASURES = new Uint8Array(32);
+export const ERASURE_LANE = new Uint8Array(32);
 
 /** Where an erasure stands in that lane: in the order of the chain. */
-export const erasurePlace = (height: number, index: number): number =>
+export const erasurePosition = (height: number, index: number): number =>
   height * BLOCK_TRANSACTIONS_MAX + index;
 
 /**
  * Which erasures of a patient's records are not here yet. No count proves them: of a node that keeps one back a search lists
  * the record, and opening says that it is gone.
  */
-export class Erasures {
+export class ErasureTracker {
   #from = 0;
   #to = 0;
   #end = 0;
@@ -23,12 +23,12 @@ export class Erasures {
   growTo(height: number, auditLines: number): void {
     if (auditLines === this.#auditLines) return;
     this.#auditLines = auditLines;
-    this.#end = erasurePlace(height + 1, 0);
+    this.#end = erasurePosition(height + 1, 0);
     this.#to = this.#end;
   }
 
-  missing(): LaneStretch[] {
-    return this.#from < this.#to ? [{ writer: ERASURES, from: this.#from, to: this.#to }] : [];
+  missing(): LaneRange[] {
+    return this.#from < this.#to ? [{ writer: ERASURE_LANE, from: this.#from, to: this.#to }] : [];
   }
 
   /** The places of an answer, which come from the end; none: there is no other. */
@@ -36,7 +36,7 @@ export class Erasures {
     if (places.length === 0) this.#from = this.#end;
     else {
       const first = Math.min(...places);
-      demand(first >= this.#from && first < this.#to, 'lane not whole');
+      assertProof(first >= this.#from && first < this.#to, 'lane not whole');
       this.#to = first;
     }
   }

@@ -4,26 +4,26 @@ import { decodeTransaction, verifyTransactionInclusion } from '#consensus/ledger
 import type { Transaction } from '#consensus/ledger';
 import { LOG_ANCHORS_MAX, LOG_ANSWER_BYTES_MAX } from '#node/api';
 import { ClientError } from '#node/api';
-import { committedFrom } from '#node/api';
+import { parseCommittedTransaction } from '#node/api';
 import type { CommittedTransaction } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { bytesOf, demand } from '#node/api';
-import type { LaneStretch } from './lane-log.ts';
+import { expectProofBytes, assertProof } from '#node/api';
+import type { LaneRange } from './lane-log.ts';
 
 /** Anchors of the log of a patient's records, as the node gives them: `certified` tells whether they are true. */
-export async function anchorsOf(
+export async function fetchAnchors(
   { api, state }: Connection,
   patient: Uint8Array,
-  stretches: readonly LaneStretch[],
+  stretches: readonly LaneRange[],
   options: CallOptions,
 ): Promise<CommittedTransaction[]> {
   const lanes = stretches.map(({ writer, from, to }) => ({ writer: toHex(writer), from, to }));
   const request = { method: 'POST', path: '/log', json: { patient: toHex(patient), lanes } } as const;
   const answer = await api.bytes(request, LOG_ANSWER_BYTES_MAX, options);
-  const anchors = proven(() =>
+  const anchors = withProofErrors(() =>
     expectList(decode(answer, LOG_ANSWER_BYTES_MAX), 0, LOG_ANCHORS_MAX, 'anchors').map((anchor) =>
-      committedFrom(decode(bytesOf(anchor), LOG_ANSWER_BYTES_MAX)),
+      parseCommittedTransaction(decode(expectProofBytes(anchor), LOG_ANSWER_BYTES_MAX)),
     ),
   );
   await state.expect(anchors);
@@ -31,29 +31,29 @@ export async function anchorsOf(
 }
 
 /** Heads that were verified for one answer: many anchors rest on one. */
-export type Heads = Map<string, Promise<Header>>;
+export type VerifiedHeadCache = Map<string, Promise<Header>>;
 
 /** A transaction of a block that a quorum certified. @throws ClientError `proof-invalid` */
-export async function certified(
+export async function verifyLogTransaction(
   { chainId, state }: Connection,
   { transaction: wire, header, certificate, place }: CommittedTransaction,
-  heads: Heads,
+  heads: VerifiedHeadCache,
   options: CallOptions,
 ): Promise<{ readonly transaction: Transaction; readonly height: number; readonly timeMs: number }> {
   const name = `${toHex(header)}/${toHex(certificate)}`;
   const head = heads.get(name) ?? state.verifiedHead(header, certificate, options);
   heads.set(name, head);
   const { height, time: timeMs, txRoot } = await head;
-  const { transaction } = proven(() => {
+  const { transaction } = withProofErrors(() => {
     verifyTransactionInclusion({ txRoot }, wire, place);
     return decodeTransaction(wire);
   });
-  demand(equalBytes(transaction.chainId, chainId), 'another chain');
+  assertProof(equalBytes(transaction.chainId, chainId), 'another chain');
   return { transaction, height, timeMs };
 }
 
 /** @throws ClientError `proof-invalid` for whatever is wrong with what a node gave */
-function proven<T>(check: () => T): T {
+function withProofErrors<T>(check: () => T): T {
   try {
     return check();
   } catch (cause) {

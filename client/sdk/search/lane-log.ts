@@ -1,7 +1,7 @@
 import type { CID } from '#crypto';
 import { searchTagsOf, wordsOf } from '#crypto/words';
 import type { Provisional } from '#consensus/ledger';
-import { demand } from '#node/api';
+import { assertProof } from '#node/api';
 import { TagTable } from '#node/api';
 
 /** Of each writer at first, when only what is new is wanted, and when all is. */
@@ -9,27 +9,27 @@ const RECENT_RECORDS = 16;
 const FIRST_RECORDS = 256;
 
 /** The records of a writer with these sequences, `to` left out. */
-export interface LaneStretch {
+export interface LaneRange {
   readonly writer: Uint8Array;
   readonly from: number;
   readonly to: number;
 }
 
-interface Stretch {
+interface SequenceRange {
   from: number;
   to: number;
 }
-const lengthOf = ({ from, to }: Stretch): number => to - from;
+const lengthOf = ({ from, to }: SequenceRange): number => to - from;
 
 /** How much of each lane is wanted, from its end: what was anchored since then, and no more than so many records. */
-export interface Reach {
+export interface LogWindow {
   readonly sinceMs: number;
   readonly records: number;
   /** Nothing before this sequence. */
   readonly from?: number;
 }
 
-export const WHOLE: Reach = { sinceMs: 0, records: Number.POSITIVE_INFINITY };
+export const WHOLE_LOG: LogWindow = { sinceMs: 0, records: Number.POSITIVE_INFINITY };
 
 /** A record as its anchor names it, and the block that holds the anchor. */
 export interface LogRecord {
@@ -56,9 +56,9 @@ export class LaneLog {
   readonly records: LogRecord[] = [];
   #tags = new TagTable();
   /** Stretches that are not here yet: anchors come to each from its end. */
-  #missing: Stretch[] = [];
+  #missing: SequenceRange[] = [];
   /** Places of what was replaced: nothing is there, as the anchor behind each says. */
-  readonly #passedOver: Stretch[] = [];
+  readonly #passedOver: SequenceRange[] = [];
   #length = 0;
   #provisional = NOTHING_PROVISIONAL;
 
@@ -110,7 +110,7 @@ export class LaneLog {
   }
 
   /** What to ask for next until everything within reach is here: the newest that is missing. */
-  missing({ sinceMs, records, from: first = 0 }: Reach): LaneStretch[] {
+  missing({ sinceMs, records, from: first = 0 }: LogWindow): LaneRange[] {
     const newest = this.#missing.toSorted((a, b) => b.to - a.to)[0];
     if (newest === undefined || newest.to <= first) return [];
     const behind = this.#passedOver.find(({ from }) => from === newest.to)?.to ?? newest.to;
@@ -155,7 +155,7 @@ export class LaneLog {
     const [start, last] = [records[0]?.sequence ?? 0, records.at(-1)?.sequence ?? 0];
     const first = start - replaced;
     const stretch = this.#missing.find(({ from, to }) => to === last + 1 && from <= first);
-    demand(stretch !== undefined && last - start === records.length - 1, 'lane not whole');
+    assertProof(stretch !== undefined && last - start === records.length - 1, 'lane not whole');
     if (replaced > 0) this.#passedOver.push({ from: first, to: start });
     for (const [i, record] of records.entries()) {
       this.records[record.sequence] = record;

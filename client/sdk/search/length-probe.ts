@@ -1,15 +1,15 @@
 /** A row of which everything below `low` is taken, and everything from `high` on is free: it has no gaps. */
-export interface Row {
+export interface LengthProbe {
   low: number;
   high: number;
   /** Distance of the next probe while no free place is known. */
   stride: number;
 }
 
-export const untriedRow = (): Row => ({ low: 0, high: Number.POSITIVE_INFINITY, stride: 1 });
+export const newLengthProbe = (): LengthProbe => ({ low: 0, high: Number.POSITIVE_INFINITY, stride: 1 });
 
 /** Where to look next: ever further apart while no free place is known, then evenly between what is known. */
-export function placesToTry(row: Row, count: number): number[] {
+export function nextProbePositions(row: LengthProbe, count: number): number[] {
   if (Number.isFinite(row.high)) {
     const width = row.high - row.low;
     const probes = Math.min(count, width);
@@ -23,7 +23,7 @@ export function placesToTry(row: Row, count: number): number[] {
   return places;
 }
 
-export function noteTried(row: Row, place: number, isTaken: boolean): void {
+export function recordProbeResults(row: LengthProbe, place: number, isTaken: boolean): void {
   if (isTaken) row.low = Math.max(row.low, place + 1);
   else row.high = Math.min(row.high, place);
 }

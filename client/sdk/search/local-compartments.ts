@@ -1,8 +1,15 @@
 import type { CompartmentName } from '#crypto';
 import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
 import { CATEGORIES } from '#client/clinical';
-import { LISTED, matchesIn, PLACES_TRIED, rowsOf, rowsUpTo, selected } from './tag-match.ts';
-import type { Match, SearchLanes, SearchSeed } from './tag-match.ts';
+import {
+  LISTING_KEYWORD,
+  findLaneMatches,
+  PARTIAL_LOG_PROBES,
+  lookUpTagRows,
+  lookUpTagRowsUpTo,
+  selectLaneKeys,
+} from './tag-match.ts';
+import type { LaneMatch, SearchLanes, SearchSeed } from './tag-match.ts';
 import type { TagTable } from '#node/api';
 
 const FIRST_YEAR = 1900;
@@ -44,13 +51,13 @@ export interface WrittenRecord {
 }
 
 /** As much of a lane's log as it takes to know where it was written. */
-export interface WrittenLane {
+export interface LaneHistory {
   readonly writer: Uint8Array;
   readonly tags: TagTable;
   readonly records: readonly WrittenRecord[];
 }
 
-interface Written {
+interface LaneCompartments {
   /** Records before this one are in a compartment that is known, or in none that is listed. */
   through: number;
   readonly names: CompartmentName[];
@@ -58,7 +65,7 @@ interface Written {
 }
 
 /** Where the records from `first` on were written, found in so many places of each lane. */
-interface Recent extends SearchLanes {
+interface RecentCompartments extends SearchLanes {
   readonly first: number;
   readonly through: number;
   readonly places: number;
@@ -70,13 +77,13 @@ interface Recent extends SearchLanes {
  * the tag that every listed record has, beginning with the generation that its anchor names and the months around its anchor.
  * Words are then looked for in these alone.
  */
-export class WrittenPlaces {
+export class WrittenCompartments {
   readonly #seeds: readonly SearchSeed[];
   readonly #hasLabelsAlone: boolean;
   readonly #periods = new PeriodKeys();
-  readonly #written = new WeakMap<TagTable, Written>();
+  readonly #written = new WeakMap<TagTable, LaneCompartments>();
   readonly #unlisted = new WeakMap<TagTable, { through: number; sequences: readonly number[] }>();
-  readonly #recent = new WeakMap<TagTable, Recent>();
+  readonly #recent = new WeakMap<TagTable, RecentCompartments>();
   /**
    * By category the first generation whose serial was right: each renewal since was one of the category too, so that no record
    * since is in another generation than its anchor names, and none from before in a later one.
@@ -88,14 +95,16 @@ export class WrittenPlaces {
     this.#hasLabelsAlone = !seeds.some(({ category }) => RECORD_CATEGORIES.has(category));
   }
 
-  of(lane: WrittenLane): SearchLanes {
+  of(lane: LaneHistory): SearchLanes {
     const written = this.#written.get(lane.tags) ?? { through: 0, names: [], keys: new Int32Array(0) };
     this.#written.set(lane.tags, written);
     const { records, tags } = lane;
     if (written.through === records.length) return written;
     const open = new Set<number>();
     for (let i = written.through; i < records.length; i++) if (records[i] !== undefined) open.add(i);
-    const known = matchesIn(written, tags, [[LISTED]]).filter(({ sequence }) => open.has(sequence));
+    const known = findLaneMatches(written, tags, [[LISTING_KEYWORD]]).filter(({ sequence }) =>
+      open.has(sequence),
+    );
     const serialOf = (sequence: number): number => records[sequence]?.kitSerial ?? 0;
     for (const [serial, sequences] of Map.groupBy([...open], serialOf)) {
       const seeds = this.#seedsOf(new Set([serial]));
@@ -116,11 +125,13 @@ export class WrittenPlaces {
   }
 
   /** The sequences of the records that none of the seeds lists. All of the lane must be here. */
-  unlisted(lane: WrittenLane): readonly number[] {
+  unlisted(lane: LaneHistory): readonly number[] {
     const { records, tags } = lane;
     const known = this.#unlisted.get(tags);
     if (known?.through === records.length) return known.sequences;
-    const listed = new Set(matchesIn(this.of(lane), tags, [[LISTED]]).map(({ sequence }) => sequence));
+    const listed = new Set(
+      findLaneMatches(this.of(lane), tags, [[LISTING_KEYWORD]]).map(({ sequence }) => sequence),
+    );
     const sequences = records.flatMap((_, sequence) => (listed.has(sequence) ? [] : [sequence]));
     this.#unlisted.set(tags, { through: records.length, sequences });
     return sequences;
@@ -131,10 +142,10 @@ export class WrittenPlaces {
    * the month that they are of; not whole when one was not, or has too many before it in its month.
    */
   recent(
-    lane: WrittenLane,
+    lane: LaneHistory,
     first: number,
     terms: readonly (readonly string[])[],
-  ): { matches: Match[]; isWhole: boolean } {
+  ): { matches: LaneMatch[]; isWhole: boolean } {
     const known = this.#recent.get(lane.tags);
     const isKnown = known !== undefined && known.first === first && known.through === lane.records.length;
     const recent = isKnown ? known : this.#recentLanes(lane, first);
@@ -143,12 +154,14 @@ export class WrittenPlaces {
     if (places === 0) return { matches: [], isWhole };
     // No word of a record has more before it in its lane than the record itself.
     const look = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
-      rowsUpTo(keywordKeys, tags, places);
-    const matches = matchesIn(recent, lane.tags, terms, look).filter(({ sequence }) => sequence >= first);
+      lookUpTagRowsUpTo(keywordKeys, tags, places);
+    const matches = findLaneMatches(recent, lane.tags, terms, look).filter(
+      ({ sequence }) => sequence >= first,
+    );
     return { matches, isWhole };
   }
 
-  #recentLanes({ writer, tags, records }: WrittenLane, first: number): Recent {
+  #recentLanes({ writer, tags, records }: LaneHistory, first: number): RecentCompartments {
     const through = records.length;
     const open = new Set(records.flatMap((_, sequence) => (sequence < first ? [] : [sequence])));
     if (open.size === 0)
@@ -157,10 +170,10 @@ export class WrittenPlaces {
     const seeds = this.#seedsOf(new Set(newest.map(({ kitSerial }) => kitSerial)));
     const { names, keys: indexKeys } = this.#periods.of(seeds, monthsAround(newest));
     const keys = laneIndexKeysOf(indexKeys, writer);
-    const listed = keywordKeysOf(keys, LISTED);
+    const listed = keywordKeysOf(keys, LISTING_KEYWORD);
     const lanes = new Set<number>();
     let places = 0;
-    for (; places < Math.min(PLACES_TRIED, records.length) && open.size > 0; places++) {
+    for (; places < Math.min(PARTIAL_LOG_PROBES, records.length) && open.size > 0; places++) {
       const next = searchTagsOf(listed, places);
       for (const lane of names.keys())
         if (open.delete(tags.find(next, lane * LANE_KEY_WORDS))) lanes.add(lane);
@@ -169,7 +182,7 @@ export class WrittenPlaces {
       first,
       through,
       names: [...lanes].flatMap((lane) => names[lane] ?? []),
-      keys: selected(keys, [...lanes]),
+      keys: selectLaneKeys(keys, [...lanes]),
       places,
       isWhole: open.size === 0,
     };
@@ -184,7 +197,7 @@ export class WrittenPlaces {
   }
 
   /** What is left: parts of files, which nothing lists, and what was sealed when a renewal was not one of all categories. */
-  #lookElsewhere(lane: WrittenLane, written: Written, open: Set<number>): void {
+  #lookElsewhere(lane: LaneHistory, written: LaneCompartments, open: Set<number>): void {
     const left = [...open].flatMap((sequence) => lane.records[sequence] ?? []);
     const serial = left.reduce(
       (least, { kitSerial }) => Math.min(least, kitSerial),
@@ -201,15 +214,15 @@ export class WrittenPlaces {
   }
 
   #look(
-    { writer, tags, records }: WrittenLane,
-    written: Written,
+    { writer, tags, records }: LaneHistory,
+    written: LaneCompartments,
     seeds: readonly SearchSeed[],
     periods: readonly string[],
     open: Set<number>,
   ): void {
     const { names, keys: indexKeys } = this.#periods.of(seeds, periods);
     const keys = laneIndexKeysOf(indexKeys, writer);
-    const rows = rowsOf(keywordKeysOf(keys, LISTED), tags);
+    const rows = lookUpTagRows(keywordKeysOf(keys, LISTING_KEYWORD), tags);
     const isKnown = new Set(written.names.map(nameOf));
     const fresh = [...rows.keys()].filter((lane) => {
       const seed = seeds[Math.floor(lane / periods.length)];
@@ -225,7 +238,7 @@ export class WrittenPlaces {
     written.names.push(...fresh.flatMap((lane) => names[lane] ?? []));
     const all = new Int32Array(written.keys.length + fresh.length * LANE_KEY_WORDS);
     all.set(written.keys);
-    all.set(selected(keys, fresh), written.keys.length);
+    all.set(selectLaneKeys(keys, fresh), written.keys.length);
     written.keys = all;
   }
 

@@ -5,45 +5,45 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { LaneLog, LogRecord } from './lane-log.ts';
-import { isWithoutLog, logsOf } from './record-log.ts';
-import type { RecordLog } from './record-log.ts';
+import { isLogUnavailable, patientLogCacheFor } from './record-log.ts';
+import type { PatientLog } from './record-log.ts';
 import type { Hit, SearchResult, SearchTask } from './search.ts';
 import type { SearchGap } from './search-gaps.ts';
-import { matchesIn, rowsInPart, selected } from './tag-match.ts';
-import type { Match, SearchLanes, SearchSeed } from './tag-match.ts';
-import { WrittenPlaces } from './local-compartments.ts';
-import { searchByQuestions } from './remote-search.ts';
+import { findLaneMatches, lookUpPartialTagRows, selectLaneKeys } from './tag-match.ts';
+import type { LaneMatch, SearchLanes, SearchSeed } from './tag-match.ts';
+import { WrittenCompartments } from './local-compartments.ts';
+import { searchRemotely } from './remote-search.ts';
 
 /** What a first look waits for, of each writer: after an import all of a long life is new. */
 const NEWEST_MS = 62 * 24 * 3_600_000;
 const NEWEST_RECORDS = 256;
 
 /** By patient and the generations that are held: where her records lie. */
-type Places = Map<string, WrittenPlaces>;
-const placesFound = new WeakMap<Connection, Places>();
+type CompartmentCache = Map<string, WrittenCompartments>;
+const compartmentCaches = new WeakMap<Connection, CompartmentCache>();
 
 /** Undefined when the node has no log to give. @throws ClientError `proof-invalid` */
-export async function searchOnDevice(
+export async function searchLocally(
   connection: Connection,
   task: SearchTask,
   options: CallOptions,
 ): Promise<SearchResult | undefined> {
   const search = { connection, task, written: writtenFor(connection, task) };
-  let found: Found;
+  let found: LocalResult;
   try {
-    found = (await recentOn(search, options)) ?? (await allOn(search, options));
+    found = (await searchRecentLog(search, options)) ?? (await searchWholeLog(search, options));
   } catch (error) {
-    if (isWithoutLog(error)) return undefined;
+    if (isLogUnavailable(error)) return undefined;
     throw error;
   }
   const { hits, height, streams, lanes, proofs, isWhole, gap } = found;
   const streamed =
     streams.length === 0 || task.isByPeople === true
       ? undefined
-      : await searchByQuestions(connection, task, options, streams);
+      : await searchRemotely(connection, task, options, streams);
   const isMeant = ({ timeMs }: Hit): boolean => timeMs >= (task.sinceMs ?? 0);
   const unique = distinct(inOrderOf(task.seeds, hits));
-  const all = ordered([...unique, ...(streamed?.hits ?? [])].filter(isMeant), task.compartments);
+  const all = sortHits([...unique, ...(streamed?.hits ?? [])].filter(isMeant), task.compartments);
   return {
     hits: all.slice(0, task.limit),
     height: Math.min(height, streamed?.height ?? height),
@@ -56,7 +56,7 @@ export async function searchOnDevice(
 }
 
 /** What a log says when it is looked at: it may grow afterwards. */
-interface Found extends Pick<RecordLog, 'height' | 'streams'> {
+interface LocalResult extends Pick<PatientLog, 'height' | 'streams'> {
   readonly hits: readonly Hit[];
   readonly lanes: number;
   readonly proofs: number;
@@ -66,20 +66,25 @@ interface Found extends Pick<RecordLog, 'height' | 'streams'> {
 }
 
 /** A search as the steps below share it. */
-interface Search {
+interface SearchContext {
   readonly connection: Connection;
   readonly task: SearchTask;
   /** Where records lie under all the seeds that the searcher holds. */
-  readonly written: WrittenPlaces;
+  readonly written: WrittenCompartments;
 }
 
-function foundIn(search: Search, log: RecordLog, hits: readonly Hit[], isWhole = true): Found {
+function toLocalResult(
+  search: SearchContext,
+  log: PatientLog,
+  hits: readonly Hit[],
+  isWhole = true,
+): LocalResult {
   const { height, streams, lanes, size } = log;
-  return { hits, height, streams, lanes: lanes.size, proofs: size, isWhole, gap: gapIn(search, log) };
+  return { hits, height, streams, lanes: lanes.size, proofs: size, isWhole, gap: detectGap(search, log) };
 }
 
 /** What the log shows of records that the searcher's keys do not reach. */
-function gapIn({ connection, task, written }: Search, log: RecordLog): SearchGap | undefined {
+function detectGap({ connection, task, written }: SearchContext, log: PatientLog): SearchGap | undefined {
   const { held, isOutOfReach } = task;
   const lanes = [...log.lanes.values()];
   if (isOutOfReach && lanes.some(({ records }) => records.some(isOutOfReach))) return 'share-outdated';
@@ -94,54 +99,59 @@ function gapIn({ connection, task, written }: Search, log: RecordLog): SearchGap
   return lanes.some(hasLost) ? 'keys-missing' : undefined;
 }
 
-async function allOn(search: Search, options: CallOptions): Promise<Found> {
+async function searchWholeLog(search: SearchContext, options: CallOptions): Promise<LocalResult> {
   const { connection, task } = search;
   const lanesOf = lanesFor(search);
-  return await logsOf(connection).read(task.patient, options, (log) => {
+  return await patientLogCacheFor(connection).read(task.patient, options, (log) => {
     const hits = [...log.lanes.values()].flatMap((lane) =>
-      matchesIn(lanesOf(lane), lane.tags, task.terms).map((match) => hitOf(log, lane, match)),
+      findLaneMatches(lanesOf(lane), lane.tags, task.terms).map((match) => hitOf(log, lane, match)),
     );
-    return foundIn(search, log, hits);
+    return toLocalResult(search, log, hits);
   });
 }
 
 /** Out of the newest part of the log; undefined when that does not say enough, as after an import of old records. */
-async function recentOn(search: Search, options: CallOptions): Promise<Found | undefined> {
+async function searchRecentLog(
+  search: SearchContext,
+  options: CallOptions,
+): Promise<LocalResult | undefined> {
   const { connection, task, written } = search;
   const { patient, seeds, sinceMs = 0, terms, isFirstLook = false } = task;
-  if (seeds === undefined && isFirstLook) return await partOn(search, options);
+  if (seeds === undefined && isFirstLook) return await searchPartialLog(search, options);
   if (sinceMs <= 0 || seeds === undefined) return undefined;
   const [lanesOf, wanted] = [lanesFor(search), new Set(seeds.map(nameOf))];
-  const look = (log: RecordLog): Found | undefined => {
+  const look = (log: PatientLog): LocalResult | undefined => {
     const hits: Hit[] = [];
     let isWhole = true;
     for (const lane of log.lanes.values()) {
       // Where all of a lane is here, nothing has to be guessed.
       const recent =
         lane.known === lane.length
-          ? { matches: matchesIn(lanesOf(lane), lane.tags, terms), isWhole: true }
+          ? { matches: findLaneMatches(lanesOf(lane), lane.tags, terms), isWhole: true }
           : written.recent(lane, lane.since(sinceMs), terms);
       isWhole &&= recent.isWhole;
       if (!isWhole && !isFirstLook) return undefined;
       const matches = recent.matches.filter(({ compartment }) => wanted.has(nameOf(compartment)));
       hits.push(...matches.map((match) => hitOf(log, lane, match)));
     }
-    return foundIn(search, log, hits, isWhole);
+    return toLocalResult(search, log, hits, isWhole);
   };
   const records = isFirstLook ? NEWEST_RECORDS : Number.POSITIVE_INFINITY;
-  return await logsOf(connection).read(patient, options, look, { sinceMs, records });
+  return await patientLogCacheFor(connection).read(patient, options, look, { sinceMs, records });
 }
 
 /** In compartments that were named, out of as much of the log as is here. */
-async function partOn(search: Search, options: CallOptions): Promise<Found> {
+async function searchPartialLog(search: SearchContext, options: CallOptions): Promise<LocalResult> {
   const { connection, task } = search;
   const lanesOf = lanesFor(search);
-  const look = (log: RecordLog): Found => {
+  const look = (log: PatientLog): LocalResult => {
     const lanes = [...log.lanes.values()];
     const hits = lanes.flatMap((lane) =>
-      matchesIn(lanesOf(lane), lane.tags, task.terms, rowsInPart).map((match) => hitOf(log, lane, match)),
+      findLaneMatches(lanesOf(lane), lane.tags, task.terms, lookUpPartialTagRows).map((match) =>
+        hitOf(log, lane, match),
+      ),
     );
-    return foundIn(
+    return toLocalResult(
       search,
       log,
       hits,
@@ -149,19 +159,22 @@ async function partOn(search: Search, options: CallOptions): Promise<Found> {
     );
   };
   const sinceMs = task.sinceMs ?? connection.clock.now() - NEWEST_MS;
-  return await logsOf(connection).read(task.patient, options, look, { sinceMs, records: NEWEST_RECORDS });
+  return await patientLogCacheFor(connection).read(task.patient, options, look, {
+    sinceMs,
+    records: NEWEST_RECORDS,
+  });
 }
 
 /** See `SearchResult.hits`. */
-function ordered(hits: readonly Hit[], compartments: SearchTask['compartments']): Hit[] {
+function sortHits(hits: readonly Hit[], compartments: SearchTask['compartments']): Hit[] {
   if (compartments === undefined)
     return hits.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence);
-  const places = new Map(compartments.map(({ name }, i) => [placeOf(name), i]));
-  const placeIn = ({ compartment }: Hit): number => places.get(placeOf(compartment)) ?? 0;
+  const places = new Map(compartments.map(({ name }, i) => [compartmentKey(name), i]));
+  const placeIn = ({ compartment }: Hit): number => places.get(compartmentKey(compartment)) ?? 0;
   return hits.toSorted((a, b) => placeIn(a) - placeIn(b));
 }
 
-const placeOf = ({ category, generation, period }: CompartmentName): string =>
+const compartmentKey = ({ category, generation, period }: CompartmentName): string =>
   `${category}/${generation}/${period}`;
 
 /** Of a whole life: in the order of the seeds, as questions would find them. */
@@ -183,7 +196,10 @@ function distinct(hits: readonly Hit[]): Hit[] {
 }
 
 /** The lanes of a writer in which to look: in the compartments that were named, or wherever she has written. */
-function lanesFor({ task: { compartments, seeds = [] }, written }: Search): (lane: LaneLog) => SearchLanes {
+function lanesFor({
+  task: { compartments, seeds = [] },
+  written,
+}: SearchContext): (lane: LaneLog) => SearchLanes {
   if (compartments !== undefined) {
     const names = compartments.map(({ name }) => name);
     const indexKeys = wordsOf(concatBytes(...compartments.map(({ ix }) => ix)));
@@ -193,7 +209,7 @@ function lanesFor({ task: { compartments, seeds = [] }, written }: Search): (lan
   return (lane) => {
     const { names, keys } = written.of(lane);
     const places = names.flatMap((name, i) => (wanted.has(nameOf(name)) ? [i] : []));
-    return { names: places.flatMap((i) => names[i] ?? []), keys: selected(keys, places) };
+    return { names: places.flatMap((i) => names[i] ?? []), keys: selectLaneKeys(keys, places) };
   };
 }
 
@@ -201,11 +217,11 @@ function lanesFor({ task: { compartments, seeds = [] }, written }: Search): (lan
 function writtenFor(
   connection: Connection,
   { patient, seeds = [], held = seeds }: SearchTask,
-): WrittenPlaces {
-  const places = placesFound.get(connection) ?? new Map<string, WrittenPlaces>();
-  placesFound.set(connection, places);
+): WrittenCompartments {
+  const places = compartmentCaches.get(connection) ?? new Map<string, WrittenCompartments>();
+  compartmentCaches.set(connection, places);
   const name = `${toHex(patient)}/${held.map((seed) => `${nameOf(seed)}.${seed.serial}`).join('/')}`;
-  const written = places.get(name) ?? new WrittenPlaces(held);
+  const written = places.get(name) ?? new WrittenCompartments(held);
   places.set(name, written);
   return written;
 }
@@ -213,7 +229,7 @@ function writtenFor(
 const nameOf = ({ category, generation }: Pick<SearchSeed, 'category' | 'generation'>): string =>
   `${category}.${generation}`;
 
-function hitOf({ patient, amendedBy }: RecordLog, { writer, records }: LaneLog, match: Match): Hit {
+function hitOf({ patient, amendedBy }: PatientLog, { writer, records }: LaneLog, match: LaneMatch): Hit {
   const record = records[match.sequence];
   if (record === undefined) throw new ClientError('proof-invalid', { what: 'a tag without its record' });
   const { id: recordId, header, sequence, previous, height, timeMs } = record;

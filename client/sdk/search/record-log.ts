@@ -13,28 +13,28 @@ import { LOG_STRETCHES_MAX } from '#node/api';
 import { ClientError } from '#node/api';
 import type { CommittedTransaction } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { demand } from '#node/api';
+import { assertProof } from '#node/api';
 import { TAG_PADDING } from '../records/tag-padding.ts';
-import { anchorsOf, certified } from './fetch-anchors.ts';
-import type { Heads } from './fetch-anchors.ts';
-import { erasurePlace, Erasures } from './erasure-tracker.ts';
-import { LaneLog, WHOLE } from './lane-log.ts';
-import type { LaneStretch, LogRecord, Reach } from './lane-log.ts';
+import { fetchAnchors, verifyLogTransaction } from './fetch-anchors.ts';
+import type { VerifiedHeadCache } from './fetch-anchors.ts';
+import { erasurePosition, ErasureTracker } from './erasure-tracker.ts';
+import { LaneLog, WHOLE_LOG } from './lane-log.ts';
+import type { LaneRange, LogRecord, LogWindow } from './lane-log.ts';
 
 /** A device that streams has hundreds of records a day: above this many its lane is asked about, not taken. */
 export const DEVICE_RECORDS_MAX = 2_000;
 
 /** All that was anchored for one patient, as far as it is here. */
-export class RecordLog {
+export class PatientLog {
   readonly patient: Uint8Array;
   readonly lanes = new Map<string, LaneLog>();
   /** Ids of newer versions by the id (hex) of the one before. */
   readonly amendedBy = new Map<string, Uint8Array>();
   /** Devices whose lanes are too long to be taken. */
   streams: readonly Uint8Array[] = [];
-  readonly erasures = new Erasures();
+  readonly erasures = new ErasureTracker();
   /** The lanes were counted at this height. */
   height = 0;
 
@@ -48,8 +48,8 @@ export class RecordLog {
   }
 }
 
-interface Reading {
-  readonly log: RecordLog;
+interface LogCacheEntry {
+  readonly log: PatientLog;
   /** The last count of the lanes that was asked for. */
   last: Promise<unknown>;
   /** The count that has not begun yet. */
@@ -59,26 +59,26 @@ interface Reading {
 }
 
 /** One for a connection, so that all that a person does shares what was taken. */
-const logs = new WeakMap<Connection, RecordLogs>();
+const logs = new WeakMap<Connection, PatientLogCache>();
 
-export function logsOf(connection: Connection): RecordLogs {
-  const known = logs.get(connection) ?? new RecordLogs(connection);
+export function patientLogCacheFor(connection: Connection): PatientLogCache {
+  const known = logs.get(connection) ?? new PatientLogCache(connection);
   logs.set(connection, known);
   return known;
 }
 
 /** A node from before there were logs, one that still writes its own, or a patient whose log is erased. */
-export const isWithoutLog = (error: unknown): boolean =>
+export const isLogUnavailable = (error: unknown): boolean =>
   error instanceof ClientError && ['not-found', 'unavailable'].includes(error.api?.code ?? '');
 
 /** Who wrote for a patient. Of one who was erased the ledger keeps the index, and nobody finds anything by it. */
-export const writersIn = (get: Get, patient: Uint8Array): Uint8Array[] =>
+export const listWriters = (get: Get, patient: Uint8Array): Uint8Array[] =>
   readPerson(get, patient)?.status === 'revoked' ? [] : readWriters(get, patient);
 
 /** The logs of patients, brought up to date by what is new. What is asked for does not hang on what is searched. */
-export class RecordLogs {
+export class PatientLogCache {
   readonly #connection: Connection;
-  readonly #readings = new Map<string, Reading>();
+  readonly #readings = new Map<string, LogCacheEntry>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -87,13 +87,13 @@ export class RecordLogs {
   /**
    * Looks at the log as the ledger has it now, or as far as it is wanted, at the moment when that is here.
    * Several may read at once: no anchor is asked for twice, and each answer serves all.
-   * @throws ClientError `refused` when the node has no log to give, see `isWithoutLog`; `proof-invalid`
+   * @throws ClientError `refused` when the node has no log to give, see `isLogUnavailable`; `proof-invalid`
    */
   async read<T>(
     patient: Uint8Array,
     options: CallOptions,
-    look: (log: RecordLog) => T,
-    reach: Reach = WHOLE,
+    look: (log: PatientLog) => T,
+    reach: LogWindow = WHOLE_LOG,
   ): Promise<T> {
     const reading = this.#readingOf(patient);
     const { log } = reading;
@@ -120,21 +120,21 @@ export class RecordLogs {
     const { keys, state } = this.#connection;
     const reading = this.#readingOf(patient);
     const { lane, isLong } = await this.#inTurn(reading, async () => {
-      const { get } = await state.read(laneKeysOf(patient, keys.id), options);
+      const { get } = await state.read(laneStateKeys(patient, keys.id), options);
       const isLong = isStream(get, patient, keys.id);
       return { lane: growLane(reading.log, keys.id, get), isLong };
     });
     const from = isLong ? Math.min(lane.provisionalFrom ?? lane.length, await firstOf()) : 0;
-    const reach = { ...WHOLE, from };
+    const reach = { ...WHOLE_LOG, from };
     while (isMissing([lane], reach)) await this.#fetch(reading, [lane], reach, options);
     return lane;
   }
 
-  #readingOf(patient: Uint8Array): Reading {
+  #readingOf(patient: Uint8Array): LogCacheEntry {
     const name = toHex(patient);
     const known = this.#readings.get(name);
     const reading = known ?? {
-      log: new RecordLog(patient),
+      log: new PatientLog(patient),
       last: Promise.resolve(),
       next: undefined,
       answer: undefined,
@@ -144,24 +144,24 @@ export class RecordLogs {
   }
 
   /** One count after the other: an older one would undo a newer. */
-  #inTurn<T>(reading: Reading, run: () => Promise<T>): Promise<T> {
+  #inTurn<T>(reading: LogCacheEntry, run: () => Promise<T>): Promise<T> {
     const mine = reading.last.then(run);
     reading.last = mine.catch(() => undefined);
     return mine;
   }
 
-  async #count(log: RecordLog, options: CallOptions): Promise<void> {
+  async #count(log: PatientLog, options: CallOptions): Promise<void> {
     const { state } = this.#connection;
     const { patient } = log;
     const known = [...[...log.lanes.values()].map(({ writer }) => writer), ...log.streams];
-    const wanted = known.flatMap((writer) => laneKeysOf(patient, writer));
+    const wanted = known.flatMap((writer) => laneStateKeys(patient, writer));
     const about = [stateKeys.person(patient), stateKeys.writers(patient), stateKeys.auditCount(patient)];
-    const first = await state.read([...about, ...lookOf(patient, options), ...wanted], options);
-    const writers = writersIn(first.get, patient);
+    const first = await state.read([...about, ...lookStateKeys(patient, options), ...wanted], options);
+    const writers = listWriters(first.get, patient);
     const isNew = writers.some((writer) => !known.some((one) => equalBytes(one, writer)));
     const all = isNew
       ? await state.read(
-          writers.flatMap((writer) => laneKeysOf(patient, writer)),
+          writers.flatMap((writer) => laneStateKeys(patient, writer)),
           options,
         )
       : first;
@@ -173,7 +173,7 @@ export class RecordLogs {
   }
 
   /** The lane with the length that the ledger counts; undefined when it is too long to be taken. */
-  #grow(log: RecordLog, writer: Uint8Array, get: Get): LaneLog | undefined {
+  #grow(log: PatientLog, writer: Uint8Array, get: Get): LaneLog | undefined {
     if (!isStream(get, log.patient, writer)) return growLane(log, writer, get);
     log.lanes.delete(toHex(writer));
     return undefined;
@@ -181,12 +181,12 @@ export class RecordLogs {
 
   /** The next answer: the one that somebody waits for already, or else one to what these lanes miss. */
   async #fetch(
-    reading: Reading,
+    reading: LogCacheEntry,
     lanes: readonly LaneLog[],
-    reach: Reach,
+    reach: LogWindow,
     options: CallOptions,
   ): Promise<void> {
-    checkAborted(options);
+    throwIfAborted(options);
     const [done, total] = [sumOf(lanes, ({ known }) => known), sumOf(lanes, ({ length }) => length)];
     options.onProgress?.({ what: 'read', done, total });
     reading.answer ??= this.#ask(reading.log, lanes, reach, options).finally(() => {
@@ -195,23 +195,28 @@ export class RecordLogs {
     await isDone(reading.answer, options);
   }
 
-  async #ask(log: RecordLog, lanes: readonly LaneLog[], reach: Reach, options: CallOptions): Promise<void> {
+  async #ask(
+    log: PatientLog,
+    lanes: readonly LaneLog[],
+    reach: LogWindow,
+    options: CallOptions,
+  ): Promise<void> {
     // The shortest first: an answer may be full before the last, and the newest of each lane shall not wait for another.
     const missing = lanes
       .flatMap((lane) => lane.missing(reach))
       .toSorted((a, b) => lengthOf(a) - lengthOf(b));
     const erasures = log.erasures.missing();
     const stretches = [...erasures, ...missing].slice(0, LOG_STRETCHES_MAX);
-    const anchors = await anchorsOf(this.#connection, log.patient, stretches, options).catch(
+    const anchors = await fetchAnchors(this.#connection, log.patient, stretches, options).catch(
       (error: unknown) => {
         // Nothing was erased, or the node does not say.
-        if (missing.length === 0 && isWithoutLog(error)) return [];
+        if (missing.length === 0 && isLogUnavailable(error)) return [];
         throw error;
       },
     );
-    demand(anchors.length > 0 || missing.length === 0, 'lane not whole');
+    assertProof(anchors.length > 0 || missing.length === 0, 'lane not whole');
     const asked = new Map(lanes.map((lane) => [toHex(lane.writer), { lane, tags: lane.tags }]));
-    const heads: Heads = new Map();
+    const heads: VerifiedHeadCache = new Map();
     const erased: number[] = [];
     for (const anchor of anchors) erased.push(...(await this.#take(log, asked, anchor, heads, options)));
     if (erasures.length > 0) log.erasures.take(erased);
@@ -219,22 +224,27 @@ export class RecordLogs {
 
   /** An anchor counts when a quorum certified the block that holds it, and so does an erasure: gives the place of one. */
   async #take(
-    log: RecordLog,
+    log: PatientLog,
     lanes: ReadonlyMap<string, { readonly lane: LaneLog; readonly tags: LaneLog['tags'] }>,
     anchor: CommittedTransaction,
-    heads: Heads,
+    heads: VerifiedHeadCache,
     options: CallOptions,
   ): Promise<number[]> {
-    const { transaction, height, timeMs } = await certified(this.#connection, anchor, heads, options);
+    const { transaction, height, timeMs } = await verifyLogTransaction(
+      this.#connection,
+      anchor,
+      heads,
+      options,
+    );
     if (transaction.kind === 'record.erase') {
-      demand(equalBytes(transaction.body.patient, log.patient), 'a foreign anchor');
+      assertProof(equalBytes(transaction.body.patient, log.patient), 'a foreign anchor');
       for (const id of transaction.body.records) this.#connection.erased.add(toHex(id));
-      return [erasurePlace(height, anchor.place.index)];
+      return [erasurePosition(height, anchor.place.index)];
     }
-    demand(transaction.kind === 'record.anchor', 'no anchor');
+    assertProof(transaction.kind === 'record.anchor', 'no anchor');
     const { patient, records, kitSerial, provisional = false, replaces = [] } = transaction.body;
     const asked = lanes.get(toHex(transaction.sender));
-    demand(asked !== undefined && equalBytes(patient, log.patient), 'a foreign anchor');
+    assertProof(asked !== undefined && equalBytes(patient, log.patient), 'a foreign anchor');
     const { lane, tags } = asked;
     // The lane was counted again since it was asked for, and this has been replaced.
     if (lane.tags !== tags) return [];
@@ -267,7 +277,7 @@ function wholeTagOf({ tags }: AnchoredRecord): Pick<LogRecord, 'tag'> {
 const isStream = (get: Get, patient: Uint8Array, writer: Uint8Array): boolean =>
   readStanding(get, patient, writer) > DEVICE_RECORDS_MAX && readPerson(get, writer)?.role === 'device';
 
-function growLane({ lanes, patient }: RecordLog, writer: Uint8Array, get: Get): LaneLog {
+function growLane({ lanes, patient }: PatientLog, writer: Uint8Array, get: Get): LaneLog {
   const name = toHex(writer);
   const lane = lanes.get(name) ?? new LaneLog(writer);
   lane.growTo(readNextSequence(get, patient, writer), readProvisional(get, patient, writer));
@@ -275,13 +285,13 @@ function growLane({ lanes, patient }: RecordLog, writer: Uint8Array, get: Get): 
   return lane;
 }
 
-const isMissing = (lanes: readonly LaneLog[], reach: Reach): boolean =>
+const isMissing = (lanes: readonly LaneLog[], reach: LogWindow): boolean =>
   lanes.some((lane) => lane.missing(reach).length > 0);
 
 const sumOf = (lanes: readonly LaneLog[], count: (lane: LaneLog) => number): number =>
   lanes.reduce((sum, lane) => sum + count(lane), 0);
 
-const lengthOf = ({ from, to }: LaneStretch): number => to - from;
+const lengthOf = ({ from, to }: LaneRange): number => to - from;
 
 /** False when who had asked for it has left, and the caller has not. @throws what it throws otherwise */
 async function isDone(shared: Promise<void>, options: CallOptions): Promise<boolean> {
@@ -289,18 +299,18 @@ async function isDone(shared: Promise<void>, options: CallOptions): Promise<bool
     await shared;
     return true;
   } catch (error) {
-    checkAborted(options);
+    throwIfAborted(options);
     if (error instanceof ClientError && error.code === 'aborted') return false;
     throw error;
   }
 }
 
 /** Who looks at one record, not at a list of many, wants what its devices have: see `stateKeys.look`. */
-export const lookOf = (patient: Uint8Array, { reports }: CallOptions): Uint8Array[] =>
+export const lookStateKeys = (patient: Uint8Array, { reports }: CallOptions): Uint8Array[] =>
   reports === 'openings' ? [] : [stateKeys.look(patient)];
 
 /** What is counted of each lane. */
-export const laneKeysOf = (patient: Uint8Array, writer: Uint8Array): Uint8Array[] => [
+export const laneStateKeys = (patient: Uint8Array, writer: Uint8Array): Uint8Array[] => [
   stateKeys.lane(patient, writer),
   stateKeys.provisional(patient, writer),
   stateKeys.person(writer),

@@ -20,38 +20,38 @@ import { readIndex, readNextSequence, readStanding, stateKeys } from '#consensus
 import { CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { QUESTION_TAGS, tagsFoundSchema } from '#node/api';
-import { noteTried, placesToTry, untriedRow } from './length-probe.ts';
-import type { Row } from './length-probe.ts';
-import type { SearchPlace } from './search.ts';
-import { placesIn } from './search-compartments.ts';
-import { LISTED } from './tag-match.ts';
+import { TAG_QUERY_SIZES, tagsFoundSchema } from '#node/api';
+import { recordProbeResults, nextProbePositions, newLengthProbe } from './length-probe.ts';
+import type { LengthProbe } from './length-probe.ts';
+import type { SearchCompartment } from './search.ts';
+import { searchCompartmentsFor } from './search-compartments.ts';
+import { LISTING_KEYWORD } from './tag-match.ts';
 import type { SearchSeed } from './tag-match.ts';
 import { periodsOf, yearsToTry } from './local-compartments.ts';
 
 /** Of a node, for one patient: who has very many generations of keys learns of the newest years alone. */
-const TAGS_ASKED_MAX = 64 * QUESTION_TAGS[3];
+const TAGS_ASKED_MAX = 64 * TAG_QUERY_SIZES[3];
 const PROBES = 8;
 
 /** A compartment in which somebody has written. */
 export interface WrittenLane {
-  readonly compartment: SearchPlace;
+  readonly compartment: SearchCompartment;
   readonly writer: Uint8Array;
 }
 
-export interface AskedPlaces {
+export interface WrittenLanesResult {
   readonly lanes: readonly WrittenLane[];
   /** They hold as many records as the ledger counts: there is no other. */
   readonly isWhole: boolean;
 }
 
-interface Listed extends WrittenLane, Row {
+interface ProbedLane extends WrittenLane, LengthProbe {
   readonly key: Uint8Array;
 }
 
-interface Wanted {
+interface LaneQuery {
   readonly patient: Uint8Array;
   readonly writers: readonly Uint8Array[];
   /** Every seed that the asker has: only so the counts can be reached. */
@@ -59,8 +59,8 @@ interface Wanted {
 }
 
 /** What was found for some patient and seeds, and how long her lanes were then. */
-type Known = Map<string, { readonly lengths: string; readonly places: AskedPlaces }>;
-const known = new WeakMap<Connection, Known>();
+type CachedLanes = Map<string, { readonly lengths: string; readonly places: WrittenLanesResult }>;
+const laneCaches = new WeakMap<Connection, CachedLanes>();
 
 /**
  * Where each writer has written in a whole life, for who can not hold its log: a node says which tags of what every listed
@@ -68,11 +68,11 @@ const known = new WeakMap<Connection, Known>();
  * and the places of all together are held against the ledger's own count.
  * @throws ClientError `refused` when the node has no log to answer from, see `isWithoutLog`; `proof-invalid`
  */
-export async function askedPlaces(
+export async function queryWrittenLanes(
   connection: Connection,
-  wanted: Wanted,
+  wanted: LaneQuery,
   options: CallOptions,
-): Promise<AskedPlaces> {
+): Promise<WrittenLanesResult> {
   const { patient, writers, seeds } = wanted;
   const { get } = await connection.state.read(
     writers.flatMap((writer) => [stateKeys.lane(patient, writer), stateKeys.provisional(patient, writer)]),
@@ -80,36 +80,41 @@ export async function askedPlaces(
   );
   const lengths = writers.map((writer) => readNextSequence(get, patient, writer));
   const standing = writers.map((writer) => readStanding(get, patient, writer));
-  const mine = known.get(connection) ?? (new Map() as Known);
-  known.set(connection, mine);
+  const mine = laneCaches.get(connection) ?? (new Map() as CachedLanes);
+  laneCaches.set(connection, mine);
   const name = [
     toHex(patient),
     ...seeds.map(({ category, generation }) => `${category}.${generation}`),
   ].join();
   const before = mine.get(name);
   if (before?.lengths === lengths.join()) return before.places;
-  const places = await placesOf(connection, wanted, standing, options);
+  const places = await discoverLanes(connection, wanted, standing, options);
   mine.set(name, { lengths: lengths.join(), places });
   return places;
 }
 
-async function placesOf(
+async function discoverLanes(
   connection: Connection,
-  { patient, writers, seeds }: Wanted,
+  { patient, writers, seeds }: LaneQuery,
   lengths: readonly number[],
   options: CallOptions,
-): Promise<AskedPlaces> {
+): Promise<WrittenLanesResult> {
   const left = new Map(writers.map((writer, i) => [writer, lengths[i] ?? 0]));
-  const found: Listed[] = [];
+  const found: ProbedLane[] = [];
   const years = [...yearsToTry([{ timeMs: connection.clock.now() }])];
   let asked = 0;
   while (years.length > 0 && asked < TAGS_ASKED_MAX) {
-    checkAborted(options);
+    throwIfAborted(options);
     const open = writers.filter((writer) => (left.get(writer) ?? 0) > 0);
     if (open.length === 0) break;
     const perYear = seeds.length * open.length * periodsOf(0).length;
-    const periods = years.splice(0, Math.max(1, Math.floor(QUESTION_TAGS[3] / perYear))).flatMap(periodsOf);
-    const listed = await listedIn(connection, patient, { open, places: placesIn(seeds, periods) }, options);
+    const periods = years.splice(0, Math.max(1, Math.floor(TAG_QUERY_SIZES[3] / perYear))).flatMap(periodsOf);
+    const listed = await nonEmptyLanes(
+      connection,
+      patient,
+      { open, places: searchCompartmentsFor(seeds, periods) },
+      options,
+    );
     asked += periods.length * seeds.length * open.length;
     await count(connection, patient, listed, options);
     found.push(...listed);
@@ -117,28 +122,28 @@ async function placesOf(
     for (const { compartment, writer, low } of listed)
       if (RECORD_CATEGORIES.has(compartment.name.category)) left.set(writer, (left.get(writer) ?? 0) - low);
   }
-  await prove(connection, patient, found, options);
+  await proveLaneLengths(connection, patient, found, options);
   return { lanes: found, isWhole: [...left.values()].every((count) => count <= 0) };
 }
 
 const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
 
 /** Lanes of these writers in which there is anything. */
-async function listedIn(
+async function nonEmptyLanes(
   connection: Connection,
   patient: Uint8Array,
-  { open, places }: { readonly open: readonly Uint8Array[]; readonly places: readonly SearchPlace[] },
+  { open, places }: { readonly open: readonly Uint8Array[]; readonly places: readonly SearchCompartment[] },
   options: CallOptions,
-): Promise<Listed[]> {
+): Promise<ProbedLane[]> {
   const indexKeys = wordsOf(concatBytes(...places.map(({ ix }) => ix)));
   const lanes = open.flatMap((writer) => {
-    const first = searchTagsOf(keywordKeysOf(laneIndexKeysOf(indexKeys, writer), LISTED), 0);
+    const first = searchTagsOf(keywordKeysOf(laneIndexKeysOf(indexKeys, writer), LISTING_KEYWORD), 0);
     return places.map((compartment, i) => {
       const tag = first.subarray(i * LANE_KEY_WORDS, (i + 1) * LANE_KEY_WORDS);
       return { compartment, writer, tag: bytesOfWords(tag).subarray(0, SEARCH_TAG_BYTES) };
     });
   });
-  const isThere = await areThere(
+  const isThere = await queryTagPresence(
     connection,
     patient,
     lanes.map(({ tag }) => tag),
@@ -147,8 +152,8 @@ async function listedIn(
   return lanes
     .filter((_, i) => isThere[i])
     .map(({ compartment, writer }) => {
-      const key = keywordKey(laneIndexKey(compartment.ix, writer), LISTED);
-      return { compartment, writer, key, ...untriedRow(), low: 1 };
+      const key = keywordKey(laneIndexKey(compartment.ix, writer), LISTING_KEYWORD);
+      return { compartment, writer, key, ...newLengthProbe(), low: 1 };
     });
 }
 
@@ -156,22 +161,22 @@ async function listedIn(
 async function count(
   connection: Connection,
   patient: Uint8Array,
-  lanes: readonly Listed[],
+  lanes: readonly ProbedLane[],
   options: CallOptions,
 ): Promise<void> {
   for (let open = lanes; open.length > 0; open = open.filter(({ low, high }) => low < high)) {
-    const probes = open.flatMap((lane) => placesToTry(lane, PROBES).map((place) => ({ lane, place })));
+    const probes = open.flatMap((lane) => nextProbePositions(lane, PROBES).map((place) => ({ lane, place })));
     const tags = probes.map(({ lane, place }) => searchTag(lane.key, place));
-    const isThere = await areThere(connection, patient, tags, options);
-    for (const [i, { lane, place }] of probes.entries()) noteTried(lane, place, isThere[i] === true);
+    const isThere = await queryTagPresence(connection, patient, tags, options);
+    for (const [i, { lane, place }] of probes.entries()) recordProbeResults(lane, place, isThere[i] === true);
   }
 }
 
 /** A lane has no gaps: with its last place all before it are there. */
-async function prove(
+async function proveLaneLengths(
   { state }: Connection,
   patient: Uint8Array,
-  lanes: readonly Listed[],
+  lanes: readonly ProbedLane[],
   options: CallOptions,
 ): Promise<void> {
   const last = lanes.map(({ writer, key, low }) => ({ writer, tag: searchTag(key, low - 1) }));
@@ -184,17 +189,17 @@ async function prove(
 }
 
 /** Asks the node for tags among random ones, in their own order: it can not tell what they are of. */
-async function areThere(
+async function queryTagPresence(
   { api, backend }: Connection,
   patient: Uint8Array,
   tags: readonly Uint8Array[],
   options: CallOptions,
 ): Promise<boolean[]> {
   const isThere: boolean[] = [];
-  const most = QUESTION_TAGS[3];
+  const most = TAG_QUERY_SIZES[3];
   for (let from = 0; from < tags.length; from += most) {
     const part = tags.slice(from, from + most);
-    const length = QUESTION_TAGS.find((one) => part.length <= one) ?? most;
+    const length = TAG_QUERY_SIZES.find((one) => part.length <= one) ?? most;
     const others = backend.random((length - part.length) * SEARCH_TAG_BYTES);
     const all = Array.from(
       { length },

@@ -6,29 +6,29 @@ import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { STATE_KEYS_MAX } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { AnchoredWords } from './anchor-tags.ts';
-import { askedPlaces } from './remote-compartments.ts';
-import type { AskedPlaces, WrittenLane } from './remote-compartments.ts';
-import { isWithoutLog, lookOf, writersIn } from './record-log.ts';
-import type { Hit, SearchPlace, SearchResult, SearchTask } from './search.ts';
-import { placesIn } from './search-compartments.ts';
-import { LISTED } from './tag-match.ts';
+import { AnchorTagCache } from './anchor-tags.ts';
+import { queryWrittenLanes } from './remote-compartments.ts';
+import type { WrittenLanesResult, WrittenLane } from './remote-compartments.ts';
+import { isLogUnavailable, lookStateKeys, listWriters } from './record-log.ts';
+import type { Hit, SearchCompartment, SearchResult, SearchTask } from './search.ts';
+import { searchCompartmentsFor } from './search-compartments.ts';
+import { LISTING_KEYWORD } from './tag-match.ts';
 import type { SearchSeed } from './tag-match.ts';
 
 const PAGE_FIRST = 4;
 const PAGE_MAX = 64;
-const QUESTION_LENGTHS = [64, 128, 256, STATE_KEYS_MAX] as const;
+const QUERY_SIZES = [64, 128, 256, STATE_KEYS_MAX] as const;
 /** Keywords of a file's parts and manifest hold a random id, and only the index has them. */
 const FILE_KEYWORD = /^file(?:-manifest)?:[\da-f]+$/;
 const KEY_BYTES = 32;
 /** How far back questions reach when nobody says from when: each month of a life would be thousands of them. */
-const YEARS_ASKED = 10;
+const DEFAULT_YEARS_BACK = 10;
 const MONTH_MS = 31 * 24 * 3_600_000;
 
 interface Lane {
-  readonly compartment: SearchPlace;
+  readonly compartment: SearchCompartment;
   readonly writer: Uint8Array;
   /** Position of the term that the keyword belongs to; a range is one term of several keywords. */
   readonly keyword: number;
@@ -47,26 +47,26 @@ interface Lane {
  * compared here, see `anchoredWords`.
  * `streams`: only these writers, who have written nothing from before this network began.
  */
-export async function searchByQuestions(
+export async function searchRemotely(
   connection: Connection,
   { patient, compartments, seeds = [], held = seeds, terms, limit, hidesWords = false }: SearchTask,
   options: CallOptions,
   streams?: readonly Uint8Array[],
 ): Promise<SearchResult> {
   const { clock, genesis, state } = connection;
-  const about = [stateKeys.person(patient), stateKeys.writers(patient), ...lookOf(patient, options)];
+  const about = [stateKeys.person(patient), stateKeys.writers(patient), ...lookStateKeys(patient, options)];
   const first = await state.read(about, options);
-  const writers = streams ?? writersIn(first.get, patient);
+  const writers = streams ?? listWriters(first.get, patient);
   const nowMs = clock.now();
-  const sinceMs = streams ? genesis.timeMs - MONTH_MS : nowMs - YEARS_ASKED * 12 * MONTH_MS;
+  const sinceMs = streams ? genesis.timeMs - MONTH_MS : nowMs - DEFAULT_YEARS_BACK * 12 * MONTH_MS;
   const told =
     compartments === undefined && streams === undefined && writers.length > 0
-      ? await toldOf(connection, { patient, writers, seeds: held }, options)
+      ? await tryQueryWrittenLanes(connection, { patient, writers, seeds: held }, options)
       : undefined;
   const isWanted = ({ compartment: { name } }: WrittenLane): boolean =>
     seeds.some(({ category, generation }) => category === name.category && generation === name.generation);
-  const places = (): readonly SearchPlace[] => compartments ?? placesSince(seeds, sinceMs, nowMs);
-  const written = told?.lanes.filter(isWanted) ?? everywhere(places(), writers);
+  const places = (): readonly SearchCompartment[] => compartments ?? compartmentsSince(seeds, sinceMs, nowMs);
+  const written = told?.lanes.filter(isWanted) ?? allLanes(places(), writers);
   const anchored = await anchoredWords(connection, { patient, written, terms, hidesWords }, options);
   const lanes = lanesOf(written, terms, hidesWords);
   const read = await readRows(connection, { patient, lanes, limit, anchored }, options);
@@ -86,30 +86,37 @@ export async function searchByQuestions(
 }
 
 /** The months from `sinceMs` to the next one, and what has none, in every generation. */
-function placesSince(seeds: readonly SearchSeed[], sinceMs: number, nowMs: number): SearchPlace[] {
+function compartmentsSince(
+  seeds: readonly SearchSeed[],
+  sinceMs: number,
+  nowMs: number,
+): SearchCompartment[] {
   const month = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
-  return placesIn(seeds, [...monthsBetween(month(sinceMs), month(nowMs + MONTH_MS)), PERIOD_ALL]);
+  return searchCompartmentsFor(seeds, [
+    ...monthsBetween(month(sinceMs), month(nowMs + MONTH_MS)),
+    PERIOD_ALL,
+  ]);
 }
 
 const longest = (lanes: readonly Lane[]): number =>
   lanes.reduce((most, { found }) => Math.max(most, found.length), 0);
 
 /** Undefined when the node has no log to answer from. */
-async function toldOf(
+async function tryQueryWrittenLanes(
   connection: Connection,
-  wanted: Parameters<typeof askedPlaces>[1],
+  wanted: Parameters<typeof queryWrittenLanes>[1],
   options: CallOptions,
-): Promise<AskedPlaces | undefined> {
+): Promise<WrittenLanesResult | undefined> {
   try {
-    return await askedPlaces(connection, wanted, options);
+    return await queryWrittenLanes(connection, wanted, options);
   } catch (error) {
-    if (isWithoutLog(error)) return undefined;
+    if (isLogUnavailable(error)) return undefined;
     throw error;
   }
 }
 
-const everywhere = (
-  compartments: readonly SearchPlace[],
+const allLanes = (
+  compartments: readonly SearchCompartment[],
   writers: readonly Uint8Array[],
 ): readonly WrittenLane[] =>
   compartments.flatMap((compartment) => writers.map((writer) => ({ compartment, writer })));
@@ -127,7 +134,7 @@ function lanesOf(
         writer,
         keyword,
         key: keywordKey(ixLane, text),
-        isHidden: hidesWords && text !== LISTED && !FILE_KEYWORD.test(text),
+        isHidden: hidesWords && text !== LISTING_KEYWORD && !FILE_KEYWORD.test(text),
         next: 0,
         ended: false,
         found: [],
@@ -149,8 +156,8 @@ async function anchoredWords(
     hidesWords,
   }: Pick<SearchTask, 'patient' | 'terms' | 'hidesWords'> & { written: readonly WrittenLane[] },
   options: CallOptions,
-): Promise<AnchoredWords | undefined> {
-  if (terms.flat().every((keyword) => keyword === LISTED)) return undefined;
+): Promise<AnchorTagCache | undefined> {
+  if (terms.flat().every((keyword) => keyword === LISTING_KEYWORD)) return undefined;
   const { state } = connection;
   const { get } = await state.read(
     written.map(({ writer }) => stateKeys.wordsSince(patient, writer)),
@@ -160,14 +167,14 @@ async function anchoredWords(
     hidesWords === true ? 0 : (readWordsSince(get, patient, writer) ?? Number.POSITIVE_INFINITY);
   const lanes = lanesOf(
     written.filter(({ writer }) => Number.isFinite(since(writer))),
-    [[LISTED]],
+    [[LISTING_KEYWORD]],
   );
   if (lanes.length === 0) return undefined;
   await readRows(connection, { patient, lanes, limit: Number.POSITIVE_INFINITY }, options);
   const listed = lanes.flatMap(({ found }) => found);
   const records = await state.read(listed.map(stateKeys.record), options);
   const entries = listed.flatMap((id) => readRecord(records.get, id) ?? []);
-  const words = new AnchoredWords();
+  const words = new AnchorTagCache();
   const isShort = ({ height, writer }: RecordEntry): boolean => height >= since(writer);
   await words.take(connection, patient, entries.filter(isShort), options);
   return words;
@@ -177,7 +184,7 @@ interface Rows {
   readonly patient: Uint8Array;
   readonly lanes: readonly Lane[];
   readonly limit: number;
-  readonly anchored?: AnchoredWords | undefined;
+  readonly anchored?: AnchorTagCache | undefined;
 }
 
 /** Reads every lane to its end, or until one has more than `limit`. */
@@ -192,7 +199,7 @@ async function readRows(
   let page = PAGE_FIRST;
   let open = lanes;
   while (open.length > 0 && longest(lanes) <= limit) {
-    checkAborted(options);
+    throwIfAborted(options);
     const read = await readPage(connection, rows, open, page, options);
     height = Math.min(height, read.height);
     proofs += read.proofs;
@@ -225,7 +232,7 @@ async function readPage(
   const proven =
     keys.length === 0 && lanes.every(({ isHidden }) => isHidden)
       ? undefined
-      : await connection.state.read(padded(keys, connection.backend), options);
+      : await connection.state.read(padQueryKeys(keys, connection.backend), options);
   for (const { lane, tag, known } of wanted) {
     if (lane.ended) continue;
     const record =
@@ -238,10 +245,9 @@ async function readPage(
 }
 
 /** With keys of nothing, up to one of four lengths: how many lanes and words are asked for does not show. */
-function padded(keys: readonly Uint8Array[], { random }: Backend): Uint8Array[] {
+function padQueryKeys(keys: readonly Uint8Array[], { random }: Backend): Uint8Array[] {
   const length =
-    QUESTION_LENGTHS.find((one) => keys.length <= one) ??
-    Math.ceil(keys.length / STATE_KEYS_MAX) * STATE_KEYS_MAX;
+    QUERY_SIZES.find((one) => keys.length <= one) ?? Math.ceil(keys.length / STATE_KEYS_MAX) * STATE_KEYS_MAX;
   return [...keys, ...Array.from({ length: length - keys.length }, () => random(KEY_BYTES))];
 }
 
@@ -282,12 +288,12 @@ async function hitsOf(
     if (!equalBytes(record.patient, patient) || !equalBytes(record.writer, lane.writer)) {
       throw new ClientError('proof-invalid', { what: 'an index entry without its record' });
     }
-    return record.erasedHeight === null ? [hitOf(record, lane.compartment.name)] : [];
+    return record.erasedHeight === null ? [toSearchHit(record, lane.compartment.name)] : [];
   });
 }
 
 /** What the ledger says of a record, with the compartment in which whoever asks has found it. */
-export function hitOf(
+export function toSearchHit(
   { id, patient, header, writer, sequence, previous, amendedBy, height, timeMs }: RecordEntry,
   compartment: CompartmentName,
 ): Hit {

@@ -2,14 +2,14 @@ import { bytesOfWords, indexKeysOf, LANE_KEY_WORDS } from '#crypto/words';
 import { ClientError } from '#node/api';
 import type { KeyringContents } from '../keyring/contents.ts';
 import { isWiped } from '../keyring/merge-seeds.ts';
-import type { SearchPlace } from './search.ts';
+import type { SearchCompartment } from './search.ts';
 import type { SearchSeed } from './tag-match.ts';
 
 /**
  * The seeds of these categories, newest generation first: with them every month of a life can be searched.
  * `serial`: that of the keyring which they are from. @throws ClientError `no-keys`
  */
-export function seedsOf(
+export function searchSeedsFor(
   { seeds }: KeyringContents,
   categories: readonly string[],
   serial: number,
@@ -25,7 +25,10 @@ export function seedsOf(
 }
 
 /** What it takes to search these periods in every generation: no key that opens, which would cost a multiplication each. */
-export function placesIn(seeds: readonly SearchSeed[], periods: readonly string[]): SearchPlace[] {
+export function searchCompartmentsFor(
+  seeds: readonly SearchSeed[],
+  periods: readonly string[],
+): SearchCompartment[] {
   return seeds.flatMap((seed) => {
     const keys = indexKeysOf(seed, periods);
     return periods.map((period, i) => ({

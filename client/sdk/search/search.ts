@@ -6,8 +6,8 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { LogRecord } from './lane-log.ts';
 import type { SearchGap } from './search-gaps.ts';
 import type { SearchSeed } from './tag-match.ts';
-import { searchOnDevice } from './local-search.ts';
-import { searchByQuestions } from './remote-search.ts';
+import { searchLocally } from './local-search.ts';
+import { searchRemotely } from './remote-search.ts';
 import { ClientError } from '#node/api';
 
 /** One line in the patient's audit list stands for the searches of one person for so long. */
@@ -51,7 +51,7 @@ export interface SearchResult {
 }
 
 /** A compartment as far as a search needs it. */
-export type SearchPlace = Pick<DelegateCompartment, 'name' | 'ix'>;
+export type SearchCompartment = Pick<DelegateCompartment, 'name' | 'ix'>;
 
 export interface SearchInit {
   readonly patient: Uint8Array;
@@ -59,7 +59,7 @@ export interface SearchInit {
    * The compartments to search, of whatever origin: owners and delegates run the same code. Or the seeds of whole
    * generations: then every month of a life is searched.
    */
-  readonly compartments?: readonly SearchPlace[];
+  readonly compartments?: readonly SearchCompartment[];
   readonly seeds?: readonly SearchSeed[];
   /** All that the asker has, beside those to be searched: a record that none of them lists makes the search incomplete. */
   readonly held?: readonly SearchSeed[];
@@ -109,7 +109,7 @@ export async function search(
   init: SearchInit,
   options: CallOptions = {},
 ): Promise<SearchResult> {
-  const found = await searchFor(connection, taskOf(init), options);
+  const found = await searchFor(connection, parseSearchTask(init), options);
   const { erased } = connection;
   return { ...found, hits: found.hits.filter(({ recordId }) => !erased.has(toHex(recordId))) };
 }
@@ -121,10 +121,10 @@ async function searchFor(
 ): Promise<SearchResult> {
   const isOnDevice = (task.matching ?? connection.matching) === 'device';
   if (isOnDevice) {
-    const found = await searchOnDevice(connection, task, options);
+    const found = await searchLocally(connection, task, options);
     if (found !== undefined) return found;
   }
-  const asked = await searchByQuestions(connection, { ...task, hidesWords: isOnDevice }, options);
+  const asked = await searchRemotely(connection, { ...task, hidesWords: isOnDevice }, options);
   return { ...asked, hits: asked.hits.filter(({ timeMs }) => timeMs >= (task.sinceMs ?? 0)) };
 }
 
@@ -133,24 +133,24 @@ const LISTING = /^(?:\*|type:[a-z]+)$/i;
 const KEYWORD = /^(?:[a-z]+:[\w.-]+|\p{L}[\p{L}\p{M}]+)$/u;
 
 /** @throws ClientError `input-invalid` */
-function termsOf({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
+function parseTerms({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
   const texts = [keywords].flat();
   const isListing = texts.length > 0 && texts.every((text) => LISTING.test(text));
-  if (!isListing || !anyOf.every((one) => KEYWORD.test(one))) return typedTermsOf(texts, anyOf);
+  if (!isListing || !anyOf.every((one) => KEYWORD.test(one))) return parseTypedTerms(texts, anyOf);
   const listed = [...new Set(texts.map(normaliseKeyword))].map((keyword) => [keyword]);
   return anyOf.length === 0 ? listed : [...listed, [...new Set(anyOf.map(normaliseKeyword))]];
 }
 
 /** @throws ClientError `input-invalid` */
-function taskOf(init: SearchInit): SearchTask {
-  return { ...init, terms: termsOf(init), limit: init.limit ?? Number.POSITIVE_INFINITY };
+function parseSearchTask(init: SearchInit): SearchTask {
+  return { ...init, terms: parseTerms(init), limit: init.limit ?? Number.POSITIVE_INFINITY };
 }
 
 /**
  * What somebody typed, as terms that must all be met, each by any of its keywords; of `anyOf` one is enough.
  * @throws ClientError `input-invalid`
  */
-function typedTermsOf(texts: readonly string[], anyOf: readonly string[]): string[][] {
+function parseTypedTerms(texts: readonly string[], anyOf: readonly string[]): string[][] {
   // A range that is none would be searched for as words, find nothing and look like a proof that nothing is there.
   const fault = texts.map(rangeFaultOf).find((one) => one !== undefined);
   if (fault !== undefined) throw new ClientError('input-invalid', { what: fault });

@@ -3,7 +3,7 @@ import { keywordKeysOf, LANE_KEY_WORDS, searchTagsOf } from '#crypto/words';
 import type { TagTable } from '#node/api';
 
 /** The keyword that every listed record has. */
-export const LISTED = '*';
+export const LISTING_KEYWORD = '*';
 
 /** Lanes of one writer in some compartments: a name and a search key (8 words) for each. */
 export interface SearchLanes {
@@ -12,7 +12,7 @@ export interface SearchLanes {
 }
 
 /** A record that was found, by its place in the lane of a writer. */
-export interface Match {
+export interface LaneMatch {
   readonly compartment: CompartmentName;
   readonly sequence: number;
 }
@@ -30,12 +30,12 @@ export interface SearchSeed {
  * Records of one writer that have every term, in one and the same compartment; a term is met by any of its keywords. In the
  * order of the compartments, then of the lane. The first miss ends a row of tags: a writer fills it without gaps (SCHEME 6).
  */
-export function matchesIn(
+export function findLaneMatches(
   { names, keys }: SearchLanes,
   tags: TagTable,
   terms: readonly (readonly string[])[],
-  look = rowsOf,
-): Match[] {
+  look = lookUpTagRows,
+): LaneMatch[] {
   let left = keys;
   let found = names.map((compartment) => ({ compartment, sequences: undefined as number[] | undefined }));
   for (const alternatives of terms) {
@@ -49,7 +49,7 @@ export function matchesIn(
       lanes.push(lane);
       return { compartment, sequences: both };
     });
-    left = selected(left, lanes);
+    left = selectLaneKeys(left, lanes);
   }
   return found.flatMap(({ compartment, sequences = [] }) =>
     sequences.toSorted((a, b) => a - b).map((sequence) => ({ compartment, sequence })),
@@ -57,7 +57,7 @@ export function matchesIn(
 }
 
 /** What the tags 0, 1, 2, ... of each keyword key lead to, by the place of the key; keys without any are left out. */
-export function rowsOf(keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> {
+export function lookUpTagRows(keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> {
   const rows = new Map<number, number[]>();
   let keys = keywordKeys;
   let lanes = Array.from({ length: keys.length / LANE_KEY_WORDS }, (_, lane) => lane);
@@ -71,14 +71,18 @@ export function rowsOf(keywordKeys: Int32Array, tags: TagTable): Map<number, num
       else row.push(sequence);
       return [i];
     });
-    keys = selected(keys, going);
+    keys = selectLaneKeys(keys, going);
     lanes = going.map((i) => lanes[i] ?? 0);
   }
   return rows;
 }
 
-/** As `rowsOf`, when the first tags of a row may be of records that are not here. */
-export function rowsUpTo(keywordKeys: Int32Array, tags: TagTable, places: number): Map<number, number[]> {
+/** As `lookUpTagRows`, when the first tags of a row may be of records that are not here. */
+export function lookUpTagRowsUpTo(
+  keywordKeys: Int32Array,
+  tags: TagTable,
+  places: number,
+): Map<number, number[]> {
   const rows = new Map<number, number[]>();
   for (let n = 0; n < places; n++) {
     const next = searchTagsOf(keywordKeys, n);
@@ -91,12 +95,12 @@ export function rowsUpTo(keywordKeys: Int32Array, tags: TagTable, places: number
 }
 
 /** Of one month, category and writer, when the beginning of a lane is not here. */
-export const PLACES_TRIED = 64;
+export const PARTIAL_LOG_PROBES = 64;
 
-export const rowsInPart = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
-  rowsUpTo(keywordKeys, tags, PLACES_TRIED);
+export const lookUpPartialTagRows = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
+  lookUpTagRowsUpTo(keywordKeys, tags, PARTIAL_LOG_PROBES);
 
-export function selected(keys: Int32Array, places: readonly number[]): Int32Array {
+export function selectLaneKeys(keys: Int32Array, places: readonly number[]): Int32Array {
   const some = new Int32Array(places.length * LANE_KEY_WORDS);
   for (const [i, place] of places.entries())
     some.set(keys.subarray(place * LANE_KEY_WORDS, (place + 1) * LANE_KEY_WORDS), i * LANE_KEY_WORDS);

@@ -19,14 +19,14 @@ import {
 } from '#crypto';
 import { readFormerKeys, readGrant, readPerson, stateKeys } from '#consensus/ledger';
 import type { Person } from '#consensus/ledger';
-import { withOneOf } from '../key-rotation/former-keys.ts';
+import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { ADVICE_BOX_BYTES_MAX, ADVICE_LENGTH_MAX, adviceNotesSchema, adviceThreadsSchema } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** A grant under which something was written: the node's word. */
-export interface AdviceThread {
+export interface ConsultThread {
   readonly grant: Uint8Array;
   readonly patient: Uint8Array;
   /** The reader gave the grant. */
@@ -35,7 +35,7 @@ export interface AdviceThread {
   readonly unread: number;
 }
 
-export interface AdviceNote {
+export interface ConsultNote {
   readonly id: Uint8Array;
   readonly isOwn: boolean;
   /** Null when it does not open: it was sealed to former keys of the reader, or is not of whom it is said to be. */
@@ -52,14 +52,14 @@ type Party = Person & { readonly signKeys: readonly Uint8Array[] };
  * What the issuer of a grant and the doctor who was given it write to each other. Each note is sealed to the reader and signed
  * by who wrote it; the homes of the two keep it, and neither the ledger nor the patient's list has a word of it.
  */
-export class Advice {
+export class Consults {
   readonly #connection: Connection;
 
   constructor(connection: Connection) {
     this.#connection = connection;
   }
 
-  async threads(options: CallOptions = {}): Promise<AdviceThread[]> {
+  async threads(options: CallOptions = {}): Promise<ConsultThread[]> {
     const request = { method: 'GET', path: '/advice' } as const;
     const { threads } = await this.#connection.api.json(request, adviceThreadsSchema, options);
     return threads.map((one) => ({ ...one, grant: fromHex(one.grant), patient: fromHex(one.patient) }));
@@ -69,7 +69,7 @@ export class Advice {
    * The oldest first; they count as read from then on. A node can keep one back, and can neither read nor forge one.
    * @throws ClientError `not-found` unless the reader gave the grant or was given it
    */
-  async read(grant: Uint8Array, options: CallOptions = {}): Promise<AdviceNote[]> {
+  async read(grant: Uint8Array, options: CallOptions = {}): Promise<ConsultNote[]> {
     const { me, other } = await this.#parties(grant, options);
     const request = { method: 'POST', path: '/advice/read', json: { grant: toHex(grant) } } as const;
     const { notes } = await this.#connection.api.json(request, adviceNotesSchema, options);
@@ -130,11 +130,11 @@ export class Advice {
     return { me: partyOf(keys.id), other: partyOf(otherId) };
   }
 
-  #contextOf({ grant, id, from }: NotePlace, to: Uint8Array): Uint8Array {
+  #contextOf({ grant, id, from }: NoteAddress, to: Uint8Array): Uint8Array {
     return hash(DOMAIN.message, this.#connection.chainId, from.id, to, grant, id);
   }
 
-  #open(place: NotePlace, box: string): AdviceNote['said'] {
+  #open(place: NoteAddress, box: string): ConsultNote['said'] {
     const { backend, keys } = this.#connection;
     const sealed = {
       senderId: place.from.id,
@@ -142,7 +142,7 @@ export class Advice {
       context: this.#contextOf(place, keys.id),
     };
     try {
-      const plaintext = withOneOf(place.from.signKeys, (senderPublicKey) =>
+      const plaintext = tryEachKey(place.from.signKeys, (senderPublicKey) =>
         openBox(backend, { ...sealed, senderPublicKey, box: fromBase64Url(box) }),
       );
       const fields = ['version', 'text', 'timeMs', 'padding'] as const;
@@ -162,7 +162,7 @@ export class Advice {
 /** The last moment that a `Date` has. */
 const TIME_MS_MAX = 8.64e15;
 
-interface NotePlace {
+interface NoteAddress {
   readonly grant: Uint8Array;
   readonly id: Uint8Array;
   readonly from: Party;

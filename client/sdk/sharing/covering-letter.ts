@@ -24,15 +24,15 @@ const FIELDS = ['patient', 'born', 'partOf', 'message'] as const;
  * A letter as keywords of the terms; 16 of them hold the longest one.
  * @throws ClientError `input-invalid` when the message is too long
  */
-export function keywordsOfLetter(letter: Partial<CoveringLetter>): string[] {
+export function encodeCoveringLetter(letter: Partial<CoveringLetter>): string[] {
   if ((letter.message ?? '').length > LETTER_MESSAGE_LENGTH_MAX)
     throw new ClientError('input-invalid', { what: 'message too long' });
   const fields = { ...letter, patient: letter.patient?.slice(0, NAME_LENGTH_MAX) };
-  return FIELDS.flatMap((field) => piecesOf(fields[field] ?? '').map((piece) => `${field}:${piece}`));
+  return FIELDS.flatMap((field) => splitText(fields[field] ?? '').map((piece) => `${field}:${piece}`));
 }
 
 /** The letter in the keywords of opened terms; texts are empty where the issuer said nothing. */
-export function letterIn(keywords: readonly string[]): CoveringLetter {
+export function parseCoveringLetter(keywords: readonly string[]): CoveringLetter {
   const textOf = (field: (typeof FIELDS)[number]): string =>
     keywords
       .filter((keyword) => keyword.startsWith(`${field}:`))
@@ -47,7 +47,7 @@ export function letterIn(keywords: readonly string[]): CoveringLetter {
 }
 
 /** Cut between letters, never within one. */
-function piecesOf(text: string): string[] {
+function splitText(text: string): string[] {
   const pieces: string[] = [];
   let bytes = PIECE_BYTES_MAX;
   for (const letter of text) {

@@ -3,14 +3,14 @@ import { GRANT_REKEYS_MAX, keywordKey, laneIndexKey, searchTag } from '#crypto';
 import type { CompartmentName, GrantCondition } from '#crypto';
 import { readWriters, stateKeys } from '#consensus/ledger';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { placesIn, seedsOf } from '../search/search-compartments.ts';
-import type { SearchPlace } from '../search/search.ts';
-import { LISTED } from '../search/tag-match.ts';
+import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
+import type { SearchCompartment } from '../search/search.ts';
+import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-interface Wanted {
+interface CompartmentQuery {
   readonly patient: Uint8Array;
   readonly condition: GrantCondition;
   /** The serial of the newest generation to include. */
@@ -21,17 +21,19 @@ export const compartmentText = ({ category, generation, period }: CompartmentNam
   `${category}/${generation}/${period}`;
 
 /** The compartments of the condition under the seeds that `isWanted`, each once, in an order that all readers agree on. */
-function placesOf(
+function matchingCompartments(
   keyrings: Keyrings,
-  { patient, condition }: Wanted,
+  { patient, condition }: CompartmentQuery,
   isWanted: (seed: SearchSeed) => boolean,
-): SearchPlace[] {
+): SearchCompartment[] {
   const places = condition.flatMap(({ categories, months }) => {
-    const seeds = seedsOf(keyrings.remembered(patient), categories, keyrings.kitSerial(patient)).filter(
-      isWanted,
-    );
+    const seeds = searchSeedsFor(
+      keyrings.remembered(patient),
+      categories,
+      keyrings.kitSerial(patient),
+    ).filter(isWanted);
     const ordered = categories.flatMap((name) => seeds.filter(({ category }) => category === name));
-    return placesIn(
+    return searchCompartmentsFor(
       ordered.toSorted((a, b) => b.generation - a.generation),
       months,
     );
@@ -40,8 +42,8 @@ function placesOf(
 }
 
 /** The compartments of the one generation that began with `wanted.serial`. */
-export const compartmentsOfGeneration = (keyrings: Keyrings, wanted: Wanted): CompartmentName[] =>
-  placesOf(keyrings, wanted, ({ serial }) => serial === wanted.serial).map(({ name }) => name);
+export const compartmentsOfGeneration = (keyrings: Keyrings, wanted: CompartmentQuery): CompartmentName[] =>
+  matchingCompartments(keyrings, wanted, ({ serial }) => serial === wanted.serial).map(({ name }) => name);
 
 /**
  * The compartments of all generations up to `wanted.serial`. If one grant cannot hold them, the empty ones of former
@@ -50,20 +52,20 @@ export const compartmentsOfGeneration = (keyrings: Keyrings, wanted: Wanted): Co
 export async function compartmentsUpTo(
   { state }: Connection,
   keyrings: Keyrings,
-  wanted: Wanted,
+  wanted: CompartmentQuery,
   options: CallOptions,
 ): Promise<{ names: CompartmentName[]; emptyAtHeight?: number }> {
   const { patient } = wanted;
-  const places = placesOf(keyrings, wanted, ({ serial = 0 }) => serial <= wanted.serial);
+  const places = matchingCompartments(keyrings, wanted, ({ serial = 0 }) => serial <= wanted.serial);
   const newest = new Set(compartmentsOfGeneration(keyrings, wanted).map(compartmentText));
   const former = places.filter(({ name }) => !newest.has(compartmentText(name)));
   if (places.length <= GRANT_REKEYS_MAX || former.length === 0)
     return { names: places.map(({ name }) => name) };
   const first = await state.read([stateKeys.writers(patient)], options);
   const writers = readWriters(first.get, patient);
-  const firstRecordsIn = ({ ix }: SearchPlace): Uint8Array[] =>
+  const firstRecordsIn = ({ ix }: SearchCompartment): Uint8Array[] =>
     writers.map((writer) =>
-      stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), LISTED), 0)),
+      stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), LISTING_KEYWORD), 0)),
     );
   const keys = new Map(former.map((place) => [place, firstRecordsIn(place)]));
   const { get } = await state.read([...keys.values()].flat(), options);

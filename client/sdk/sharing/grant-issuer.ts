@@ -38,9 +38,9 @@ import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { newestSeed } from '../keyring/merge-seeds.ts';
-import { keywordsOfLetter } from './covering-letter.ts';
+import { encodeCoveringLetter } from './covering-letter.ts';
 import { compartmentsOfGeneration, compartmentsUpTo } from './grant-compartments.ts';
-import { keywordOfCoverage } from './grant-coverage.ts';
+import { encodeGrantCoverage } from './grant-coverage.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
@@ -77,7 +77,7 @@ export class GrantIssuer {
   async issue(init: GrantInit, options: CallOptions): Promise<Submitted & { grant: Uint8Array }> {
     const { backend, keys, submission, vault } = this.#connection;
     const { patient, expiresAtMs, purpose } = init;
-    const keywords = keywordsOfLetter(init.letter ?? {});
+    const keywords = encodeCoveringLetter(init.letter ?? {});
     const mine = await this.#keyrings.loadToSeal(patient, options);
     const delegate = await this.#keyrings.person(init.delegate, options);
     // A category that gets its first record later needs its seed now.
@@ -114,7 +114,7 @@ export class GrantIssuer {
         nonce,
         names: names.slice(0, GRANT_REKEYS_MAX),
         threshold: (least) => init.threshold ?? least,
-        terms: { purpose, expiresAtMs, keywords: [...keywords, keywordOfCoverage(serial, emptyAtHeight)] },
+        terms: { purpose, expiresAtMs, keywords: [...keywords, encodeGrantCoverage(serial, emptyAtHeight)] },
       },
       options,
     );

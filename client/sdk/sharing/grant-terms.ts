@@ -5,7 +5,7 @@ import type { Grant } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { withOneOf } from '../key-rotation/former-keys.ts';
+import { tryEachKey } from '../key-rotation/former-keys.ts';
 
 /** Fetches, opens and checks the terms of a grant to us, see `Sharing.open`. */
 export async function openGrantTerms(
@@ -22,7 +22,7 @@ export async function openGrantTerms(
   const box = await blocks.get(grant.terms, options);
   let terms: ReturnType<typeof openTerms>;
   try {
-    terms = withOneOf(signKeys, (signPublicKey) => {
+    terms = tryEachKey(signKeys, (signPublicKey) => {
       const issuer = { id: grant.issuer, signPublicKey };
       return openTerms(backend, { delegate: keys, issuer, grantId: grant.id, box });
     });

@@ -5,23 +5,23 @@ import type { AccessRequestBody, Grant } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { openContent, unlessErased, verifiedHeaders } from '../records/open-record.ts';
+import { openContent, unlessErased, fetchVerifiedHeaders } from '../records/open-record.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { collectProxyAnswers } from '../threshold/collect-conversions.ts';
 import type { ProxyAnswers } from '../threshold/collect-conversions.ts';
-import type { ConvertedAccess, SignedAnswer } from '../threshold/verify-conversion.ts';
-import { demandThreshold, readHolders } from '../threshold/collect-shares.ts';
+import type { ConvertedAccess, SignedProxyAnswer } from '../threshold/verify-conversion.ts';
+import { assertThresholdMet, readHolders } from '../threshold/collect-shares.ts';
 import { encodeFalseConversion } from '../evidence/false-conversion.ts';
-import { gatherAccessProof } from '../evidence/fetch-access-proof.ts';
-import { encodeReceipt } from '../evidence/access-receipt.ts';
+import { fetchAccessProof } from '../evidence/fetch-access-proof.ts';
+import { encodeAccessReceipt } from '../evidence/access-receipt.ts';
 import { purposeCommitment } from './sealed-note.ts';
 import type { Hit } from '../search/search.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
 /** A node that signed a conversion which its own proof does not support. */
-export interface Liar {
+export interface FaultyProxy {
   readonly node: Uint8Array;
   readonly access: Uint8Array;
   /** Index into the items of the access request: the first that is false. */
@@ -36,7 +36,7 @@ export interface SharedOpening {
   readonly accesses: readonly Uint8Array[];
   /** The receipt file of each access, see `verifyReceipt`. */
   readonly receipts: readonly Uint8Array[];
-  readonly liars: readonly Liar[];
+  readonly liars: readonly FaultyProxy[];
   /** Nodes that did not convert, and the code that they gave. */
   readonly refusals: readonly { readonly node: string; readonly code: string }[];
   /** Opens the purpose commitment of the access requests that this call made to whoever is shown it. */
@@ -58,7 +58,7 @@ interface SharedInit {
 }
 
 /** One record of the request, ready to be converted. */
-interface Wanted {
+interface ConversionItem {
   readonly hit: Hit;
   readonly header: RecordHeader;
   readonly slot: number;
@@ -74,7 +74,7 @@ export async function openSharedHits(
 ): Promise<SharedOpening> {
   const salt = connection.backend.random(32);
   const records: OpenedRecord[] = [];
-  const batches: Converted[] = [];
+  const batches: ConversionResult[] = [];
   const total = init.batches.reduce((sum, { hits }) => sum + hits.length, 0);
   for await (const batch of convertedBatches(connection, init, salt, options)) {
     batches.push(batch.converted);
@@ -110,8 +110,8 @@ export async function* openSharedEach(
 }
 
 interface ConvertedBatch {
-  readonly wanted: readonly Wanted[];
-  readonly converted: Converted;
+  readonly wanted: readonly ConversionItem[];
+  readonly converted: ConversionResult;
   readonly keys: readonly OpeningKey[];
 }
 
@@ -130,7 +130,7 @@ async function* convertedBatches(
     })),
   );
   for (const request of requests) {
-    const wanted = await prepare(connection, request, init.access !== undefined, options);
+    const wanted = await prepareConversionItems(connection, request, init.access !== undefined, options);
     if (wanted.length === 0) continue;
     const items = wanted.map(({ hit, slot, rekey }) => ({ record: hit.recordId, slot, rekey }));
     const body = { grant: request.grant.id, items, purpose };
@@ -142,11 +142,11 @@ async function* convertedBatches(
 
 async function openConverted(
   connection: Connection,
-  { header, hit }: Wanted,
+  { header, hit }: ConversionItem,
   key: OpeningKey | undefined,
   options: CallOptions,
 ): Promise<OpenedRecord | undefined> {
-  checkAborted(options);
+  throwIfAborted(options);
   if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
   const content = await unlessErased(connection, hit, options, () =>
     openContent(connection, header, key, options),
@@ -154,10 +154,10 @@ async function openConverted(
   return content && { ...content, hit };
 }
 
-interface Converted extends Pick<ProxyAnswers, 'honest' | 'refusals'> {
+interface ConversionResult extends Pick<ProxyAnswers, 'honest' | 'refusals'> {
   readonly access: Uint8Array;
   readonly receipt: Uint8Array;
-  readonly liars: readonly Liar[];
+  readonly liars: readonly FaultyProxy[];
   /** As its shares were held for these conversions. */
   readonly grant: Grant;
 }
@@ -173,15 +173,15 @@ const ACCESSES_MAX = 3;
  */
 async function convertItems(
   connection: Connection,
-  wanted: readonly Wanted[],
+  wanted: readonly ConversionItem[],
   body: AccessRequestBody,
   made: Submitted | undefined,
   options: CallOptions,
-): Promise<Converted> {
+): Promise<ConversionResult> {
   for (let tries = 1; ; tries += 1) {
     const known = tries === 1 ? made : undefined;
     const access = known ?? (await connection.submission.submit('access.request', body, options));
-    const grant = await presentGrant(connection, body.grant, options);
+    const grant = await readCurrentGrant(connection, body.grant, options);
     const isLast = tries >= ACCESSES_MAX;
     const isOvertaken = grant.sharesHeight > access.height;
     try {
@@ -193,7 +193,7 @@ async function convertItems(
       const isShort = error instanceof ClientError && error.code === 'not-enough-conversions';
       if (!isShort || isLast) throw error;
       // The holders may have changed while they were asked.
-      const after = await presentGrant(connection, body.grant, options);
+      const after = await readCurrentGrant(connection, body.grant, options);
       if (after.sharesHeight <= access.height) throw error;
     }
     if (isLast) throw new ClientError('not-enough-conversions', { threshold: grant.threshold, honest: 0 });
@@ -201,7 +201,7 @@ async function convertItems(
 }
 
 /** @throws ClientError `not-found` */
-async function presentGrant({ state }: Connection, id: Uint8Array, options: CallOptions): Promise<Grant> {
+async function readCurrentGrant({ state }: Connection, id: Uint8Array, options: CallOptions): Promise<Grant> {
   const { get } = await state.read([stateKeys.grant(id)], options);
   const grant = readGrant(get, id);
   if (grant === undefined) throw new ClientError('not-found', { what: 'grant' });
@@ -212,11 +212,11 @@ async function presentGrant({ state }: Connection, id: Uint8Array, options: Call
 async function convertOnce(
   connection: Connection,
   grant: Grant,
-  wanted: readonly Wanted[],
+  wanted: readonly ConversionItem[],
   body: AccessRequestBody,
   access: Submitted,
   options: CallOptions,
-): Promise<Converted | undefined> {
+): Promise<ConversionResult | undefined> {
   const { backend, chainId, genesis } = connection;
   const items = wanted.map(({ header, slot, rekey, hit }) => ({
     record: hit.recordId,
@@ -228,7 +228,7 @@ async function convertOnce(
   const asked: ConvertedAccess = { chainId, grant, id: access.hash, height: access.height, items, holders };
   const headers = [...new Map(wanted.map(({ hit, header }) => [toHex(hit.recordId), header])).values()];
   const [{ proof, sharesHeight }, gathered] = await Promise.all([
-    gatherAccessProof(connection, { access, body, headers, joined }, options),
+    fetchAccessProof(connection, { access, body, headers, joined }, options),
     collectProxyAnswers(connection, asked, options),
   ]);
   if (sharesHeight > access.height) return undefined;
@@ -238,10 +238,10 @@ async function convertOnce(
     connection.evidence.keep(evidence);
     return { node, access: access.hash, item, evidence };
   });
-  await reportLies(connection, lies, options);
-  demandThreshold(grant, gathered);
+  await reportFalseConversions(connection, lies, options);
+  assertThresholdMet(grant, gathered);
   const answers = honest.map(({ bytes }) => bytes);
-  const receipt = encodeReceipt(backend, genesis, proof, answers);
+  const receipt = encodeAccessReceipt(backend, genesis, proof, answers);
   return { access: access.hash, receipt, grant, honest, liars, refusals };
 }
 
@@ -249,7 +249,7 @@ async function convertOnce(
  * Puts a node's first lie on the ledger. That it is there already, or that the ledger cannot see it (a capsule which is
  * not the record's is shown by the file alone), is no reason to stop.
  */
-async function reportLies(
+async function reportFalseConversions(
   { evidence, submission }: Connection,
   lies: ProxyAnswers['lies'],
   options: CallOptions,
@@ -265,15 +265,15 @@ async function reportLies(
 }
 
 /** Header, slot and rekey of each hit that is not erased. @throws ClientError `no-access` when the grant does not cover one. */
-async function prepare(
+async function prepareConversionItems(
   connection: Connection,
   request: SharedHits,
   isAskedFor: boolean,
   options: CallOptions,
-): Promise<Wanted[]> {
+): Promise<ConversionItem[]> {
   const { hits } = request;
   const granted = new Map(hits.map((hit) => [hit, grantedFor(request, hit)]));
-  const anchored = await verifiedHeaders(connection, hits, options);
+  const anchored = await fetchVerifiedHeaders(connection, hits, options);
   // An access that was asked for before names all of them.
   if (isAskedFor && anchored.length < hits.length)
     throw new ClientError('not-found', { what: 'erased record' });
@@ -302,23 +302,23 @@ function grantedFor({ grant, terms }: SharedHits, hit: Hit): GrantTerms['compart
 function keyFor(
   connection: Connection,
   grant: Grant,
-  honest: readonly SignedAnswer[],
+  honest: readonly SignedProxyAnswer[],
   item: number,
-  wanted: Wanted,
+  wanted: ConversionItem,
 ): OpeningKey {
   const conversions = honest.flatMap((answer) => {
     const found = answer.items.find((one) => one.item === item);
     return found ? [{ index: answer.index, point: found.point, proof: found.proof }] : [];
   });
-  const key = combined(connection, grant, wanted, conversions.slice(0, grant.threshold));
+  const key = combineConversions(connection, grant, wanted, conversions.slice(0, grant.threshold));
   if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
   return key;
 }
 
-function combined(
+function combineConversions(
   connection: Connection,
   grant: Grant,
-  wanted: Wanted,
+  wanted: ConversionItem,
   conversions: readonly Conversion[],
 ): OpeningKey | undefined {
   const { backend, keys } = connection;

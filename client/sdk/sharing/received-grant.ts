@@ -10,14 +10,14 @@ import {
   stateKeys,
 } from '#consensus/ledger';
 import type { Grant, RunningGrant } from '#consensus/ledger';
-import { readEach } from '../ledger/counted-list.ts';
+import { readEntriesById } from '../ledger/counted-list.ts';
 import { isWrittenSince } from '../search/search-gaps.ts';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { compartmentText } from './grant-compartments.ts';
-import { coverageIn } from './grant-coverage.ts';
+import { parseGrantCoverage } from './grant-coverage.ts';
 import { openGrantTerms } from './grant-terms.ts';
 
 /** One grant on the ledger with its opened terms. */
@@ -77,7 +77,7 @@ export class ReceivedGrants {
     const { state } = this.#connection;
     const { patient } = grant;
     const current = readKitSerial((await state.read([stateKeys.kits(patient)], options)).get, patient);
-    const { serial } = coverageIn(terms.keywords);
+    const { serial } = parseGrantCoverage(terms.keywords);
     const first = nextSerial ?? (serial === undefined ? current : serial + 1);
     if (first > current) return undefined;
     const since = readKitSince(
@@ -119,7 +119,7 @@ export class ReceivedGrants {
   /** Undefined in the place of one whose terms do not open: whoever made it cannot spoil the rest. */
   async #extensions(ids: readonly Uint8Array[], options: CallOptions): Promise<(GrantPart | undefined)[]> {
     const fresh = ids.filter((id) => !this.#opened.has(toHex(id)));
-    const grants = await readEach(this.#connection, fresh, stateKeys.grant, readGrant, options);
+    const grants = await readEntriesById(this.#connection, fresh, stateKeys.grant, readGrant, options);
     await mapConcurrently(grants, (grant) =>
       this.#part(grant, options).catch((error: unknown) => {
         if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;

@@ -16,20 +16,20 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** Messages, reasons and profiles: short texts that only one person may read; the ledger has their links. */
-export const NOTE_LENGTH_MAX = 4000;
+export const SEALED_NOTE_LENGTH_MAX = 4000;
 const NOTE_BYTES_MAX = 32 * 1024;
 
 const contextOf = (connection: Connection, from: Uint8Array, to: Uint8Array): Uint8Array =>
   hash(DOMAIN.message, connection.chainId, from, to);
 
 /** Seals a text to one person and stores it. @throws ClientError `input-invalid` when it is too long. */
-export async function storeNote(
+export async function storeSealedNote(
   connection: Connection,
   text: string,
   to: { readonly id: Uint8Array; readonly keys: PublicKeys },
   options: CallOptions,
 ): Promise<CID> {
-  if (text.length > NOTE_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'text too long' });
+  if (text.length > SEALED_NOTE_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'text too long' });
   const { backend, keys, blocks } = connection;
   const box = sealBox(backend, {
     sender: { id: keys.id, secretKey: keys.sign.secretKey },
@@ -43,7 +43,7 @@ export async function storeNote(
 }
 
 /** Opens a text that `from` sealed to us. @throws ClientError `record-invalid` */
-export async function openNote(
+export async function openSealedNote(
   connection: Connection,
   link: CID,
   from: { readonly id: Uint8Array; readonly keys: PublicKeys },
@@ -61,7 +61,7 @@ export async function openNote(
     });
     const map = expectMap(decode(plaintext, NOTE_BYTES_MAX), ['version', 'text', 'salt'], 'note');
     expectInteger(map.version, 1, 1, 'version');
-    return expectText(map.text, NOTE_LENGTH_MAX, 'text');
+    return expectText(map.text, SEALED_NOTE_LENGTH_MAX, 'text');
   } catch (cause) {
     throw new ClientError('record-invalid', { what: 'sealed text' }, { cause });
   }

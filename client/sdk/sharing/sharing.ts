@@ -4,11 +4,11 @@ import { ACCESS_ITEMS_MAX, readGrant, stateKeys } from '#consensus/ledger';
 import type { Grant, GrantRequest } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEach, readList } from '../ledger/counted-list.ts';
-import type { Newest, NewestOptions } from '../ledger/newest-items.ts';
+import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
+import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import type { Selection } from '../records/records.ts';
+import type { RecordSelection } from '../records/records.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { search, SEARCH_WINDOW_MS } from '../search/search.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
@@ -17,16 +17,16 @@ import { openSharedEach, openSharedHits } from './open-shared.ts';
 import type { SharedHits, SharedOpening } from './open-shared.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { newestRequests } from './access-requests.ts';
-import type { RequestWay } from './access-requests.ts';
-import { openNote, storeNote } from './sealed-note.ts';
+import type { RequestDirection } from './access-requests.ts';
+import { openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
 import { compartmentText } from './grant-compartments.ts';
-import { coverageIn } from './grant-coverage.ts';
+import { parseGrantCoverage } from './grant-coverage.ts';
 import { GrantIssuer } from './grant-issuer.ts';
 import { ReceivedGrants } from './received-grant.ts';
 import type { GrantPart, ReceivedGrant } from './received-grant.ts';
 
-export interface GrantInit extends Selection {
+export interface GrantInit extends RecordSelection {
   readonly delegate: Uint8Array;
   readonly expiresAtMs: number;
   /** Sealed to the delegate; for instance a v3-ActReason code. */
@@ -44,7 +44,7 @@ export interface GrantInit extends Selection {
   /** The request that this answers. */
   readonly request?: Uint8Array;
   /** Some of it in other months as well, as allergies that began long ago. */
-  readonly further?: readonly Omit<Selection, 'patient'>[];
+  readonly further?: readonly Omit<RecordSelection, 'patient'>[];
   /** For the delegate alone. */
   readonly letter?: Partial<CoveringLetter>;
 }
@@ -74,7 +74,12 @@ export class Sharing {
     const { patient, to, message } = init;
     let link: CID | null = null;
     if (message !== undefined) {
-      link = await storeNote(this.#connection, message, await this.#keyrings.person(to, options), options);
+      link = await storeSealedNote(
+        this.#connection,
+        message,
+        await this.#keyrings.person(to, options),
+        options,
+      );
     }
     const submitted = await this.#connection.submission.submit(
       'grant.request',
@@ -101,7 +106,10 @@ export class Sharing {
   }
 
   /** The newest requests that this person got or sent, answered ones too. */
-  async newestRequests(way: RequestWay, options: NewestOptions = {}): Promise<Newest<GrantRequest>> {
+  async newestRequests(
+    way: RequestDirection,
+    options: NewestOptions = {},
+  ): Promise<NewestItems<GrantRequest>> {
     return await newestRequests(this.#connection, way, options);
   }
 
@@ -118,13 +126,14 @@ export class Sharing {
   }
 
   async #note(link: CID, from: Uint8Array, options: CallOptions): Promise<string> {
-    return await openNote(this.#connection, link, await this.#keyrings.person(from, options), options);
+    return await openSealedNote(this.#connection, link, await this.#keyrings.person(from, options), options);
   }
 
   /** Refuses a request; the reason is sealed to the requester. */
   async refuseRequest(request: GrantRequest, reason?: string, options: CallOptions = {}): Promise<Submitted> {
     const recipient = await this.#keyrings.person(request.from, options);
-    const link = reason === undefined ? null : await storeNote(this.#connection, reason, recipient, options);
+    const link =
+      reason === undefined ? null : await storeSealedNote(this.#connection, reason, recipient, options);
     return await this.#connection.submission.submit(
       'grant.refuse',
       { request: request.id, reason: link },
@@ -161,8 +170,8 @@ export class Sharing {
     owner: Uint8Array,
     options: CallOptions,
   ): Promise<Grant[]> {
-    const ids = await readList(this.#connection, list, owner, options);
-    return await readEach(this.#connection, ids, stateKeys.grant, readGrant, options);
+    const ids = await readCountedList(this.#connection, list, owner, options);
+    return await readEntriesById(this.#connection, ids, stateKeys.grant, readGrant, options);
   }
 
   /**
@@ -222,7 +231,7 @@ export class Sharing {
       .filter(({ name }) => months?.includes(name.period) ?? true);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'outside the grant' });
     await this.#announceSearch(grant.id, options);
-    const { serial = 0, emptyAtHeight = Number.POSITIVE_INFINITY } = coverageIn(terms.keywords);
+    const { serial = 0, emptyAtHeight = Number.POSITIVE_INFINITY } = parseGrantCoverage(terms.keywords);
     const found = await search(
       this.#connection,
       {

@@ -1,13 +1,13 @@
 import { toHex } from '#crypto';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { judge, signedAnswer } from './verify-conversion.ts';
-import type { ConvertedAccess, SignedAnswer } from './verify-conversion.ts';
-import { gatherShares } from './collect-shares.ts';
-import type { Gathered } from './collect-shares.ts';
+import { judgeProxyAnswer, authenticateProxyAnswer } from './verify-conversion.ts';
+import type { ConvertedAccess, SignedProxyAnswer } from './verify-conversion.ts';
+import { collectShares } from './collect-shares.ts';
+import type { CollectedShares } from './collect-shares.ts';
 
 /** Conversions of one access; a lie names the first item that is false. */
-export type ProxyAnswers = Gathered<SignedAnswer, SignedAnswer & { readonly lie: number }>;
+export type ProxyAnswers = CollectedShares<SignedProxyAnswer, SignedProxyAnswer & { readonly lie: number }>;
 
 /** Asks the proxies of a grant to convert what a committed access names; every proof is checked. */
 export async function collectProxyAnswers(
@@ -21,8 +21,8 @@ export async function collectProxyAnswers(
     json: { access: toHex(access.id) },
     shared: access.grant,
     judge: (bytes: Uint8Array) => {
-      const answer = signedAnswer(backend, access, bytes);
-      const verdict = answer && judge(backend, access, answer);
+      const answer = authenticateProxyAnswer(backend, access, bytes);
+      const verdict = answer && judgeProxyAnswer(backend, access, answer);
       if (answer === undefined || verdict === undefined || verdict.kind === 'incomplete') return undefined;
       const { node, index } = answer;
       return verdict.kind === 'honest'
@@ -30,5 +30,5 @@ export async function collectProxyAnswers(
         : { node, lie: { ...answer, lie: verdict.item } };
     },
   } as const;
-  return await gatherShares(connection, question, options);
+  return await collectShares(connection, question, options);
 }

@@ -3,12 +3,12 @@ import type { Release, ReleaseCapsule, ReleaseContext } from '#crypto';
 import type { EmergencySharing } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { answerOfHolder } from './verify-conversion.ts';
-import type { Holder } from './verify-conversion.ts';
+import { authenticateHolderAnswer } from './verify-conversion.ts';
+import type { HolderInstitution } from './verify-conversion.ts';
 import { answersRequest, decodeReleaseAnswer, verifyReleaseAnswer } from '#node/api';
 import type { ReleaseRequest, UnverifiedRelease } from '#node/api';
-import { demandThreshold, gatherShares } from './collect-shares.ts';
-import type { Gathered } from './collect-shares.ts';
+import { assertThresholdMet, collectShares } from './collect-shares.ts';
+import type { CollectedShares } from './collect-shares.ts';
 
 /** A node that put its name to a release which is none: its box holds a false share, or nothing of use. */
 export interface FalseRelease {
@@ -17,7 +17,7 @@ export interface FalseRelease {
   readonly answer: Uint8Array;
 }
 
-export type Releases = Gathered<
+export type CollectedReleases = CollectedShares<
   { readonly release: Release; readonly answer: UnverifiedRelease },
   FalseRelease
 >;
@@ -26,7 +26,7 @@ export interface ReleaseInit {
   readonly request: ReleaseRequest;
   readonly sharing: EmergencySharing;
   /** The institutions of its shares, with the keys that sign their answers. */
-  readonly holders: readonly Holder[];
+  readonly holders: readonly HolderInstitution[];
   /** The height at which the ledger opened it. */
   readonly height: number;
   readonly accessId: Uint8Array;
@@ -39,11 +39,11 @@ export interface ReleaseInit {
  * decryption by its proof.
  * @throws ClientError `not-enough-conversions`; also when the holders shared it again meanwhile: read it again
  */
-export async function gatherReleases(
+export async function collectVerifiedReleases(
   connection: Connection,
   init: ReleaseInit,
   options: CallOptions,
-): Promise<Releases> {
+): Promise<CollectedReleases> {
   const { ground, id, items } = init.request;
   const question = {
     path: '/releases',
@@ -54,26 +54,26 @@ export async function gatherReleases(
     },
     shared: init.sharing,
     judge: (bytes: Uint8Array) => {
-      const answer = signedRelease(connection, init, bytes);
+      const answer = authenticateRelease(connection, init, bytes);
       if (answer === undefined) return undefined;
       const { node, index } = answer;
-      const release = opened(connection, init, answer);
+      const release = openAndVerifyRelease(connection, init, answer);
       return release === undefined
         ? { node, lie: { node, answer: bytes } }
         : { node, index, honest: { release, answer } };
     },
   } as const;
-  const releases = await gatherShares(connection, question, options);
-  demandThreshold(init.sharing, releases);
+  const releases = await collectShares(connection, question, options);
+  assertThresholdMet(init.sharing, releases);
   return releases;
 }
 
-function signedRelease(
+function authenticateRelease(
   { backend }: Connection,
   { request, holders, height, sharing }: ReleaseInit,
   bytes: Uint8Array,
 ): ReturnType<typeof decodeReleaseAnswer> | undefined {
-  return answerOfHolder(holders, {
+  return authenticateHolderAnswer(holders, {
     read: () => decodeReleaseAnswer(bytes),
     isFor: (answer) =>
       answersRequest(answer, request) &&
@@ -83,7 +83,7 @@ function signedRelease(
   });
 }
 
-function opened(
+function openAndVerifyRelease(
   { backend, chainId, keys }: Connection,
   { sharing, holders, accessId, height, capsules }: ReleaseInit,
   answer: ReturnType<typeof decodeReleaseAnswer>,

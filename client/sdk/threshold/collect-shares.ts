@@ -3,15 +3,15 @@ import { stateKeys } from '#consensus/ledger';
 import { conversionsSchema } from '#node/api';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { checkAborted } from '../transport/call-options.ts';
+import { throwIfAborted } from '../transport/call-options.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { holdersOf, joinedHolders } from './verify-conversion.ts';
-import type { Holder } from './verify-conversion.ts';
+import { shareHoldersOf, joinedHolders } from './verify-conversion.ts';
+import type { HolderInstitution } from './verify-conversion.ts';
 
 /** How often the node is asked: once, and again while an institution that is late or behind may still answer. */
 const ROUNDS_MAX = 4;
 /** Reasons that pass by themselves. */
-const PASSING = new Set([
+const TRANSIENT_REASONS = new Set([
   'stale-view',
   'access-unknown',
   'emergency-unknown',
@@ -21,7 +21,7 @@ const PASSING = new Set([
 ]);
 
 /** A grant or deposit, as far as its shares are asked for. */
-interface Shared {
+interface ThresholdSharing {
   readonly threshold: number;
   /** The block since which these holders have their shares. */
   readonly sharesHeight: number;
@@ -29,20 +29,20 @@ interface Shared {
 }
 
 /** What a holder put its name to: an answer that holds, or one that does not. */
-export type Judged<Honest, Lie> = { readonly node: Uint8Array } & (
+export type JudgedAnswer<Honest, Lie> = { readonly node: Uint8Array } & (
   | { readonly honest: Honest; readonly index: number }
   | { readonly lie: Lie }
 );
 
-interface Question<Honest, Lie> {
+interface ShareQuery<Honest, Lie> {
   readonly path: '/conversions' | '/releases';
   readonly json: object;
-  readonly shared: Shared;
+  readonly shared: ThresholdSharing;
   /** Undefined for what proves nothing against anybody: the same as no answer. */
-  judge(answer: Uint8Array): Judged<Honest, Lie> | undefined;
+  judge(answer: Uint8Array): JudgedAnswer<Honest, Lie> | undefined;
 }
 
-export interface Gathered<Honest, Lie> {
+export interface CollectedShares<Honest, Lie> {
   /** As many as the threshold demands, if they could be had, in the order of their share indices. */
   readonly honest: readonly Honest[];
   /** One a node. */
@@ -55,20 +55,20 @@ export interface Gathered<Honest, Lie> {
  * Asks all who hold shares of a grant or deposit, at once, until as many as it demands have answered honestly: a liar is
  * left out from then on, and whoever was late or behind is asked again in its place.
  */
-export async function gatherShares<Honest, Lie>(
+export async function collectShares<Honest, Lie>(
   { api }: Connection,
-  { path, json, shared, judge }: Question<Honest, Lie>,
+  { path, json, shared, judge }: ShareQuery<Honest, Lie>,
   options: CallOptions,
-): Promise<Gathered<Honest, Lie>> {
-  const judged = new Map<string, Judged<Honest, Lie>>();
+): Promise<CollectedShares<Honest, Lie>> {
+  const judged = new Map<string, JudgedAnswer<Honest, Lie>>();
   const refusals = new Map<string, string>();
   const honest = () => [...judged.values()].flatMap((one) => ('honest' in one ? [one] : []));
   const isEnough = (): boolean => honest().length >= shared.threshold;
   /** Neither answered nor refused: the node did not wait for it. */
   const mayStillAnswer = (name: string): boolean =>
-    !judged.has(name) && PASSING.has(refusals.get(name) ?? 'timeout');
+    !judged.has(name) && TRANSIENT_REASONS.has(refusals.get(name) ?? 'timeout');
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
-    checkAborted(options);
+    throwIfAborted(options);
     const without = [...judged.keys()];
     const body = { ...json, ...(without.length > 0 ? { without } : {}) };
     const answer = await api.json({ method: 'POST', path, json: body }, conversionsSchema, options);
@@ -92,9 +92,9 @@ export async function gatherShares<Honest, Lie>(
 }
 
 /** @throws ClientError `not-enough-conversions` */
-export function demandThreshold(
-  { threshold }: Shared,
-  { honest, lies, refusals }: Gathered<unknown, unknown>,
+export function assertThresholdMet(
+  { threshold }: ThresholdSharing,
+  { honest, lies, refusals }: CollectedShares<unknown, unknown>,
 ) {
   if (honest.length >= threshold) return;
   const codes = [...new Set(refusals.map(({ code }) => code))].toSorted().join(' ');
@@ -105,12 +105,12 @@ export function demandThreshold(
 /** Who holds the shares; `joined` are those that the genesis does not name. */
 export async function readHolders(
   { genesis, state }: Connection,
-  shared: Shared,
+  shared: ThresholdSharing,
   options: CallOptions,
-): Promise<{ holders: Holder[]; joined: Uint8Array[] }> {
+): Promise<{ holders: HolderInstitution[]; joined: Uint8Array[] }> {
   const joined = joinedHolders(genesis, shared);
   const { get } = await state.read(joined.map(stateKeys.institution), options);
-  return { holders: holdersOf(genesis, shared, get), joined };
+  return { holders: shareHoldersOf(genesis, shared, get), joined };
 }
 
 /**
@@ -119,7 +119,7 @@ export async function readHolders(
  *
  * @param read the deposit as it is now
  */
-export async function askPresentHolders<Ground extends { readonly sharing: Shared }, T>(
+export async function askCurrentHolders<Ground extends { readonly sharing: ThresholdSharing }, T>(
   first: Ground,
   read: () => Promise<Ground>,
   ask: (ground: Ground) => Promise<T>,

@@ -15,11 +15,11 @@ export interface ConvertedAccess {
   readonly height: number;
   readonly items: readonly (AccessItem & { readonly E: Uint8Array })[];
   /** Who holds shares of the grant, with the keys that sign their answers. */
-  readonly holders: readonly Holder[];
+  readonly holders: readonly HolderInstitution[];
 }
 
 /** An institution as far as its answers are judged. */
-export interface Holder {
+export interface HolderInstitution {
   readonly id: Uint8Array;
   readonly name: string;
   /** Share index. */
@@ -28,11 +28,11 @@ export interface Holder {
 }
 
 /** An answer, signed by a node that holds a share of the grant, to this very request. */
-export interface SignedAnswer extends UnverifiedProxyAnswer {
+export interface SignedProxyAnswer extends UnverifiedProxyAnswer {
   readonly bytes: Uint8Array;
 }
 
-export type Judgement =
+export type ConversionVerdict =
   /** Every item is converted, and the proof of each holds. */
   | { readonly kind: 'honest' }
   /** The node put its name to a conversion that is none; `item` is the first. */
@@ -41,12 +41,12 @@ export type Judgement =
   | { readonly kind: 'incomplete' };
 
 /** The answer if its node, share index, request and signature are right; anything else proves nothing. */
-export function signedAnswer(
+export function authenticateProxyAnswer(
   backend: Backend,
   access: ConvertedAccess,
   bytes: Uint8Array,
-): SignedAnswer | undefined {
-  return answerOfHolder(access.holders, {
+): SignedProxyAnswer | undefined {
+  return authenticateHolderAnswer(access.holders, {
     read: () => ({ ...decodeProxyAnswer(bytes), bytes }),
     isFor: (answer) => equalBytes(answer.access, access.id) && answer.height === access.height,
     isSigned: (answer, key) => verifyProxyAnswer(backend, answer, key),
@@ -54,8 +54,10 @@ export function signedAnswer(
 }
 
 /** An answer to this very request under the name, index and signature of a holder; anything else proves nothing. */
-export function answerOfHolder<Answer extends { readonly node: Uint8Array; readonly index: number }>(
-  holders: readonly Holder[],
+export function authenticateHolderAnswer<
+  Answer extends { readonly node: Uint8Array; readonly index: number },
+>(
+  holders: readonly HolderInstitution[],
   {
     read,
     isFor,
@@ -79,7 +81,11 @@ export function answerOfHolder<Answer extends { readonly node: Uint8Array; reado
 }
 
 /** Checks the proof of every item (SCHEME 5): a capsule that is not the record's is as false as a wrong point. */
-export function judge(backend: Backend, access: ConvertedAccess, answer: SignedAnswer): Judgement {
+export function judgeProxyAnswer(
+  backend: Backend,
+  access: ConvertedAccess,
+  answer: SignedProxyAnswer,
+): ConversionVerdict {
   const { grant } = access;
   for (const { item, E, point, proof } of answer.items) {
     const wanted = access.items[item];
@@ -106,28 +112,28 @@ export function judge(backend: Backend, access: ConvertedAccess, answer: SignedA
 }
 
 /** Name of an institution, of the genesis or of the holders given; its id when it is neither. */
-export function institutionName(
+export function resolveInstitutionName(
   genesis: Genesis,
   node: Uint8Array,
-  holders: readonly Pick<Holder, 'id' | 'name'>[] = [],
+  holders: readonly Pick<HolderInstitution, 'id' | 'name'>[] = [],
 ): string {
   return [...genesis.institutions, ...holders].find(({ id }) => equalBytes(id, node))?.name ?? toHex(node);
 }
 
 /** A grant or deposit, as far as it names holders. */
-interface SharesOf {
+interface SharingHolders {
   readonly shares: readonly { readonly node: Uint8Array }[];
 }
 
 /** Holders of a grant's shares that the genesis does not name, in the order of the shares. */
-export function joinedHolders(genesis: Genesis, grant: SharesOf): Uint8Array[] {
+export function joinedHolders(genesis: Genesis, grant: SharingHolders): Uint8Array[] {
   return grant.shares
     .map(({ node }) => node)
     .filter((node) => !genesis.institutions.some(({ id }) => equalBytes(id, node)));
 }
 
 /** Every holder of a grant's shares; `get` shows those who joined. Whoever is unknown to both is left out. */
-export function holdersOf(genesis: Genesis, grant: SharesOf, get: Get): Holder[] {
+export function shareHoldersOf(genesis: Genesis, grant: SharingHolders, get: Get): HolderInstitution[] {
   const first = nodesOf(genesis);
   return grant.shares.flatMap(
     ({ node }) => first.find(({ id }) => equalBytes(id, node)) ?? readInstitution(get, node) ?? [],

@@ -1,10 +1,10 @@
 import { encode, fromBase64Url, fromHex, linkOf, matchesDigest, toHex, webBodies } from '#crypto';
 import type { Backend, CID } from '#crypto';
 import type { Receipt } from '#consensus/ledger';
-import { BLOCK_BYTES_MAX, BlocksAhead } from './block-prefetcher.ts';
+import { FETCHED_BLOCK_BYTES_MAX, BlockPrefetcher } from './block-prefetcher.ts';
 import { ClientError } from '#node/api';
 import type { CallOptions } from './call-options.ts';
-import type { NodeApi } from './http-client.ts';
+import type { NodeHttpClient } from './http-client.ts';
 import { STORE_CONTENT_TYPE } from '#node/api';
 import { receiptsSchema, storedSchema } from '#node/api';
 
@@ -14,7 +14,7 @@ const BATCH_BYTES_MAX = 1024 * 1024;
 const BLOCK_FRAME_BYTES = 48;
 const REQUEST_FRAME_BYTES = 64;
 /** Number of blocks from which on reads are batched; fewer are requested one by one. */
-const MANY = 8;
+const BATCH_READ_MIN = 8;
 
 export interface StoredBlock {
   readonly codec: 'raw' | 'dag-cbor';
@@ -24,24 +24,24 @@ export interface StoredBlock {
 }
 
 /** Blocks to and from the node. What comes is checked against its own address, so the node can only withhold. */
-export class BlockExchange {
-  readonly #api: NodeApi;
+export class BlockClient {
+  readonly #api: NodeHttpClient;
   readonly #sha256: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
-  #ahead: BlocksAhead | undefined;
+  #ahead: BlockPrefetcher | undefined;
   #onTheirWay = 0;
 
-  constructor(api: NodeApi, backend: Backend) {
+  constructor(api: NodeHttpClient, backend: Backend) {
     this.#api = api;
     this.#sha256 = (backend.bodies ?? webBodies).sha256;
   }
 
-  /** Has these come together when they are asked for, if they are many, see `BlocksAhead.expect`. */
+  /** Has these come together when they are asked for, if they are many, see `BlockPrefetcher.expect`. */
   expect(links: readonly CID[]): void {
-    if (links.length >= MANY) this.#together().expect(links);
+    if (links.length >= BATCH_READ_MIN) this.#together().expect(links);
   }
 
-  #together(): BlocksAhead {
-    return (this.#ahead ??= new BlocksAhead(this.#api));
+  #together(): BlockPrefetcher {
+    return (this.#ahead ??= new BlockPrefetcher(this.#api));
   }
 
   /** Stores blocks, many small ones in one request; the links come back in the order of the blocks. */
@@ -72,12 +72,12 @@ export class BlockExchange {
   }
 
   async #get(cid: CID, options: CallOptions): Promise<Uint8Array> {
-    const ahead = this.#onTheirWay > MANY ? this.#together() : this.#ahead;
+    const ahead = this.#onTheirWay > BATCH_READ_MIN ? this.#together() : this.#ahead;
     const bytes =
       (await ahead?.take(cid, options)) ??
       (await this.#api.bytes(
-        { method: 'GET', path: `/store/${cid.toString()}`, lineBytes: BLOCK_BYTES_MAX },
-        BLOCK_BYTES_MAX,
+        { method: 'GET', path: `/store/${cid.toString()}`, lineBytes: FETCHED_BLOCK_BYTES_MAX },
+        FETCHED_BLOCK_BYTES_MAX,
         options,
       ));
     if (!matchesDigest(cid, await this.#sha256(bytes)))
@@ -100,7 +100,8 @@ function* batchesOf(blocks: readonly StoredBlock[]): Generator<StoredBlock[]> {
   let batch: StoredBlock[] = [];
   let bytes = REQUEST_FRAME_BYTES;
   for (const { codec, bytes: content } of blocks) {
-    if (content.length > BLOCK_BYTES_MAX) throw new ClientError('input-invalid', { what: 'block too large' });
+    if (content.length > FETCHED_BLOCK_BYTES_MAX)
+      throw new ClientError('input-invalid', { what: 'block too large' });
     const size = content.length + BLOCK_FRAME_BYTES;
     if (batch.length > 0 && bytes + size > BATCH_BYTES_MAX) {
       yield batch;

@@ -1,34 +1,34 @@
 import { decode, expectList } from '#crypto';
 import type { CID } from '#crypto';
-import { GatheredReads } from './read-batcher.ts';
+import { ReadBatcher } from './read-batcher.ts';
 import { STORE_READ_LINKS_MAX } from '#node/api';
 import { ClientError } from '#node/api';
 import type { CallOptions } from './call-options.ts';
-import type { NodeApi } from './http-client.ts';
+import type { NodeHttpClient } from './http-client.ts';
 
 /** Largest block of the network (1 MiB): a longer answer is not read. */
-export const BLOCK_BYTES_MAX = 1024 * 1024;
+export const FETCHED_BLOCK_BYTES_MAX = 1024 * 1024;
 /** What one answer holds at most: a megabyte, and a last block beyond it. */
-const ANSWER_BYTES_MAX = 2 * BLOCK_BYTES_MAX + 1024;
+const ANSWER_BYTES_MAX = 2 * FETCHED_BLOCK_BYTES_MAX + 1024;
 
 /** Of several lists that are opened at a time; whose blocks are forgotten asks for them one by one. */
 const EXPECTED_MAX = 4096;
 
-type Coming = Promise<Uint8Array | undefined>;
+type PendingBlock = Promise<Uint8Array | undefined>;
 
 /**
  * Small blocks that are about to be opened, or asked for in one moment, come many in one answer: a request for each costs more
  * than opening it.
  */
-export class BlocksAhead {
-  readonly #api: NodeApi;
+export class BlockPrefetcher {
+  readonly #api: NodeHttpClient;
   /** By link, in their order: on their way, or not asked for yet. */
-  readonly #expected = new Map<string, Coming | undefined>();
-  readonly #atOnce = new GatheredReads((names, options) => this.#readEach([...names], options));
+  readonly #expected = new Map<string, PendingBlock | undefined>();
+  readonly #atOnce = new ReadBatcher((names, options) => this.#readEach([...names], options));
   /** A node of an earlier version gives one at a time. */
   #isRefused = false;
 
-  constructor(api: NodeApi) {
+  constructor(api: NodeHttpClient) {
     this.#api = api;
   }
 
@@ -41,7 +41,7 @@ export class BlocksAhead {
   }
 
   /** Undefined for what comes alone, and what the node does not have at hand: to be asked for by itself. */
-  async take(link: CID, options: CallOptions): Coming {
+  async take(link: CID, options: CallOptions): PendingBlock {
     const name = String(link);
     if (this.#isRefused) return undefined;
     if (!this.#expected.has(name)) return (await this.#atOnce.read([name], options)).get(name);
@@ -51,7 +51,7 @@ export class BlocksAhead {
   }
 
   /** This one with those behind it. */
-  #bring(name: string, options: CallOptions): Coming {
+  #bring(name: string, options: CallOptions): PendingBlock {
     const left = [...this.#expected].flatMap(([one, coming]) => (coming === undefined ? one : []));
     const from = left.indexOf(name);
     const names = left.slice(from, from + STORE_READ_LINKS_MAX);
@@ -92,7 +92,7 @@ export class BlocksAhead {
       method: 'POST',
       path: '/store/read',
       json: { cids },
-      lineBytes: BLOCK_BYTES_MAX,
+      lineBytes: FETCHED_BLOCK_BYTES_MAX,
     } as const;
     const { onProgress: _, ...quiet } = options;
     const answer = await this.#api.bytes(request, ANSWER_BYTES_MAX, quiet);

@@ -49,24 +49,26 @@ export interface KnownValue {
 }
 
 /** The slowest line that a request is made for: 128 kbit/s, in bytes a millisecond. */
-const SLOWEST_LINE = 16;
+const MIN_BYTES_PER_MS = 16;
 
 /**
  * The caller's signal and the time limit in one.
  * @param bytes that go over the line: they take their time beside that of the answer
  */
 export function deadline(options: CallOptions, bytes = 0): AbortSignal {
-  const limit = AbortSignal.timeout((options.timeoutMs ?? CALL_TIMEOUT_MS) + Math.ceil(bytes / SLOWEST_LINE));
+  const limit = AbortSignal.timeout(
+    (options.timeoutMs ?? CALL_TIMEOUT_MS) + Math.ceil(bytes / MIN_BYTES_PER_MS),
+  );
   return options.signal ? AbortSignal.any([options.signal, limit]) : limit;
 }
 
 /** Throws `aborted` when the caller has ended the work. */
-export function checkAborted(options: CallOptions): void {
+export function throwIfAborted(options: CallOptions): void {
   if (options.signal?.aborted) throw new ClientError('aborted');
 }
 
 /** What an aborted or failed fetch means for the caller. */
-export function networkError(cause: unknown, options: CallOptions, signal: AbortSignal): ClientError {
+export function toNetworkError(cause: unknown, options: CallOptions, signal: AbortSignal): ClientError {
   if (options.signal?.aborted) return new ClientError('aborted', {}, { cause });
   if (signal.aborted)
     return new ClientError('timed-out', { timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS }, { cause });

@@ -1,21 +1,21 @@
 import { API_PREFIX, errorSchema } from '#node/api';
 import { ClientError } from '#node/api';
-import { deadline, networkError } from './call-options.ts';
+import { deadline, toNetworkError } from './call-options.ts';
 import type { CallOptions } from './call-options.ts';
 import type { Shape } from '#node/api/wire-shape.ts';
-import { patiently } from './retry.ts';
+import { withRetry } from './retry.ts';
 
 /** Largest JSON answer that is read: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
 export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
 /** How long a call waits for its turn at a node that takes no more requests just now. */
-const PACED_MS_MAX = 60_000;
+const RATE_LIMIT_WAIT_MS_MAX = 60_000;
 const ERROR_BYTES_MAX = 64 * 1024;
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** `renewing` signs in (again) once when the node wants a session; `no-session` sends no token at all. */
 export type SessionUse = 'renewing' | 'no-renewal' | 'no-session';
 
-interface Request {
+interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly path: string;
   readonly json?: unknown;
@@ -25,7 +25,7 @@ interface Request {
 }
 
 /** HTTP to one node: limits, time-outs, the session token and the shape of answers. Verifies nothing. */
-export class NodeApi {
+export class NodeHttpClient {
   readonly #base: string;
   readonly #fetch: typeof fetch;
   #token: string | undefined;
@@ -55,7 +55,7 @@ export class NodeApi {
 
   /** A JSON answer in the given shape. @throws ClientError */
   async json<T>(
-    request: Request,
+    request: ApiRequest,
     schema: Shape<T>,
     options: CallOptions,
     use: SessionUse = 'renewing',
@@ -69,7 +69,7 @@ export class NodeApi {
 
   /** The body of a successful answer, at most `bytesMax` bytes. @throws ClientError */
   async bytes(
-    request: Request,
+    request: ApiRequest,
     bytesMax: number,
     options: CallOptions,
     use: SessionUse = 'renewing',
@@ -78,16 +78,16 @@ export class NodeApi {
     try {
       if (options.patienceMs === undefined) return await send();
     } catch (error) {
-      if (use !== 'renewing' || !isPaced(error)) throw error;
+      if (use !== 'renewing' || !isRateLimited(error)) throw error;
       // Many records are more requests than a node takes at once: it says when to go on.
       const { onProgress: _, ...quiet } = options;
-      return await patiently({ ...quiet, patienceMs: PACED_MS_MAX }, send, isPaced);
+      return await withRetry({ ...quiet, patienceMs: RATE_LIMIT_WAIT_MS_MAX }, send, isRateLimited);
     }
-    return await patiently(options, send);
+    return await withRetry(options, send);
   }
 
   async #renewing(
-    request: Request,
+    request: ApiRequest,
     bytesMax: number,
     options: CallOptions,
     use: SessionUse,
@@ -102,7 +102,7 @@ export class NodeApi {
   }
 
   async #send(
-    request: Request,
+    request: ApiRequest,
     bytesMax: number,
     options: CallOptions,
     use: SessionUse,
@@ -128,10 +128,10 @@ export class NodeApi {
         await new Promise((resolve) => setTimeout(resolve));
         return await this.#fetch(url, whole);
       });
-      if (!response.ok) throw await refusalOf(response);
+      if (!response.ok) throw await toApiError(response);
       return await readBounded(response, bytesMax);
     } catch (error) {
-      throw error instanceof ClientError ? error : networkError(error, options, signal);
+      throw error instanceof ClientError ? error : toNetworkError(error, options, signal);
     }
   }
 }
@@ -146,7 +146,7 @@ const isClosedConnection = (error: unknown): boolean =>
   'code' in error.cause &&
   (error.cause.code === 'UND_ERR_SOCKET' || error.cause.code === 'ECONNRESET');
 
-const isPaced = (error: unknown): boolean =>
+const isRateLimited = (error: unknown): boolean =>
   error instanceof ClientError &&
   error.api?.code === 'rate-limited' &&
   typeof error.api.facts?.['retryAfterMs'] === 'number';
@@ -159,7 +159,7 @@ function parseJson(bytes: Uint8Array): unknown {
   }
 }
 
-async function refusalOf(response: Response): Promise<ClientError> {
+async function toApiError(response: Response): Promise<ClientError> {
   const facts = { status: response.status };
   let parsed: ReturnType<typeof errorSchema.safeParseAnswer>;
   try {

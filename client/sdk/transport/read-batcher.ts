@@ -1,9 +1,9 @@
 import type { CallOptions } from './call-options.ts';
 
 /** Questions on their way at a time: what is asked meanwhile goes out together, when one of them is answered. */
-const ON_THEIR_WAY_MAX = 4;
+const BATCHES_IN_FLIGHT_MAX = 4;
 
-interface Gathering<T> {
+interface PendingBatch<T> {
   readonly options: CallOptions;
   readonly names: Set<string>;
   readonly answer: Promise<T>;
@@ -13,9 +13,9 @@ interface Gathering<T> {
  * Makes one question of all that is asked in one moment: a doctor's list looks up the same few things of each of hundreds of
  * patients, and a question for each costs more than its answer.
  */
-export class GatheredReads<T> {
+export class ReadBatcher<T> {
   readonly #ask: (names: ReadonlySet<string>, options: CallOptions) => Promise<T>;
-  #open: Gathering<T>[] = [];
+  #open: PendingBatch<T>[] = [];
   #onTheirWay = 0;
   readonly #waiting: (() => void)[] = [];
 
@@ -25,7 +25,7 @@ export class GatheredReads<T> {
 
   /** An answer that covers these names, and those of others. */
   async read(wanted: Iterable<string>, options: CallOptions): Promise<T> {
-    const known = this.#open.find((one) => isAlike(one.options, options));
+    const known = this.#open.find((one) => hasSameOptions(one.options, options));
     const names = known?.names ?? new Set<string>();
     for (const name of wanted) names.add(name);
     if (known) return await known.answer;
@@ -37,7 +37,7 @@ export class GatheredReads<T> {
   async #send(names: Set<string>, options: CallOptions): Promise<T> {
     // Until everybody who goes on in this moment has asked.
     await new Promise((resolve) => setTimeout(resolve));
-    while (this.#onTheirWay >= ON_THEIR_WAY_MAX)
+    while (this.#onTheirWay >= BATCHES_IN_FLIGHT_MAX)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#open = this.#open.filter((one) => one.names !== names);
     this.#onTheirWay += 1;
@@ -51,7 +51,7 @@ export class GatheredReads<T> {
 }
 
 /** Who gives up, and when, must be the same for all who wait for one answer; who is patient asks alone. */
-const isAlike = (one: CallOptions, other: CallOptions): boolean =>
+const hasSameOptions = (one: CallOptions, other: CallOptions): boolean =>
   one.signal === other.signal &&
   one.timeoutMs === other.timeoutMs &&
   (one.patienceMs ?? other.patienceMs) === undefined;

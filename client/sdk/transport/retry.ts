@@ -1,11 +1,11 @@
 import { ClientError } from '#node/api';
 import type { CallOptions } from './call-options.ts';
 
-const PAUSE_MS_FIRST = 250;
-const PAUSE_MS_MAX = 5_000;
+const BACKOFF_MS_FIRST = 250;
+const BACKOFF_MS_MAX = 5_000;
 
 /** Refusals of a node that are about this moment, not about the request. */
-const PASSING: ReadonlySet<string> = new Set([
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'rate-limited',
   'no-quorum',
   'not-committed-in-time',
@@ -17,24 +17,24 @@ const PASSING: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether waiting can help: the node is away, busy, or alone. */
-export function isPassing(error: unknown): boolean {
+export function isTransientError(error: unknown): boolean {
   if (!(error instanceof ClientError)) return false;
   if (error.code === 'unreachable' || error.code === 'timed-out') return true;
-  return error.api !== undefined && PASSING.has(error.api.code);
+  return error.api !== undefined && TRANSIENT_CODES.has(error.api.code);
 }
 
 /**
  * Does it again, with growing pauses, as long as it fails in a way that passes, and `options.patienceMs` lasts.
  * @throws what it threw last; ClientError `aborted`
  */
-export async function patiently<T>(
+export async function withRetry<T>(
   options: CallOptions,
   run: () => Promise<T>,
-  passes: (error: unknown) => boolean = isPassing,
+  passes: (error: unknown) => boolean = isTransientError,
 ): Promise<T> {
   const { patienceMs = 0, signal, onProgress } = options;
   let sinceMs: number | undefined;
-  for (let pauseMs = PAUSE_MS_FIRST; ; pauseMs = Math.min(PAUSE_MS_MAX, pauseMs * 2)) {
+  for (let pauseMs = BACKOFF_MS_FIRST; ; pauseMs = Math.min(BACKOFF_MS_MAX, pauseMs * 2)) {
     try {
       return await run();
     } catch (error) {

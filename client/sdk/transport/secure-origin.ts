@@ -6,6 +6,6 @@ export function isLoopback({ hostname }: Pick<URL, 'hostname'>): boolean {
 }
 
 /** Whether a session may go to a node there: over TLS, or without leaving this machine. */
-export function isPrivateWay(url: URL): boolean {
+export function isSecureOrigin(url: URL): boolean {
   return url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback(url));
 }

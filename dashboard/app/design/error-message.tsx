@@ -1,10 +1,10 @@
 import { t } from '../i18n/translate.ts';
 import type { CallError } from '../worker/rpc/call-error.ts';
 import { Button } from './button.tsx';
-import { Data } from './literal.tsx';
+import { Literal } from './literal.tsx';
 
 /** What happened, what is safe, what to do, and the code under which it is documented; nothing while nothing failed. */
-export function Failure({ error, onRetry }: { error: CallError | undefined; onRetry?: () => void }) {
+export function ErrorMessage({ error, onRetry }: { error: CallError | undefined; onRetry?: () => void }) {
   if (error === undefined) return null;
   return (
     <div class="failure" role="alert">
@@ -16,7 +16,9 @@ export function Failure({ error, onRetry }: { error: CallError | undefined; onRe
         <dd>{error.action}</dd>
         <dt>{t('design.failure.code')}</dt>
         <dd>
-          <Data isCode>{error.refusal === undefined ? error.code : `${error.code}: ${error.refusal}`}</Data>
+          <Literal isCode>
+            {error.refusal === undefined ? error.code : `${error.code}: ${error.refusal}`}
+          </Literal>
         </dd>
       </dl>
       {onRetry === undefined ? null : (

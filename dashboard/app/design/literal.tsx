@@ -3,7 +3,7 @@ import { minuteText, timeText } from '../i18n/format.ts';
 import { language } from '../i18n/translate.ts';
 
 /** Something that is no word of ours: a name, a value, a code. It keeps its direction and is never translated. */
-export function Data({ children, isCode }: { children: ComponentChildren; isCode?: boolean }) {
+export function Literal({ children, isCode }: { children: ComponentChildren; isCode?: boolean }) {
   return (
     <bdi
       translate={false}

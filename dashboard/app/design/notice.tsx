@@ -29,7 +29,7 @@ export function Notice({
 }
 
 /** Why there is nothing here, and what would make something appear. */
-export function Empty({ title, children }: { title: string; children?: ComponentChildren }) {
+export function EmptyState({ title, children }: { title: string; children?: ComponentChildren }) {
   return (
     <div class="empty-state">
       <p class="empty-title">{title}</p>

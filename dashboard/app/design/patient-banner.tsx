@@ -1,35 +1,35 @@
 import './patient-banner.css';
 import type { BannerView } from '../worker/record/key-information.ts';
-import { said } from '../i18n/format-phrase.ts';
+import { formatPhrase } from '../i18n/format-phrase.ts';
 import { listText } from '../i18n/locale.ts';
 import { t } from '../i18n/translate.ts';
-import { Data } from './literal.tsx';
+import { Literal } from './literal.tsx';
 
 /** What must be seen on every page of a record: whose it is, what must not be done, and what she does not bear. */
 export function PatientBanner({ banner }: { banner: BannerView }) {
   const { name, hasDied, identity, directives, allergies, noAllergies, unreadAllergies, gap } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
-      <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Data>{name}</Data>}</p>
+      <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
       {identity.length === 0 ? null : (
-        <p class={hasDied ? 'is-grave' : undefined}>{listText(identity.map(said))}</p>
+        <p class={hasDied ? 'is-grave' : undefined}>{listText(identity.map(formatPhrase))}</p>
       )}
       {directives.map((directive, i) => (
         <p key={i} class="is-grave">
-          {said(directive)}
+          {formatPhrase(directive)}
         </p>
       ))}
       <dl>
         <div>
-          <dt>{said({ word: 'section.allergies' })}</dt>
+          <dt>{formatPhrase({ word: 'section.allergies' })}</dt>
           {allergies.length === 0 ? (
-            <dd>{gap === null ? said(noAllergies) : t(`clinical.gap.${gap}`)}</dd>
+            <dd>{gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${gap}`)}</dd>
           ) : (
-            <dd class="is-grave">{listText(allergies.map(said), '; ')}</dd>
+            <dd class="is-grave">{listText(allergies.map(formatPhrase), '; ')}</dd>
           )}
           {gap === null || allergies.length === 0 ? null : <dd>({t(`clinical.gap.rest.${gap}`)})</dd>}
           {unreadAllergies === 0 ? null : (
-            <dd class="is-grave">{said({ word: 'unread', facts: { count: unreadAllergies } })}</dd>
+            <dd class="is-grave">{formatPhrase({ word: 'unread', facts: { count: unreadAllergies } })}</dd>
           )}
         </div>
       </dl>

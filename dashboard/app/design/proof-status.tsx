@@ -19,7 +19,7 @@ export function GapNotice({ proof }: { proof: Proof | null }) {
 }
 
 /** Says that an answer is whole and who vouches for it. It says nothing of one with a gap, see `GapNotice`. */
-export function ProofLine({ gap, ...proof }: Proof) {
+export function ProofStatus({ gap, ...proof }: Proof) {
   if (gap !== undefined) return null;
   return (
     <>
@@ -36,7 +36,7 @@ export function ProofLine({ gap, ...proof }: Proof) {
 }
 
 /** How far a change has come, without pretending more. */
-export function CommitLine({
+export function CommitStatus({
   isSaved,
   height,
   stored,
@@ -62,12 +62,12 @@ export function CommitLine({
 }
 
 /** That something was agreed, and `what`; nothing as long as it was not. Said aloud when it comes. */
-export function Agreed({ height, what }: { height: number | undefined; what?: string }) {
+export function CommitNotice({ height, what }: { height: number | undefined; what?: string }) {
   return (
     <div role="status">
       {height === undefined ? null : (
         <Notice tone="good" {...(what === undefined ? {} : { title: what })}>
-          <CommitLine isSaved={false} height={height} />
+          <CommitStatus isSaved={false} height={height} />
         </Notice>
       )}
     </div>

@@ -9,7 +9,7 @@ export interface SummaryRow {
 }
 
 /** Facts under their names, one below the other. */
-export function Summary({ rows }: { rows: readonly SummaryRow[] }) {
+export function SummaryList({ rows }: { rows: readonly SummaryRow[] }) {
   return (
     <dl class="summary">
       {rows.map(({ label, value, action }) => (

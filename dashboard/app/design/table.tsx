@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { t } from '../i18n/translate.ts';
 import { Button } from './button.tsx';
 
-export interface Column<R> {
+export interface DataTableColumn<R> {
   id: string;
   label: string;
   cell: (row: R) => ComponentChildren;
@@ -25,7 +25,7 @@ export function Table<R>(props: {
   caption: string;
   /** The caption is read out but not seen when a heading above says the same. */
   isCaptionHidden?: boolean;
-  columns: readonly Column<R>[];
+  columns: readonly DataTableColumn<R>[];
   rows: readonly R[];
   keyOf: (row: R) => string;
   /** Rows that are shown at first. */
@@ -75,7 +75,7 @@ export function Table<R>(props: {
 }
 
 function HeadCell<R>(props: {
-  column: Column<R>;
+  column: DataTableColumn<R>;
   sorting: Sorting | undefined;
   onSort: (sorting: Sorting) => void;
 }) {
@@ -109,7 +109,7 @@ function HeadCell<R>(props: {
 
 function sortRows<R>(
   rows: readonly R[],
-  columns: readonly Column<R>[],
+  columns: readonly DataTableColumn<R>[],
   sorting: Sorting | undefined,
 ): readonly R[] {
   const value = columns.find(({ id }) => id === sorting?.id)?.sort;

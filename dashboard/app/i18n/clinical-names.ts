@@ -1,10 +1,10 @@
-import { words } from './en/clinical.ts';
+import { clinicalEn } from './en/clinical.ts';
 import { listText } from './locale.ts';
 import { t } from './translate.ts';
 
-type Key = keyof typeof words;
+type Key = keyof typeof clinicalEn;
 
-const isKey = (key: string): key is Key => Object.hasOwn(words, key);
+const isKey = (key: string): key is Key => Object.hasOwn(clinicalEn, key);
 
 /** Name of a sharing category; what is not in our list is shown as it is called. */
 export function categoryName(category: string): string {
@@ -17,7 +17,7 @@ export const categoryNames = (categories: readonly string[]): string =>
   listText(categories.map(categoryName));
 
 /** Name of a measured sign by its LOINC code. */
-export function signName(code: string): string {
+export function measurementName(code: string): string {
   const key = `clinical.sign.${code}`;
   return isKey(key) ? t(key) : `${t('clinical.sign.other')} ${code}`;
 }
@@ -29,4 +29,4 @@ export function purposeName(code: string): string {
 }
 
 /** Of height, weight and steps nothing is usual: a band would say something that nobody means. */
-export const hasUsual = (code: string): boolean => !['8302-2', '29463-7', '55423-8'].includes(code);
+export const hasReferenceRange = (code: string): boolean => !['8302-2', '29463-7', '55423-8'].includes(code);

@@ -75,7 +75,7 @@ export function dayText(timeMs: number, timeZone?: string): string {
 }
 
 /** A date of a record, as precise as it was written: `2019`, `Mar-2024`, or a day with the name of the week's day. */
-export function writtenDayText(written: string): string {
+export function partialDateText(written: string): string {
   const timeMs = Date.parse(written);
   if (Number.isNaN(timeMs)) return written;
   if (written.length >= 10) return dayText(timeMs, 'UTC');
@@ -113,7 +113,7 @@ export function numberText(value: number, digits = 2): string {
 }
 
 /** How long ago, coarse: nobody reads seconds of an hour. */
-export function agoText(elapsedMs: number): string {
+export function relativeTimeText(elapsedMs: number): string {
   const seconds = Math.max(0, Math.round(elapsedMs / 1000));
   if (seconds < 2) return t('design.ago.now');
   if (seconds < 60) return t('design.ago.seconds', { count: seconds });

@@ -1,9 +1,9 @@
 import { translation } from './translate.ts';
-import type { Manner } from './types.ts';
+import type { Locale } from './types.ts';
 
 const same = <T>(written: T): T => written;
 
-const AS_WRITTEN: Manner = {
+const DEFAULT_LOCALE: Locale = {
   list: (pieces, between = ', ') => pieces.join(between),
   unit: same,
   speciality: same,
@@ -11,7 +11,7 @@ const AS_WRITTEN: Manner = {
 };
 
 /** That of the language of the page. */
-export const manner = (): Manner => translation()?.manner ?? AS_WRITTEN;
+export const currentLocale = (): Locale => translation()?.manner ?? DEFAULT_LOCALE;
 
 /** Whatever is joined for a person to read is joined here: else Latin pieces of an Arabic line change places. */
-export const listText: Manner['list'] = (pieces, between) => manner().list(pieces, between);
+export const listText: Locale['list'] = (pieces, between) => currentLocale().list(pieces, between);

@@ -8,7 +8,7 @@ const plain = (text: string): string =>
 const TITLE = /^(dr|prof|د)\s+/u;
 
 /** Whether a name has all that was typed, in any order, whatever the case, the accents and the apostrophes. */
-export const isNamed = (name: string, typed: string): boolean =>
+export const matchesName = (name: string, typed: string): boolean =>
   plain(typed)
     .replace(TITLE, '')
     .split(/\s+/)

@@ -1,16 +1,16 @@
 import { signal } from '@preact/signals';
 import type * as Arabic from './catalogue-ar.ts';
-import { words } from './catalogue-en.ts';
-import type { WordKey } from './catalogue-en.ts';
+import { englishCatalogue } from './catalogue-en.ts';
+import type { TranslationKey } from './catalogue-en.ts';
 import { LANGUAGES } from './types.ts';
-import type { Language, Message, Words } from './types.ts';
+import type { Language, TranslationText, Catalogue } from './types.ts';
 
-export type WordFacts = Readonly<Record<string, string | number>>;
+export type TranslationParams = Readonly<Record<string, string | number>>;
 
 /** The language of the page; reading it in a component makes the component follow it. */
 export const language = signal<Language>('en');
 
-const english: Words = words;
+const english: Catalogue = englishCatalogue;
 const rules = new Map<string, Intl.PluralRules>();
 /** Only tests ask for the pseudo language: it comes when it is chosen. */
 let pseudo = (text: string): string => text;
@@ -21,25 +21,25 @@ let arabic: typeof Arabic | undefined;
 export const translation = (): typeof Arabic | undefined => (language.value === 'ar' ? arabic : undefined);
 
 /** What a person reads, in the language of the page. English stands in for a word that has no translation yet. */
-export function t(key: WordKey, facts?: WordFacts): string;
-export function t(key: `error.${string}` | `refusal.${string}`, facts?: WordFacts): string;
-export function t(key: string, facts: WordFacts = {}): string {
+export function t(key: TranslationKey, facts?: TranslationParams): string;
+export function t(key: `error.${string}` | `refusal.${string}`, facts?: TranslationParams): string;
+export function t(key: string, facts: TranslationParams = {}): string {
   const chosen = language.value;
-  const message = messageOf(key) ?? key;
-  const text = formOf(message, facts, chosen);
-  return fill(chosen === 'pseudo' ? pseudo(text) : text, facts);
+  const message = lookUpText(key) ?? key;
+  const text = pluralForm(message, facts, chosen);
+  return interpolate(chosen === 'pseudo' ? pseudo(text) : text, facts);
 }
 
 /** Whether there are words of ours for a key that is only known at run time. */
-export function hasWord(key: string): key is `error.${string}` | `refusal.${string}` {
-  return messageOf(key) !== undefined;
+export function hasTranslation(key: string): key is `error.${string}` | `refusal.${string}` {
+  return lookUpText(key) !== undefined;
 }
 
-function messageOf(key: string): Message | undefined {
+function lookUpText(key: string): TranslationText | undefined {
   return translation()?.words[key] ?? english[key];
 }
 
-function formOf(message: Message, facts: WordFacts, chosen: Language): string {
+function pluralForm(message: TranslationText, facts: TranslationParams, chosen: Language): string {
   if (typeof message === 'string') return message;
   const tag = chosen === 'ar' ? 'ar' : 'en';
   let rule = rules.get(tag);
@@ -47,12 +47,12 @@ function formOf(message: Message, facts: WordFacts, chosen: Language): string {
   return message[rule.select(Number(facts['count'] ?? 0))] ?? message.other;
 }
 
-function fill(text: string, facts: WordFacts): string {
+function interpolate(text: string, facts: TranslationParams): string {
   return text.replaceAll(/\{([a-zA-Z]+)\}/g, (whole, name: string) => {
     const fact = facts[name];
     if (fact === undefined) return whole;
     // A count is read, so it is grouped; a height or a year is a name.
-    return isolated(name === 'count' && typeof fact === 'number' ? grouped(fact) : String(fact));
+    return bidiIsolate(name === 'count' && typeof fact === 'number' ? grouped(fact) : String(fact));
   });
 }
 
@@ -60,14 +60,14 @@ const grouping = new Intl.NumberFormat('en-GB');
 const grouped = (count: number): string => grouping.format(count);
 
 /** A name or code keeps its own direction inside a right-to-left sentence (Unicode FSI, PDI). */
-export function isolated(fact: string): string {
+export function bidiIsolate(fact: string): string {
   return language.value === 'ar' ? `\u2068${fact}\u2069` : fact;
 }
 
 const LANGUAGE_KEY = 'phr.language';
 
 /** `?lang=`, then what was chosen before on this device, then what the browser asks for. */
-export function startLanguage(): Language {
+export function initLanguage(): Language {
   const asked = new URLSearchParams(location.search).get('lang') ?? localStorage.getItem(LANGUAGE_KEY);
   const known = LANGUAGES.find((each) => each === asked);
   if (known !== undefined) return known;

@@ -1,13 +1,13 @@
 import type { Phrase } from '#client/clinical';
 
 /** A text with `{facts}` in it, or one text for each plural form of the language; `count` chooses. */
-export type Message = string | ({ other: string } & Partial<Record<Intl.LDMLPluralRule, string>>);
-export type Words = Readonly<Record<string, Message>>;
+export type TranslationText = string | ({ other: string } & Partial<Record<Intl.LDMLPluralRule, string>>);
+export type Catalogue = Readonly<Record<string, TranslationText>>;
 /** The same keys in another language. */
-export type Translation<W extends Words> = { readonly [K in keyof W]: Message };
+export type Translation<W extends Catalogue> = { readonly [K in keyof W]: TranslationText };
 
 /** What a language does to texts that are not among its words. What it does not know stays as it was written. */
-export interface Manner {
+export interface Locale {
   /** Pieces in one line; `between` is as English has it, a comma unless told. */
   list: (pieces: readonly string[], between?: string) => string;
   unit: (written: string) => string;

@@ -1,17 +1,17 @@
 /** The cache of one build. */
-export interface Kept {
+export interface ShellCache {
   match(path: string): Promise<Response | undefined>;
   put(path: string, response: Response): Promise<void>;
 }
 
-interface Asked {
+interface FetchRequest {
   readonly method: string;
   readonly url: string;
   readonly mode: string;
   readonly signal?: AbortSignal;
 }
 
-export interface Network<R> {
+export interface NetworkFetcher<R> {
   ask(request: R): Promise<Response>;
   pause(ms: number): Promise<void>;
 }
@@ -29,16 +29,17 @@ const HASHED = /^\/assets\/[\w-]+(\.[\w-]+)*\.[\w-]{7}\.(js|css|svg)$/;
  * What the service worker answers: undefined for everything that is none of its business, which then goes to the node as
  * if there were no service worker. A page is always asked of the node first, so that a new build is taken at once.
  */
-export function answerOf<R extends Asked>(
+export function respondToFetch<R extends FetchRequest>(
   request: R,
   origin: string,
-  kept: Kept,
-  network: Network<R>,
+  kept: ShellCache,
+  network: NetworkFetcher<R>,
 ): Promise<Response> | undefined {
   const url = new URL(request.url);
   if (request.method !== 'GET' || url.origin !== origin) return undefined;
-  if (HASHED.test(url.pathname)) return assetOf(request, url.pathname, kept, network);
-  if (request.mode === 'navigate' && !url.pathname.startsWith('/api/')) return pageOf(request, kept, network);
+  if (HASHED.test(url.pathname)) return serveAsset(request, url.pathname, kept, network);
+  if (request.mode === 'navigate' && !url.pathname.startsWith('/api/'))
+    return servePage(request, kept, network);
   return undefined;
 }
 
@@ -46,7 +47,10 @@ export function answerOf<R extends Asked>(
  * Chromium remembers a script that it could not fetch, and fails at once whenever a page asks for it again. So none fails
  * while the node is away: it comes when the node is back.
  */
-async function patiently<R extends Asked>(request: R, { ask, pause }: Network<R>): Promise<Response> {
+async function fetchWithRetry<R extends FetchRequest>(
+  request: R,
+  { ask, pause }: NetworkFetcher<R>,
+): Promise<Response> {
   for (let left = TRIES; ; left -= 1) {
     try {
       return await ask(request);
@@ -57,15 +61,15 @@ async function patiently<R extends Asked>(request: R, { ask, pause }: Network<R>
   }
 }
 
-async function assetOf<R extends Asked>(
+async function serveAsset<R extends FetchRequest>(
   request: R,
   path: string,
-  kept: Kept,
-  network: Network<R>,
+  kept: ShellCache,
+  network: NetworkFetcher<R>,
 ): Promise<Response> {
   const known = await kept.match(path);
   if (known !== undefined) return known;
-  const response = await patiently(request, network);
+  const response = await fetchWithRetry(request, network);
   // A refusal is not kept, nor what somebody answers under a name of ours without being asked for it.
   if (response.status === 200 && response.type === 'basic') {
     await kept.put(path, response.clone()).catch(() => undefined);
@@ -73,7 +77,11 @@ async function assetOf<R extends Asked>(
   return response;
 }
 
-async function pageOf<R extends Asked>(request: R, kept: Kept, { ask }: Network<R>): Promise<Response> {
+async function servePage<R extends FetchRequest>(
+  request: R,
+  kept: ShellCache,
+  { ask }: NetworkFetcher<R>,
+): Promise<Response> {
   try {
     return await ask(request);
   } catch (error) {

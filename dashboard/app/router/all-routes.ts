@@ -6,10 +6,10 @@ import { networkRoutes } from '../pages/network/routes.ts';
 import { patientRoutes } from '../pages/patient/routes.ts';
 import { publicRoutes } from '../pages/public/routes.ts';
 import { researcherRoutes } from '../pages/researcher/routes.ts';
-import type { Route } from './route.ts';
+import type { PageRoute } from './route.ts';
 
 /** Every page of the app. The build writes the paths down, so that the node answers 404 to any other. */
-export const ALL_ROUTES: readonly Route[] = [
+export const ALL_ROUTES: readonly PageRoute[] = [
   ...publicRoutes,
   ...networkRoutes,
   ...accountRoutes,

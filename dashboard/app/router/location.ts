@@ -1,9 +1,9 @@
 import { signal } from '@preact/signals';
 
 /** Where the person is: path without the query. */
-export const path = signal(location.pathname);
+export const currentPath = signal(location.pathname);
 /** The part after `?`, as it was when the person came here. */
-export const query = signal(location.search);
+export const currentQuery = signal(location.search);
 
 /**
  * Goes to a page of the app; `replace` when the present one is no place to come back to. Once to where one is already:
@@ -17,14 +17,14 @@ export function navigate(to: string, how: 'push' | 'replace' = 'push'): void {
 }
 
 function follow(): void {
-  path.value = location.pathname;
-  query.value = location.search;
+  currentPath.value = location.pathname;
+  currentQuery.value = location.search;
 }
 
 window.addEventListener('popstate', follow);
 
 /** Makes every plain link within the app change the page without loading it anew. */
-export function followLinks(root: HTMLElement): void {
+export function interceptLinks(root: HTMLElement): void {
   root.addEventListener('click', (event) => {
     if (event.defaultPrevented || event.button !== 0) return;
     if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;

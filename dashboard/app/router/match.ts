@@ -1,12 +1,12 @@
-import type { Route } from './route.ts';
+import type { PageRoute } from './route.ts';
 
-export interface Match {
-  route: Route;
+export interface RouteMatch {
+  route: PageRoute;
   parameters: Record<string, string>;
 }
 
 /** The first route that a path fits; undefined when there is none. */
-export function matchRoute(path: string, routes: readonly Route[]): Match | undefined {
+export function matchRoute(path: string, routes: readonly PageRoute[]): RouteMatch | undefined {
   for (const route of routes) {
     const parameters = parametersOf(path, route.path);
     if (parameters !== undefined) return { route, parameters };

@@ -1,27 +1,33 @@
 import type { ComponentType } from 'preact';
 import type { PersonRole } from '#consensus/ledger';
-import type { WordKey } from '../i18n/catalogue-en.ts';
+import type { TranslationKey } from '../i18n/catalogue-en.ts';
 
 export interface PageProps {
   /** What stands for `:name` in the path, decoded. */
   parameters: Record<string, string>;
 }
 
-export interface Route {
+export interface PageRoute {
   /** `/patient/records/:id`; a part with a colon takes anything but a slash. */
   path: string;
   /** Who may open it. `signed-in` is any role. */
   role: PersonRole | 'public' | 'signed-in';
-  title: WordKey;
+  title: TranslationKey;
   page: () => Promise<{ Page: ComponentType<PageProps> }>;
   /** In the menu of the role, by `order`. */
-  navigation?: { label: WordKey; order: number };
+  navigation?: { label: TranslationKey; order: number };
 }
 
 /** Makes the routes of a role. `path` stands under its name; with an `order` the page is in the menu, by its title or a shorter name. */
-export const pagesOf =
+export const routeFactory =
   (role: PersonRole) =>
-  (path: string, title: WordKey, page: Route['page'], order?: number, label = title): Route => ({
+  (
+    path: string,
+    title: TranslationKey,
+    page: PageRoute['page'],
+    order?: number,
+    label = title,
+  ): PageRoute => ({
     path: `/${role}${path}`,
     role,
     title,

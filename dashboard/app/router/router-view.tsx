@@ -1,20 +1,20 @@
 import { effect, signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Failure, Loading } from '../design/index.ts';
-import { NotFound, NotYours, SignInFirst } from '../shell/fallback-pages.tsx';
-import { connection, heardAtMs } from '../state/network.ts';
+import { ErrorMessage, Loading } from '../design/index.ts';
+import { NotFound, WrongRole, SignInRequired } from '../shell/fallback-pages.tsx';
+import { connectionState, lastEventAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { ALERTS_PATH, waitingCount } from '../state/tasks.ts';
+import { ALERTS_PATH, totalTaskCount } from '../state/tasks.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import { language, t } from '../i18n/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
-import { path } from './location.ts';
+import { currentPath } from './location.ts';
 import { matchRoute } from './match.ts';
-import type { PageProps, Route } from './route.ts';
+import type { PageProps, PageRoute } from './route.ts';
 
-interface Shown {
-  route: Route;
+interface RoutePage {
+  route: PageRoute;
   Page: ComponentType<PageProps>;
 }
 
@@ -22,28 +22,30 @@ interface Shown {
 export function RouterView() {
   const now = session.value;
   const isSuspended = now.kind === 'signed-in' && now.person.state === 'suspended';
-  const match = matchRoute(isSuspended ? ALERTS_PATH : path.value, ALL_ROUTES);
-  const door = match === undefined ? 'open' : doorOf(match.route);
+  const match = matchRoute(isSuspended ? ALERTS_PATH : currentPath.value, ALL_ROUTES);
+  const door = match === undefined ? 'open' : routeAccess(match.route);
   const loaded = useLoaded(door === 'open' ? match?.route : undefined);
-  const { key } = useArrival(match !== undefined && loaded.kind === 'shown' && loaded.route === match.route);
+  const { key } = useFocusOnNavigation(
+    match !== undefined && loaded.kind === 'shown' && loaded.route === match.route,
+  );
   useEffect(() => {
-    if (match === undefined) nameDocument(t('shell.not-found.title'));
-    else if (door !== 'open') nameDocument(t('shell.sign-in'));
+    if (match === undefined) setDocumentTitle(t('shell.not-found.title'));
+    else if (door !== 'open') setDocumentTitle(t('shell.sign-in'));
   });
   if (match === undefined) return <NotFound />;
   if (door === 'wait') return <Loading />;
-  if (door === 'sign-in') return <SignInFirst />;
-  if (door === 'other-role') return <NotYours />;
+  if (door === 'sign-in') return <SignInRequired />;
+  if (door === 'other-role') return <WrongRole />;
   if (loaded.kind !== 'shown' || loaded.route !== match.route) {
-    if (loaded.kind !== 'failed' && connection.value !== 'lost') return <Loading />;
-    return <Failure error={new CallError({ code: 'unreachable', facts: {} })} onRetry={loaded.retry} />;
+    if (loaded.kind !== 'failed' && connectionState.value !== 'lost') return <Loading />;
+    return <ErrorMessage error={new CallError({ code: 'unreachable', facts: {} })} onRetry={loaded.retry} />;
   }
   return <loaded.Page key={key} parameters={match.parameters} />;
 }
 
-type Door = 'open' | 'wait' | 'sign-in' | 'other-role';
+type RouteAccess = 'open' | 'wait' | 'sign-in' | 'other-role';
 
-function doorOf({ role }: Route): Door {
+function routeAccess({ role }: PageRoute): RouteAccess {
   const now = session.value;
   if (now.kind === 'returning') return 'wait';
   if (role === 'public') return 'open';
@@ -56,12 +58,12 @@ function doorOf({ role }: Route): Door {
 type Loaded = { retry: () => void } & (
   | { kind: 'loading' }
   | { kind: 'failed' }
-  | ({ kind: 'shown' } & Shown)
+  | ({ kind: 'shown' } & RoutePage)
 );
 
-function useLoaded(route: Route | undefined): Loaded {
-  const [shown, setShown] = useState<Shown>();
-  const [failed, setFailed] = useState<Route>();
+function useLoaded(route: PageRoute | undefined): Loaded {
+  const [shown, setShown] = useState<RoutePage>();
+  const [failed, setFailed] = useState<PageRoute>();
   const [round, setRound] = useState(0);
   const chosen = language.value;
   useEffect(() => {
@@ -72,7 +74,7 @@ function useLoaded(route: Route | undefined): Loaded {
         if (!isCurrent) return;
         setFailed(undefined);
         // Before the page is shown: it may know a better name for itself.
-        nameDocument(t(route.title));
+        setDocumentTitle(t(route.title));
         setShown({ route, Page });
       },
       () => {
@@ -85,9 +87,9 @@ function useLoaded(route: Route | undefined): Loaded {
   }, [route, chosen, round]);
   useEffect(() => {
     if (failed === undefined) return;
-    const since = heardAtMs.peek();
+    const since = lastEventAtMs.peek();
     // With every word of the node the page that could not be fetched is asked for again: the first try may come too early.
-    return heardAtMs.subscribe((heard) => {
+    return lastEventAtMs.subscribe((heard) => {
       if (heard !== since) setRound((n) => n + 1);
     });
   }, [failed]);
@@ -101,8 +103,8 @@ function useLoaded(route: Route | undefined): Loaded {
  * a screen reader then says where the person is. Before it is painted: what is typed as soon as the page shows must go
  * to the field that was chosen, and not find the focus moved away.
  */
-function useArrival(isShown: boolean): { key: string } {
-  const here = path.value;
+function useFocusOnNavigation(isShown: boolean): { key: string } {
+  const here = currentPath.value;
   const arrived = useRef<string>(undefined);
   useLayoutEffect(() => {
     if (!isShown || arrived.current === here) return;
@@ -117,11 +119,11 @@ function useArrival(isShown: boolean): { key: string } {
 
 const named = signal('');
 effect(() => {
-  const count = waitingCount();
+  const count = totalTaskCount();
   if (named.value !== '')
     document.title = `${count === 0 ? '' : `(${count}) `}${named.value} · ${t('shell.name')}`;
 });
 
-function nameDocument(title: string): void {
+function setDocumentTitle(title: string): void {
   named.value = title;
 }

@@ -1,5 +1,5 @@
 import { Button, Link, Page } from '../design/index.ts';
-import { navigate, path } from '../router/location.ts';
+import { navigate, currentPath } from '../router/location.ts';
 import { session } from '../state/session.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -16,7 +16,7 @@ export function NotFound() {
 }
 
 /** The page is for another role than the one of the person who is signed in. */
-export function NotYours() {
+export function WrongRole() {
   const now = session.value;
   const role = now.kind === 'signed-in' ? t(`shell.role.${now.person.role}`) : '';
   return (
@@ -30,11 +30,11 @@ export function NotYours() {
 }
 
 /** The page needs keys: after the sign-in the person comes back here. */
-export function SignInFirst() {
+export function SignInRequired() {
   return (
     <Page title={t('shell.sign-in-first.title')}>
       <p>{t('shell.sign-in-first.text')}</p>
-      <Button onClick={() => navigate(`/?next=${encodeURIComponent(path.value)}`)}>
+      <Button onClick={() => navigate(`/?next=${encodeURIComponent(currentPath.value)}`)}>
         {t('shell.sign-in')}
       </Button>
     </Page>

@@ -1,9 +1,9 @@
-import { status } from '../state/network.ts';
+import { networkStatus } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { t } from '../i18n/translate.ts';
 
 export function Footer() {
-  const name = status.value?.name;
+  const name = networkStatus.value?.name;
   const now = session.value;
   const isPatient = now.kind === 'signed-in' && now.person.role === 'patient';
   return (

@@ -1,5 +1,5 @@
 import { endSession } from '../state/end-session.ts';
-import { IDLE_MAX_MS, sharedTouch } from '../state/resume-session.ts';
+import { IDLE_MAX_MS, lastActivityAcrossTabs } from '../state/resume-session.ts';
 import { session } from '../state/session.ts';
 
 const LOOK_EVERY_MS = 5_000;
@@ -9,7 +9,7 @@ const SIGNS_OF_LIFE = ['pointerdown', 'pointermove', 'keydown', 'wheel', 'touchs
  * Locks when nobody has touched any page of this browser for a while: the worker wipes the keys and the page is blurred
  * at once. Wall time, because a sleeping computer stops timers: it is locked when it wakes.
  */
-export function watchIdleness(idleMaxMs = IDLE_MAX_MS): () => void {
+export function lockWhenIdle(idleMaxMs = IDLE_MAX_MS): () => void {
   let touchedAtMs = Date.now();
   const touch = (): void => {
     // The first touch of a computer that wakes is no sign that somebody was there.
@@ -17,7 +17,7 @@ export function watchIdleness(idleMaxMs = IDLE_MAX_MS): () => void {
     touchedAtMs = Date.now();
   };
   const look = (): void => {
-    touchedAtMs = sharedTouch(touchedAtMs);
+    touchedAtMs = lastActivityAcrossTabs(touchedAtMs);
     if (session.value.kind === 'signed-in' && Date.now() - touchedAtMs >= idleMaxMs) endSession('lock');
   };
   for (const sign of SIGNS_OF_LIFE) window.addEventListener(sign, touch, { passive: true });

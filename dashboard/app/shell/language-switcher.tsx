@@ -2,7 +2,7 @@ import { chooseLanguage, language, t } from '../i18n/translate.ts';
 import type { Language } from '../i18n/types.ts';
 
 /** The two languages by their own names; the page changes without being loaded anew, what was typed stays. */
-export function LanguageChoice() {
+export function LanguageSwitcher() {
   return (
     <label class="language">
       <span class="hidden">{t('shell.language')}</span>

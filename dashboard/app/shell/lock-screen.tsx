@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { Button, Data } from '../design/index.ts';
+import { Button, Literal } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
-import { arrive } from '../pages/public/after-sign-in.ts';
+import { redirectAfterSignIn } from '../pages/public/after-sign-in.ts';
 import { endSession } from '../state/end-session.ts';
 import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
@@ -27,14 +27,14 @@ export function LockScreen({ name, reason }: { name: string; reason: LockReason 
       <h2 id="locked-title">{t('shell.locked.title')}</h2>
       {name === '' ? null : (
         <p>
-          <Data>{name}</Data>
+          <Literal>{name}</Literal>
         </p>
       )}
       <p>{t(`shell.locked.${reason}`)}</p>
       <UnlockForm
         submitLabel={t('shell.locked.action')}
         onEntry={(entry) => {
-          if (entry.kind === 'in' && entry.person.name !== name) arrive(entry);
+          if (entry.kind === 'in' && entry.person.name !== name) redirectAfterSignIn(entry);
         }}
       />
       <Button kind="quiet" onClick={() => endSession('sign-out')}>

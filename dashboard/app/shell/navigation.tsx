@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 import type { PersonRole } from '#consensus/ledger';
 import { ALL_ROUTES } from '../router/all-routes.ts';
-import { path } from '../router/location.ts';
-import { waiting, waitingCount } from '../state/tasks.ts';
+import { currentPath } from '../router/location.ts';
+import { taskCounts, totalTaskCount } from '../state/tasks.ts';
 import { t } from '../i18n/translate.ts';
 
 /**
@@ -10,7 +10,7 @@ import { t } from '../i18n/translate.ts';
  * account, and nothing of the role yet.
  */
 export function Navigation({ role, isActive }: { role: PersonRole; isActive: boolean }) {
-  const here = path.value;
+  const here = currentPath.value;
   // Whatever leads to another page closes it.
   const [openAt, setOpenAt] = useState('');
   const isOpen = openAt === here;
@@ -30,14 +30,14 @@ export function Navigation({ role, isActive }: { role: PersonRole; isActive: boo
         onClick={() => setOpenAt(isOpen ? '' : here)}
       >
         {t('shell.menu')}
-        <Count count={waitingCount()} />
+        <Count count={totalTaskCount()} />
       </button>
       <ul>
         {entries.map(({ to, label }) => (
           <li key={to}>
             <a href={to} aria-current={isHere(to) ? 'page' : undefined} onClick={() => setOpenAt('')}>
               {t(label)}
-              <Count count={waiting.value[to] ?? 0} />
+              <Count count={taskCounts.value[to] ?? 0} />
             </a>
           </li>
         ))}

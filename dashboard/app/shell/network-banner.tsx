@@ -1,4 +1,4 @@
-import { connection, heardAtMs, status } from '../state/network.ts';
+import { connectionState, lastEventAtMs, networkStatus } from '../state/network.ts';
 import { timeText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -18,12 +18,12 @@ export function NetworkBanner() {
 }
 
 function textOf(): string | undefined {
-  if (connection.value === 'lost') {
-    return heardAtMs.value === 0
+  if (connectionState.value === 'lost') {
+    return lastEventAtMs.value === 0
       ? t('shell.network.lost')
-      : t('shell.network.lost.since', { time: timeText(heardAtMs.value) });
+      : t('shell.network.lost.since', { time: timeText(lastEventAtMs.value) });
   }
-  if (status.value?.condition === 'stopped') return t('shell.network.stopped');
-  if (status.value?.condition === 'syncing') return t('shell.network.syncing');
+  if (networkStatus.value?.condition === 'stopped') return t('shell.network.stopped');
+  if (networkStatus.value?.condition === 'syncing') return t('shell.network.syncing');
   return undefined;
 }

@@ -1,11 +1,11 @@
 import { Notice } from '../design/index.ts';
-import { connection } from '../state/network.ts';
+import { connectionState } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { t } from '../i18n/translate.ts';
 
 /** The node is out of reach: what is safe, and what can be done meanwhile. */
-export function Away() {
-  if (connection.value !== 'lost') return null;
+export function OfflineNotice() {
+  if (connectionState.value !== 'lost') return null;
   return (
     <Notice tone="wait" title={t(navigator.onLine ? 'shell.away.title' : 'shell.away.offline')}>
       <p>{t('shell.away.safe')}</p>

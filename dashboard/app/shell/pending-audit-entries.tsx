@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Notice } from '../design/index.ts';
-import { status } from '../state/network.ts';
+import { networkStatus } from '../state/network.ts';
 import { call } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -11,8 +11,8 @@ const RETRY_MS = 30_000;
  * Sends the audit lines that wait in this browser, including those of closed tabs and earlier visits, and shows a notice
  * until the last one is committed. It keeps looking while the network works, because a single submission can fail too.
  */
-export function PendingLines() {
-  const isWorking = status.value?.condition !== 'stopped';
+export function PendingAuditNotice() {
+  const isWorking = networkStatus.value?.condition !== 'stopped';
   const [pending, setPending] = useState({ count: 0, hasFailed: false });
   useEffect(() => {
     let timer: number | undefined;

@@ -1,21 +1,21 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { RouterView } from '../router/router-view.tsx';
-import { followNetwork, refollowNetwork } from '../state/network.ts';
+import { watchNetwork, reconnectNetworkEvents } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { call, isAsking } from '../worker/rpc/call.ts';
+import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
-import { Away } from './offline-notice.tsx';
+import { OfflineNotice } from './offline-notice.tsx';
 import { Footer } from './footer.tsx';
-import { watchIdleness } from './idle-lock.ts';
+import { lockWhenIdle } from './idle-lock.ts';
 import { LockScreen } from './lock-screen.tsx';
 import { Masthead } from './masthead.tsx';
 import { Navigation } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
-import { PendingLines } from './pending-audit-entries.tsx';
-import { DraftsQuestion } from './sign-out.tsx';
-import { watchPrinting } from './print-audit.ts';
-import { followWaiting } from '../state/watch-tasks.ts';
+import { PendingAuditNotice } from './pending-audit-entries.tsx';
+import { KeepDraftsDialog } from './sign-out.tsx';
+import { auditPrinting } from './print-audit.ts';
+import { watchTasks } from '../state/watch-tasks.ts';
 
 /** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
 const LOOK_MS = 250;
@@ -51,20 +51,20 @@ export function Shell() {
   const role = now.kind === 'signed-in' ? now.person.role : undefined;
   const personCount = usePersonCount();
   useEffect(() => {
-    followNetwork(onSessionEnded);
-    watchPrinting();
-    return watchIdleness();
+    watchNetwork(onSessionEnded);
+    auditPrinting();
+    return lockWhenIdle();
   }, []);
   const person = now.kind === 'signed-in' ? now.person.id : undefined;
   useEffect(() => {
     if (person === undefined) return;
-    refollowNetwork();
+    reconnectNetworkEvents();
     let [looks, quiet] = [0, 0];
     const timer = setInterval(() => {
-      quiet = isAsking() ? 0 : quiet + 1;
+      quiet = hasPendingCalls() ? 0 : quiet + 1;
       if (quiet < QUIET_LOOKS && ++looks < LOOKS_MAX) return;
       clearInterval(timer);
-      followWaiting();
+      watchTasks();
     }, LOOK_MS);
     return () => clearInterval(timer);
   }, [person]);
@@ -83,8 +83,10 @@ export function Shell() {
           {hasMenu ? <Navigation role={now.person.role} isActive={isActive} /> : null}
           <main id="content" tabIndex={-1}>
             {isActive ? <AlertBanner /> : null}
-            {(role === 'doctor' || role === 'patient') && isActive ? <PendingLines key={person} /> : null}
-            <Away />
+            {(role === 'doctor' || role === 'patient') && isActive ? (
+              <PendingAuditNotice key={person} />
+            ) : null}
+            <OfflineNotice />
             {/* What a closed account had on its page goes with it; a lock alone leaves the work where it was. */}
             {isLocked && now.reason === 'closed' ? null : <RouterView key={personCount} />}
           </main>
@@ -92,7 +94,7 @@ export function Shell() {
         <Footer />
       </div>
       {isLocked ? <LockScreen name={now.name} reason={now.reason} /> : null}
-      <DraftsQuestion />
+      <KeepDraftsDialog />
     </>
   );
 }

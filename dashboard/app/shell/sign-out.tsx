@@ -12,7 +12,7 @@ export function SignOut() {
 }
 
 /** Asks whether unsent drafts stay in this browser. The person is already signed out, so she can safely walk away. */
-export function DraftsQuestion() {
+export function KeepDraftsDialog() {
   const drafts = unsentDrafts.value;
   if (drafts === undefined) return null;
   const close = (): void => void (unsentDrafts.value = undefined);

@@ -2,14 +2,14 @@ import { effect, signal } from '@preact/signals';
 import { navigate } from '../router/location.ts';
 import { call } from '../worker/rpc/call.ts';
 import type { UnsentDrafts } from '../worker/browser-store/drafts.ts';
-import { heardAtMs } from './network.ts';
+import { lastEventAtMs } from './network.ts';
 import { session } from './session.ts';
 
 /** Set from a lock or a sign-out until the node has confirmed that the session is over. */
 const PENDING = 'phr-session-ending';
 const REQUEST_MS_MAX = 10_000;
 
-interface Ending {
+interface SessionEnd {
   readonly kind: 'lock' | 'sign-out';
 }
 
@@ -24,21 +24,21 @@ export const unsentDrafts = signal<UnsentDrafts | undefined>(undefined);
  * Locks or signs out in every tab, and ends the session at the node. Nothing waits for the network: the keys are wiped
  * first, and the node is told as soon as any page of this browser reaches it.
  */
-export function endSession(kind: Ending['kind']): void {
-  otherTabs.postMessage({ kind } satisfies Ending);
+export function endSession(kind: SessionEnd['kind']): void {
+  otherTabs.postMessage({ kind } satisfies SessionEnd);
   void endInThisTab(kind).then((drafts) => (unsentDrafts.value = drafts));
   localStorage.setItem(PENDING, String(Date.now()));
-  void tellNode();
+  void endSessionAtNode();
 }
 
 /** Follows the locks and sign-outs of other tabs, and repeats one that has not reached the node. */
-export function followEndings(): void {
-  otherTabs.addEventListener('message', ({ data }: MessageEvent<Ending | string>) => {
+export function watchSessionEnd(): void {
+  otherTabs.addEventListener('message', ({ data }: MessageEvent<SessionEnd | string>) => {
     if (typeof data !== 'string') void endInThisTab(data.kind);
   });
-  window.addEventListener('online', () => void tellNode());
+  window.addEventListener('online', () => void endSessionAtNode());
   // Runs now, and whenever the node is heard from.
-  heardAtMs.subscribe(() => void tellNode());
+  lastEventAtMs.subscribe(() => void endSessionAtNode());
   effect(() => {
     if (session.value.kind !== 'signed-in') return;
     // A sign-in replaces the session that was to be ended.
@@ -47,7 +47,7 @@ export function followEndings(): void {
   });
 }
 
-async function endInThisTab(kind: Ending['kind']): Promise<UnsentDrafts | undefined> {
+async function endInThisTab(kind: SessionEnd['kind']): Promise<UnsentDrafts | undefined> {
   const now = session.value;
   if (now.kind === 'signed-out') return undefined;
   if (kind === 'lock') {
@@ -62,7 +62,7 @@ async function endInThisTab(kind: Ending['kind']): Promise<UnsentDrafts | undefi
   return await left;
 }
 
-async function tellNode(): Promise<void> {
+async function endSessionAtNode(): Promise<void> {
   const pending = localStorage.getItem(PENDING);
   if (pending === null || isTellingNode) return;
   isTellingNode = true;
@@ -73,6 +73,6 @@ async function tellNode(): Promise<void> {
     signal: AbortSignal.timeout(REQUEST_MS_MAX),
   }).catch(() => undefined);
   isTellingNode = false;
-  if (localStorage.getItem(PENDING) !== pending) return await tellNode();
+  if (localStorage.getItem(PENDING) !== pending) return await endSessionAtNode();
   if (answer?.ok === true || answer?.status === 401) localStorage.removeItem(PENDING);
 }

@@ -9,7 +9,7 @@ const LEADER_SILENCE_MAX_MS = 30_000;
 /** Of the lock and of the channel. */
 const NAME = 'phr-live';
 
-export interface LiveListener {
+export interface NodeEventListener {
   onStatus(status: NodeStatus): void;
   onBlock(block: BlockEvent): void;
   /** Something has come for the person of which no block tells. */
@@ -19,17 +19,17 @@ export interface LiveListener {
   onSessionEnded(isClosed: boolean): void;
 }
 
-type Said = { kind: 'status' | 'block' | 'session' | 'advice' | 'lost'; data: string };
+type StreamMessage = { kind: 'status' | 'block' | 'session' | 'advice' | 'lost'; data: string };
 
 /**
  * Follows the events of the node and comes back by itself. Of all tabs of a browser one has the stream and tells the others:
  * over HTTP/1.1 a browser opens six connections to a node, and the seventh tab would wait for ever.
  */
-export function follow(url: string, listener: LiveListener): { reopen: () => void } {
+export function subscribeToNodeEvents(url: string, listener: NodeEventListener): { reopen: () => void } {
   const channel = new BroadcastChannel(NAME);
   let stream: ReturnType<typeof openStream> | undefined;
   let silence = 0;
-  const hear = ({ kind, data }: Said): void => {
+  const hear = ({ kind, data }: StreamMessage): void => {
     if (kind === 'session') listener.onSessionEnded(data.includes('closed'));
     else if (kind === 'block') listener.onBlock(JSON.parse(data) as BlockEvent);
     else if (kind === 'advice') listener.onAdvice();
@@ -59,7 +59,7 @@ export function follow(url: string, listener: LiveListener): { reopen: () => voi
       wait(false);
     });
   };
-  channel.addEventListener('message', ({ data }: MessageEvent<Said | 'reopen'>) => {
+  channel.addEventListener('message', ({ data }: MessageEvent<StreamMessage | 'reopen'>) => {
     if (data === 'reopen') stream?.reopen();
     else if (stream === undefined) hear(data);
   });
@@ -74,7 +74,10 @@ export function follow(url: string, listener: LiveListener): { reopen: () => voi
  * EventSource retries a broken connection but gives up for good on an answer like 503, and it does not notice a node that is
  * frozen with its connections open: so silence is watched and every loss opens a new source.
  */
-function openStream(url: string, say: (said: Said) => void): { reopen: () => void; close: () => void } {
+function openStream(
+  url: string,
+  say: (said: StreamMessage) => void,
+): { reopen: () => void; close: () => void } {
   let retryMs = RETRY_FIRST_MS;
   let timer = 0;
   let source: EventSource;

@@ -1,8 +1,8 @@
 import { signal } from '@preact/signals';
-import { blocks } from './network.ts';
+import { recentBlocks } from './network.ts';
 
 /** Counts up some moments after a block in which somebody wrote: pages of measured values ask again, so a wearable's are live. */
-export const written = signal(0);
+export const recordsRevision = signal(0);
 
 const CALM_MS = 1_500;
 const PAUSE_MS = 10_000;
@@ -11,13 +11,13 @@ let countedMs = 0;
 /** While nobody saw the page. */
 let isMissed = false;
 
-blocks.subscribe(([newest]) => {
+recentBlocks.subscribe(([newest]) => {
   if (timer !== 0 || newest === undefined || (newest.transactions === 0 && !isMissed)) return;
   isMissed = document.hidden;
   if (isMissed) return;
   const count = (): void => {
     [timer, countedMs] = [0, Date.now()];
-    written.value += 1;
+    recordsRevision.value += 1;
   };
   timer = window.setTimeout(count, Math.max(CALM_MS, countedMs + PAUSE_MS - Date.now()));
 });

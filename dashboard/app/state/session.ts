@@ -1,9 +1,9 @@
 import { signal } from '@preact/signals';
-import type { PersonView, SessionView } from '../worker/rpc/protocol.ts';
+import type { SessionPerson, SessionView } from '../worker/rpc/protocol.ts';
 
 /** Who is signed in; the worker says it, the page only shows it. A page that was just loaded holds no keys. */
 export const session = signal<SessionView>({ kind: 'signed-out' });
 
 /** Where somebody who is signed in begins. */
-export const homeOf = ({ role, state }: PersonView): string =>
+export const homePath = ({ role, state }: SessionPerson): string =>
   state === 'pending' ? '/account/application' : `/${role}`;

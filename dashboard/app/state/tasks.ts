@@ -1,18 +1,19 @@
 import { signal } from '@preact/signals';
 
 /** How much waits for the person, by the page where it is; empty for who is not signed in. */
-export const waiting = signal<Readonly<Record<string, number>>>({});
+export const taskCounts = signal<Readonly<Record<string, number>>>({});
 
 /** Before that nobody can say that nothing waits. */
-export const isCounted = (): boolean => Object.keys(waiting.value).length > 0;
+export const areTasksCounted = (): boolean => Object.keys(taskCounts.value).length > 0;
 
-export const waitingCount = (): number => Object.values(waiting.value).reduce((sum, count) => sum + count, 0);
+export const totalTaskCount = (): number =>
+  Object.values(taskCounts.value).reduce((sum, count) => sum + count, 0);
 
 /** Counts up when something else waits than before: pages that list it ask again. */
-export const news = signal(0);
+export const tasksRevision = signal(0);
 
 /** Where this browser keeps whether the person wants to be told. */
-export const NOTIFY = 'phr-notify';
+export const NOTIFY_STORAGE_KEY = 'phr-notify';
 
 /** The page of recoveries, guardianships and erasures to which the user can object. */
 export const ALERTS_PATH = '/account/alerts';

@@ -1,8 +1,8 @@
 import { call } from '../worker/rpc/call.ts';
-import { keepStorage } from './persist-storage.ts';
+import { requestPersistentStorage } from './persist-storage.ts';
 
 /** An upload that was begun, as this browser remembers it, sealed like a draft. The file itself is not kept. */
-export interface Unfinished {
+export interface UnfinishedUpload {
   readonly title: string;
   readonly date: string;
   /** Of the file on the device. */
@@ -22,33 +22,33 @@ const TEXTS = ['title', 'date', 'name', 'file'] as const;
 const NUMBERS = ['size', 'stored', 'atMs'] as const;
 
 /** By the id that the page gave them, oldest first. Empty where this browser keeps nothing. */
-export async function rememberedUploads(): Promise<Map<string, Unfinished>> {
+export async function rememberedUploads(): Promise<Map<string, UnfinishedUpload>> {
   const draft = await call('draft.load', { form: FORM });
-  const entries = Object.entries(draft?.values ?? {}).flatMap(([id, text]): [string, Unfinished][] => {
+  const entries = Object.entries(draft?.values ?? {}).flatMap(([id, text]): [string, UnfinishedUpload][] => {
     const one = parse(text);
     return one === undefined ? [] : [[id, one]];
   });
   return new Map(entries.toSorted(([, a], [, b]) => a.atMs - b.atMs));
 }
 
-function parse(text: string): Unfinished | undefined {
+function parse(text: string): UnfinishedUpload | undefined {
   try {
     const value = JSON.parse(text) as Record<string, unknown>;
     const isOne =
       TEXTS.every((key) => typeof value[key] === 'string') &&
       NUMBERS.every((key) => typeof value[key] === 'number');
-    return isOne ? (value as unknown as Unfinished) : undefined;
+    return isOne ? (value as unknown as UnfinishedUpload) : undefined;
   } catch {
     return undefined;
   }
 }
 
 /** What is to be written down next, the newest of each. */
-const pending = new Map<string, Unfinished | undefined>();
+const pending = new Map<string, UnfinishedUpload | undefined>();
 let writing: Promise<void> | undefined;
 
 /** Writes one down in the place of what was remembered of it, or forgets it. Resolves when that is done, never rejects. */
-export async function rememberUpload(id: string, one: Unfinished | undefined): Promise<void> {
+export async function rememberUpload(id: string, one: UnfinishedUpload | undefined): Promise<void> {
   pending.set(id, one);
   // One after the other, or two would overwrite each other.
   writing ??= write().finally(() => {
@@ -66,14 +66,14 @@ async function write(): Promise<void> {
   }
 }
 
-async function apply(changes: readonly [string, Unfinished | undefined][]): Promise<void> {
+async function apply(changes: readonly [string, UnfinishedUpload | undefined][]): Promise<void> {
   const all = await rememberedUploads();
   for (const [id, one] of changes) {
     all.delete(id);
     if (one !== undefined) all.set(id, one);
   }
   const kept = [...all].slice(-REMEMBERED_MAX).map(([id, one]) => [id, JSON.stringify(one)]);
-  if (kept.length > 0) keepStorage();
+  if (kept.length > 0) requestPersistentStorage();
   await (kept.length === 0
     ? call('draft.drop', { form: FORM })
     : call('draft.save', { form: FORM, values: Object.fromEntries(kept) }));

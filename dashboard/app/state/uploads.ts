@@ -1,8 +1,8 @@
 import { effect, signal } from '@preact/signals';
 import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
-import type { Step } from '../worker/rpc/protocol.ts';
-import type { Written } from '../worker/record/write-records.ts';
+import type { ProgressStep } from '../worker/rpc/protocol.ts';
+import type { WriteResult } from '../worker/record/write-records.ts';
 import { session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 
@@ -13,7 +13,7 @@ import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 export type UploadState = 'running' | 'paused' | 'stopped' | 'left' | 'discarding' | 'discarded' | 'done';
 
 /** A document on its way; the file stays where the person chose it, nothing of it is kept here. */
-export interface Upload {
+export interface DocumentUpload {
   readonly id: string;
   /** Undefined for one of an earlier visit. */
   readonly file?: File | undefined;
@@ -23,9 +23,9 @@ export interface Upload {
   readonly name: string;
   readonly size: number;
   readonly state: UploadState;
-  readonly step?: Step | undefined;
+  readonly step?: ProgressStep | undefined;
   readonly error?: CallError | undefined;
-  readonly written?: Written | undefined;
+  readonly written?: WriteResult | undefined;
   /** The block in which it was agreed to erase what was stored. */
   readonly erasedHeight?: number | undefined;
 }
@@ -34,17 +34,17 @@ export interface Upload {
 const REMEMBERED_STEP_BYTES = 4 * 1024 * 1024;
 
 /** All of this sign-in and what earlier ones left, oldest first; they go on while other pages are looked at. */
-export const uploads = signal<readonly Upload[]>([]);
+export const uploads = signal<readonly DocumentUpload[]>([]);
 
 const running = new Map<string, { controller: AbortController; ended: Promise<void> }>();
 /** Bytes of each that were written down last. */
 const noted = new Map<string, number>();
 
-function change(id: string, part: Partial<Upload>): void {
+function change(id: string, part: Partial<DocumentUpload>): void {
   uploads.value = uploads.value.map((each) => (each.id === id ? { ...each, ...part } : each));
 }
 
-const find = (id: string): Upload | undefined => uploads.peek().find((each) => each.id === id);
+const find = (id: string): DocumentUpload | undefined => uploads.peek().find((each) => each.id === id);
 
 export function startUpload(init: { file: File; title: string; date: string }): void {
   const id = crypto.randomUUID();
@@ -54,7 +54,7 @@ export function startUpload(init: { file: File; title: string; date: string }): 
 }
 
 /** Goes on with one of an earlier visit. False when this can not be the file: its size is another one. */
-export function continueUpload(id: string, file: File): boolean {
+export function resumeUploadWithFile(id: string, file: File): boolean {
   const upload = find(id);
   if (upload === undefined || file.size !== upload.size) return false;
   change(id, { file });
@@ -63,12 +63,12 @@ export function continueUpload(id: string, file: File): boolean {
 }
 
 /** Takes up what earlier visits began and did not finish. */
-export async function recallUploads(): Promise<void> {
+export async function restoreUploads(): Promise<void> {
   const left = await rememberedUploads();
   const known = new Set(uploads.peek().map(({ id }) => id));
   const more = [...left]
     .filter(([id]) => !known.has(id))
-    .map(([id, { title, date, name, size, file, stored }]): Upload => {
+    .map(([id, { title, date, name, size, file, stored }]): DocumentUpload => {
       const step = { what: 'file-left', done: stored, total: size, ...(file === '' ? {} : { file }) };
       return { id, title, date, name, size, state: 'left', step };
     });
@@ -110,7 +110,7 @@ async function send(
 }
 
 /** Written down when it is known what the file is, and then every few megabytes. */
-function advance(id: string, step: Step): void {
+function advance(id: string, step: ProgressStep): void {
   // What is read on the way counts other things than bytes.
   if (!step.what.startsWith('file-')) return;
   change(id, { step });

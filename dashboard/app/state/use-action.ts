@@ -2,21 +2,21 @@ import { useRef, useState } from 'preact/hooks';
 import { call } from '../worker/rpc/call.ts';
 import type { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
-import type { Step } from '../worker/rpc/protocol.ts';
+import type { ProgressStep } from '../worker/rpc/protocol.ts';
 
-export interface Action<I, O> {
+export interface ActionState<I, O> {
   /** Undefined when it failed: `error` says why. */
   run(input: I): Promise<O | undefined>;
   stop(): void;
   isRunning: boolean;
-  step: Step | undefined;
+  step: ProgressStep | undefined;
   error: CallError | undefined;
 }
 
 /** Something that a person sets off: one at a time, with its progress and its failure. */
-export function useAction<N extends CallName>(name: N): Action<InputOf<N>, OutputOf<N>> {
+export function useAction<N extends CallName>(name: N): ActionState<InputOf<N>, OutputOf<N>> {
   const [isRunning, setRunning] = useState(false);
-  const [step, setStep] = useState<Step>();
+  const [step, setStep] = useState<ProgressStep>();
   const [error, setError] = useState<CallError>();
   const running = useRef<AbortController>(undefined);
   const run = async (input: InputOf<N>): Promise<OutputOf<N> | undefined> => {

@@ -2,14 +2,14 @@ import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
-import type { Step } from '../worker/rpc/protocol.ts';
-import { connection } from './network.ts';
+import type { ProgressStep } from '../worker/rpc/protocol.ts';
+import { connectionState } from './network.ts';
 import { session } from './session.ts';
-import { news } from './tasks.ts';
-import { written } from './records-revision.ts';
+import { tasksRevision } from './tasks.ts';
+import { recordsRevision } from './records-revision.ts';
 
 export type CallState<T> =
-  | { kind: 'loading'; step?: Step; reload: () => void }
+  | { kind: 'loading'; step?: ProgressStep; reload: () => void }
   | { kind: 'ready'; value: T; isReloading: boolean; reload: () => void }
   | { kind: 'failed'; error: CallError; reload: () => void };
 
@@ -34,7 +34,7 @@ const ASK_AGAIN_MS = 10_000;
  */
 export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallState<OutputOf<N>> {
   const [settled, setSettled] = useState<Settled<OutputOf<N>>>();
-  const [step, setStep] = useState<Step>();
+  const [step, setStep] = useState<ProgressStep>();
   const [isReloading, setReloading] = useState(false);
   const [round, setRound] = useState(0);
   const asked = useRef('');
@@ -42,7 +42,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const isUnreached = useRef(false);
   // What is under way ends first: its own lines on the ledger would begin it anew for ever.
   const writes = useRef(0);
-  if (!isReloading && LIVE.test(name)) writes.current = written.value;
+  if (!isReloading && LIVE.test(name)) writes.current = recordsRevision.value;
   const key = JSON.stringify([name, input]);
   useEffect(() => {
     const controller = new AbortController();
@@ -83,14 +83,14 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
       window.clearTimeout(timer);
       controller.abort();
     };
-  }, [key, round, NEWS.test(name) ? news.value : 0, writes.current]);
+  }, [key, round, NEWS.test(name) ? tasksRevision.value : 0, writes.current]);
   const isLocked = session.value.kind === 'locked';
   useEffect(() => {
     if (isLocked || !isMissed.current) return;
     isMissed.current = false;
     setRound((n) => n + 1);
   }, [isLocked]);
-  const isConnected = connection.value === 'connected';
+  const isConnected = connectionState.value === 'connected';
   useEffect(() => {
     if (!isConnected || !isUnreached.current) return;
     isUnreached.current = false;

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 
-export interface Asking<T> {
+export interface ConfirmationState<T> {
   /** What is asked about now. */
   asked: T | undefined;
   ask: (about: T) => void;
@@ -13,7 +13,7 @@ export interface Asking<T> {
 }
 
 /** A list whose lines are changed after a question, and which is read again then. */
-export function useQuestion<T>(reload: () => void): Asking<T> {
+export function useConfirmation<T>(reload: () => void): ConfirmationState<T> {
   const [asked, setAsked] = useState<T>();
   const [height, setHeight] = useState<number>();
   const [changed, setChanged] = useState<readonly T[]>([]);

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { call } from '../worker/rpc/call.ts';
 import type { DraftValues } from '../worker/browser-store/drafts.ts';
-import { keepStorage } from './persist-storage.ts';
+import { requestPersistentStorage } from './persist-storage.ts';
 import { session } from './session.ts';
 
 /** Not at every key, and soon enough that little is lost. */
@@ -9,7 +9,7 @@ const SAVE_AFTER_MS = 600;
 /** Beside the fields of a draft that was being sent: no answer came, and it may have arrived. */
 const SENT = ' sent';
 
-export interface KeptDraft {
+export interface DraftState {
   /** When what is shown was typed, and whether it may have arrived; undefined unless it was brought back. */
   restored: { atMs: number; mayBeSent: boolean } | undefined;
   /** It is on its way: from now on nobody can say of it that it was not sent, until something is typed again. */
@@ -28,8 +28,8 @@ export function useDraft<V extends DraftValues>(
   form: string,
   values: V,
   restore: (values: Partial<V>) => void,
-): KeptDraft {
-  const [restored, setRestored] = useState<KeptDraft['restored']>();
+): DraftState {
+  const [restored, setRestored] = useState<DraftState['restored']>();
   /** Nothing is written before it is known what was there, nor after the form was sent. */
   const phase = useRef<'looking' | 'keeping' | 'sent'>('looking');
   const unsaved = useRef<(() => void) | undefined>(undefined);
@@ -70,7 +70,7 @@ export function useDraft<V extends DraftValues>(
       const kept = isBlank(values)
         ? call('draft.drop', { form })
         : call('draft.save', { form, values }).then(() => undefined);
-      void kept.then(keepStorage, () => undefined);
+      void kept.then(requestPersistentStorage, () => undefined);
     };
     if (phase.current === 'sent') phase.current = 'keeping';
     unsaved.current = save;

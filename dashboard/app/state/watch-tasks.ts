@@ -1,8 +1,8 @@
 import { call } from '../worker/rpc/call.ts';
-import { advised, blocks } from './network.ts';
+import { consultRevision, recentBlocks } from './network.ts';
 import { session } from './session.ts';
-import { ALERTS_PATH, news, NOTIFY, waiting } from './tasks.ts';
-import { notify } from './notifications.ts';
+import { ALERTS_PATH, tasksRevision, NOTIFY_STORAGE_KEY, taskCounts } from './tasks.ts';
+import { showNotification } from './notifications.ts';
 
 /** Blocks that come together are looked at together. */
 const CALM_MS = 2_000;
@@ -12,12 +12,12 @@ let person = '';
 let [begun, taken] = [0, 0];
 
 /** What waits now: at once, for who has just looked at it. */
-export async function count(): Promise<void> {
+export async function refreshTaskCounts(): Promise<void> {
   const now = session.peek();
   if (now.kind !== 'signed-in' || now.person.state !== 'active') return;
   const { role } = now.person;
   // Nobody looks, and nobody wants to be told.
-  if (document.hidden && localStorage.getItem(NOTIFY) !== 'on') return;
+  if (document.hidden && localStorage.getItem(NOTIFY_STORAGE_KEY) !== 'on') return;
   const turn = (begun += 1);
   // Each count can fail alone, and then keeps its last value: a record that does not open must not hide an alert.
   const [tasks, alerts] = await Promise.all([
@@ -25,16 +25,16 @@ export async function count(): Promise<void> {
     call('account.alert-count', undefined).catch(() => undefined),
   ]);
   if ((tasks === undefined && !alerts) || session.peek() !== now || turn < taken) return;
-  const last = person === now.person.id ? waiting.peek() : {};
+  const last = person === now.person.id ? taskCounts.peek() : {};
   const found = { ...(tasks ?? last), [ALERTS_PATH]: alerts ?? last[ALERTS_PATH] ?? 0 };
   taken = turn;
-  const [before, isFirst] = [waiting.peek(), person !== now.person.id];
+  const [before, isFirst] = [taskCounts.peek(), person !== now.person.id];
   person = now.person.id;
   if (JSON.stringify(before) === JSON.stringify(found)) return;
-  waiting.value = found;
+  taskCounts.value = found;
   if (isFirst) return;
-  news.value += 1;
-  if (Object.entries(found).some(([page, many]) => many > (before[page] ?? 0))) notify();
+  tasksRevision.value += 1;
+  if (Object.entries(found).some(([page, many]) => many > (before[page] ?? 0))) showNotification();
 }
 
 let timer = 0;
@@ -42,19 +42,19 @@ let isFollowed = false;
 
 function soon(): void {
   window.clearTimeout(timer);
-  timer = window.setTimeout(() => void count(), CALM_MS);
+  timer = window.setTimeout(() => void refreshTaskCounts(), CALM_MS);
 }
 
 /** Counts after every block, for as long as the page is open. Not on loading: this script comes with the first page. */
-export function followWaiting(): void {
-  void count();
+export function watchTasks(): void {
+  void refreshTaskCounts();
   if (isFollowed) return;
   isFollowed = true;
-  blocks.subscribe(soon);
-  advised.subscribe(soon);
+  recentBlocks.subscribe(soon);
+  consultRevision.subscribe(soon);
   document.addEventListener('visibilitychange', soon);
   session.subscribe(({ kind }) => {
-    if (kind === 'signed-out') waiting.value = {};
+    if (kind === 'signed-out') taskCounts.value = {};
     else soon();
   });
 }

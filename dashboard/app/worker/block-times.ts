@@ -2,7 +2,7 @@ import { mapConcurrently } from '#client/sdk';
 import type { CallOptions, PhrClient } from '#client/sdk';
 
 /** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
-export async function timeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {
+export async function blockTimeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {
   return await client.chain.block(height, options).then(
     ({ header }) => header.time,
     () => 0,
@@ -12,8 +12,8 @@ export async function timeAt(client: PhrClient, height: number, options: CallOpt
 /** A block keeps its time, and a list is read again whenever something is new. */
 const known = new WeakMap<PhrClient, Map<number, number>>();
 
-/** The state says in which block something happened, and people ask on which day: as `timeAt`, for the lines of a list. */
-export async function timesAt(
+/** The state says in which block something happened, and people ask on which day: as `blockTimeAt`, for the lines of a list. */
+export async function blockTimesAt(
   client: PhrClient,
   heights: readonly number[],
   options: CallOptions,
@@ -22,7 +22,7 @@ export async function timesAt(
   known.set(client, times);
   const missing = [...new Set(heights)].filter((height) => !times.has(height));
   await mapConcurrently(missing, async (height) => {
-    const timeMs = await timeAt(client, height, options);
+    const timeMs = await blockTimeAt(client, height, options);
     if (timeMs > 0) times.set(height, timeMs);
   });
   return (height) => times.get(height) ?? 0;

@@ -1,7 +1,7 @@
 import { accountCalls } from './account/calls.ts';
 import { administratorCalls } from './administrator/calls.ts';
 import { auditorCalls } from './auditor/calls.ts';
-import { contactCalls } from './messaging/calls.ts';
+import { messagingCalls } from './messaging/calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import { doctorCalls } from './doctor/calls.ts';
 import { draftCalls } from './browser-store/drafts.ts';
@@ -17,7 +17,7 @@ const calls = {
   ...draftCalls,
   ...entryCalls,
   ...mailCalls,
-  ...contactCalls,
+  ...messagingCalls,
   ...recordCalls,
   ...patientCalls,
   ...doctorCalls,

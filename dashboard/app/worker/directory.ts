@@ -3,11 +3,11 @@ import { readPerson, stateKeys } from '#consensus/ledger';
 import type { Person } from '#consensus/ledger';
 import { ClientError } from '#client/sdk';
 import type { CallOptions, PhrClient, Profile } from '#client/sdk';
-import { institutionWith } from './institutions.ts';
+import { findInstitution } from './institutions.ts';
 
 /** What somebody is called, as far as the reader may know it: empty when not. */
-export async function nameOf(client: PhrClient, person: Person, options: CallOptions): Promise<string> {
-  const profile = await profileOf(client, person, options);
+export async function displayName(client: PhrClient, person: Person, options: CallOptions): Promise<string> {
+  const profile = await readableProfile(client, person, options);
   if (profile === null) return '';
   return person.role === 'patient' ? listedName(profile) : `${profile.given} ${profile.family}`;
 }
@@ -17,7 +17,7 @@ export const listedName = ({ family, given }: Pick<Profile, 'family' | 'given'>)
   `${family.trim().toUpperCase()}, ${given.trim()}`;
 
 /** Somebody as far as the reader may know them. Role and home describe who has no name here, as first administrators have none. */
-export interface Who {
+export interface DirectoryPerson {
   /** Hex. */
   id: string;
   name: string;
@@ -27,37 +27,37 @@ export interface Who {
 }
 
 /** Several people and devices by id (hex), read under one head. */
-export async function whoAre(
+export async function lookUpPeople(
   client: PhrClient,
   ids: readonly string[],
   options: CallOptions,
-): Promise<(id: string) => Who> {
+): Promise<(id: string) => DirectoryPerson> {
   const distinct = [...new Set(ids)].map((id) => fromHex(id));
   const { get } = await client.read(distinct.map(stateKeys.person), options);
-  const known = new Map<string, Omit<Who, 'id'>>();
+  const known = new Map<string, Omit<DirectoryPerson, 'id'>>();
   await Promise.all(
     distinct.map(async (id) => {
       const person = readPerson(get, id);
       if (person === undefined) return;
-      const name = await nameOf(client, person, options);
-      known.set(toHex(id), { name, role: person.role, home: institutionName(client, person.home) });
+      const name = await displayName(client, person, options);
+      known.set(toHex(id), { name, role: person.role, home: institutionDisplayName(client, person.home) });
     }),
   );
   return (id) => ({ id, name: '', role: '', home: '', ...known.get(id) });
 }
 
 /** Their names alone; empty where the reader can not know it. */
-export async function namesOf(
+export async function lookUpNames(
   client: PhrClient,
   ids: readonly string[],
   options: CallOptions,
 ): Promise<Map<string, string>> {
-  const who = await whoAre(client, ids, options);
+  const who = await lookUpPeople(client, ids, options);
   return new Map(ids.map((id) => [id, who(id).name]));
 }
 
 /** The profile, as far as the reader may open it; one that its owner spoilt counts as none. */
-export async function profileOf(
+export async function readableProfile(
   client: PhrClient,
   person: Person,
   options: CallOptions,
@@ -74,12 +74,12 @@ export async function profileOf(
 }
 
 /** The name of an institution that belongs or did; its first letters when it is none. */
-export function institutionName(client: PhrClient, id: Uint8Array): string {
-  return institutionWith(client, id)?.name ?? toHex(id).slice(0, 8);
+export function institutionDisplayName(client: PhrClient, id: Uint8Array): string {
+  return findInstitution(client, id)?.name ?? toHex(id).slice(0, 8);
 }
 
 /** Bytes of an id that came from the page. @throws ClientError `input-invalid` */
-export function idOf(text: string): Uint8Array {
+export function parseHexId(text: string): Uint8Array {
   if (!/^[0-9a-f]{64}$/.test(text)) throw new ClientError('input-invalid', { what: 'id' });
   return fromHex(text);
 }

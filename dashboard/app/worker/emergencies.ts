@@ -3,18 +3,18 @@ import type { Emergency, EmergencyPhase, Person } from '#consensus/ledger';
 import { readPerson, stateKeys, verdictOf } from '#consensus/ledger';
 import { ClientError, mapConcurrently, mayReview } from '#client/sdk';
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { idOf, institutionName, whoAre } from './directory.ts';
-import type { Who } from './directory.ts';
+import { parseHexId, institutionDisplayName, lookUpPeople } from './directory.ts';
+import type { DirectoryPerson } from './directory.ts';
 import type { WorkerContext } from './rpc/context.ts';
-import { reasonIn } from './emergency-reason.ts';
-import { timesAt } from './block-times.ts';
-import type { PersonView } from './record/patient-identity.ts';
+import { decodeEmergencyReason } from './emergency-reason.ts';
+import { blockTimesAt } from './block-times.ts';
+import type { PatientIdentityView } from './record/patient-identity.ts';
 
 /** Of each list: all that may still run or wait, and what was asked for of late. */
-export const EMERGENCIES_LOOKED_AT = 128;
+export const EMERGENCY_SCAN_LIMIT = 128;
 
 /** An emergency access as those see it who vouch for it or judge it. Ids are hex, times Unix milliseconds. */
-export interface EmergencyLine {
+export interface EmergencyRow {
   id: string;
   patient: string;
   patientName: string;
@@ -27,35 +27,35 @@ export interface EmergencyLine {
   /** What the doctor wrote; null when it was not sealed to the reader, or does not open. */
   text: string | null;
   /** Whom the doctor says that it is about. */
-  about: PersonView | null;
+  about: PatientIdentityView | null;
   requestedAtMs: number;
   requestedHeight: number;
   lifetimeMs: number;
   phase: string;
-  countersignedBy: Who | null;
+  countersignedBy: DirectoryPerson | null;
   expiresAtMs: number | null;
   /** Null unless somebody ended it; 0 when the time is out of reach. */
   endedAtMs: number | null;
   /** One review against it counts. */
   verdict: string | null;
   /** Everybody who reviewed it. */
-  reviewedBy: Who[];
+  reviewedBy: DirectoryPerson[];
   /** What the reader may do about it now; the ledger decides again. */
   may: { countersign: boolean; end: boolean; review: boolean };
 }
 
-export type EmergencyAct = 'countersign' | 'end' | 'justified' | 'not-justified';
+export type EmergencyAction = 'countersign' | 'end' | 'justified' | 'not-justified';
 
 /** An emergency, whom it is about, and what the reader may do about it. */
 interface Concern {
   readonly emergency: Emergency & { phase: EmergencyPhase };
   readonly doctor: Person;
   readonly patient: Person;
-  readonly may: ReturnType<typeof mayDo>;
+  readonly may: ReturnType<typeof allowedActions>;
 }
 
 /** The newest emergencies that concern the reader, or of all institutions; `older` were not looked at. */
-export async function emergenciesFor(
+export async function findEmergencies(
   client: PhrClient,
   init: { isEverywhere?: boolean; limit: number },
   options: CallOptions,
@@ -68,7 +68,7 @@ export async function emergenciesFor(
   const concerns = entries.flatMap(({ emergency }) => {
     const [doctor, patient] = [readPerson(get, emergency.doctor), readPerson(get, emergency.patient)];
     if (doctor === undefined || patient === undefined) return [];
-    const may = mayDo(self, emergency, { doctor, patient });
+    const may = allowedActions(self, emergency, { doctor, patient });
     // One of a doctor and patient of the same institution waits for a review by any other.
     const isForUs = may.isOurs || (may.review && emergency.reviews.length === 0);
     return init.isEverywhere === true || self.role === 'doctor' || isForUs
@@ -79,39 +79,39 @@ export async function emergenciesFor(
 }
 
 /** Emergencies as a list shows them. */
-export interface EmergencyLines {
-  lines: EmergencyLine[];
+export interface EmergencyRows {
+  lines: EmergencyRow[];
   /** Older ones that were not looked at. */
   older: number;
 }
 
-/** As `emergenciesFor`, with the names and reasons that a list shows. */
-export async function emergencyLines(
+/** As `findEmergencies`, with the names and reasons that a list shows. */
+export async function emergencyRows(
   client: PhrClient,
   init: { isEverywhere?: boolean; limit: number },
   options: CallOptions,
-): Promise<EmergencyLines> {
-  const { concerns, older } = await emergenciesFor(client, init, options);
+): Promise<EmergencyRows> {
+  const { concerns, older } = await findEmergencies(client, init, options);
   const ids = concerns.flatMap(({ emergency: { patient, doctor, countersignedBy, reviews } }) =>
     [patient, doctor, countersignedBy, ...reviews.map(({ by }) => by)].flatMap((id) =>
       id === null ? [] : [id],
     ),
   );
-  const who = await whoAre(client, ids.map(toHex), options);
+  const who = await lookUpPeople(client, ids.map(toHex), options);
   const texts = await mapConcurrently(concerns, async ({ emergency: { id, text } }) =>
-    text === null ? null : await reasonOf(client, id, options),
+    text === null ? null : await tryOpenEmergencyReason(client, id, options),
   );
   const ends = concerns.flatMap(({ emergency }) => emergency.endedHeight ?? []);
-  const timeOf = await timesAt(client, ends, options);
+  const timeOf = await blockTimesAt(client, ends, options);
   const nameOf = (id: Uint8Array): string => who(toHex(id)).name;
   const lines = concerns.map(({ emergency: one, doctor, patient, may }, i) => ({
     id: toHex(one.id),
     patient: toHex(one.patient),
     patientName: nameOf(one.patient),
-    patientHome: institutionName(client, patient.home),
+    patientHome: institutionDisplayName(client, patient.home),
     doctor: toHex(one.doctor),
     doctorName: nameOf(one.doctor),
-    doctorHome: institutionName(client, doctor.home),
+    doctorHome: institutionDisplayName(client, doctor.home),
     reason: one.reason,
     text: texts[i]?.text ?? null,
     about: texts[i]?.about ?? null,
@@ -130,14 +130,14 @@ export async function emergencyLines(
 }
 
 /** A list must not fail for one reason that is damaged or out of reach. */
-export async function reasonOf(
+export async function tryOpenEmergencyReason(
   client: PhrClient,
   emergency: Uint8Array,
   options: CallOptions,
-): Promise<ReturnType<typeof reasonIn> | null> {
+): Promise<ReturnType<typeof decodeEmergencyReason> | null> {
   try {
     const reason = await client.emergencies.reason(emergency, options);
-    return reason.kind === 'text' ? reasonIn(reason.text) : null;
+    return reason.kind === 'text' ? decodeEmergencyReason(reason.text) : null;
   } catch (error) {
     if (error instanceof ClientError && options.signal?.aborted !== true) return null;
     throw error;
@@ -145,7 +145,7 @@ export async function reasonOf(
 }
 
 /** The ledger's rules (LEDGER.md, Kinds), so that no button is shown that it would refuse. */
-function mayDo(
+function allowedActions(
   self: Person,
   one: Emergency & { phase: EmergencyPhase },
   { doctor, patient }: { doctor: Person; patient: Person },
@@ -161,12 +161,12 @@ function mayDo(
   };
 }
 
-export async function actOnEmergency(
+export async function applyEmergencyAction(
   { signedIn, signal }: WorkerContext,
-  { id, act }: { id: string; act: EmergencyAct },
+  { id, act }: { id: string; act: EmergencyAction },
 ): Promise<{ height: number }> {
   const { emergencies } = signedIn().client;
-  const emergency = idOf(id);
+  const emergency = parseHexId(id);
   switch (act) {
     case 'countersign':
       return { height: (await emergencies.countersign(emergency, { signal })).height };

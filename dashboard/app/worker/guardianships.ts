@@ -1,13 +1,13 @@
 import { toHex } from '#crypto';
 import type { GuardianshipAt } from '#consensus/ledger';
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { namesOf } from './directory.ts';
+import { lookUpNames } from './directory.ts';
 
 /** `over`: its time is up, and nobody ended it. */
 export type GuardianshipState = GuardianshipAt['status'] | 'over';
 
 /** One guardianship, as far as everybody can read it. Ids are hex. */
-export interface GuardianshipLine {
+export interface GuardianshipRow {
   patient: string;
   guardian: string;
   state: GuardianshipState;
@@ -18,11 +18,11 @@ export interface GuardianshipLine {
 }
 
 /** Newest change first; `nowMs` is block time. */
-export function linesOf(
+export function guardianshipRows(
   patient: Uint8Array,
   guardianships: readonly GuardianshipAt[],
   nowMs: number,
-): GuardianshipLine[] {
+): GuardianshipRow[] {
   return guardianships
     .map(({ guardian, status, fromMs, untilMs, changedHeight }) => ({
       patient: toHex(patient),
@@ -36,12 +36,12 @@ export function linesOf(
 }
 
 /** The same with names where the reader may know them. */
-export async function named<L extends GuardianshipLine>(
+export async function withGuardianshipNames<L extends GuardianshipRow>(
   client: PhrClient,
   lines: readonly L[],
   options: CallOptions,
 ): Promise<(L & { patientName: string; guardianName: string })[]> {
-  const names = await namesOf(
+  const names = await lookUpNames(
     client,
     lines.flatMap(({ patient, guardian }) => [patient, guardian]),
     options,

@@ -1,15 +1,15 @@
 import { toHex } from '#crypto';
-import { homeOf } from './administrator/people.ts';
+import { ownInstitution } from './administrator/people.ts';
 import type { WorkerContext } from './rpc/context.ts';
-import { EMERGENCIES_LOOKED_AT, emergenciesFor } from './emergencies.ts';
-import { openRequests } from './sharing/incoming-requests.ts';
-import { assignmentsOf } from './record/doctor-access.ts';
+import { EMERGENCY_SCAN_LIMIT, findEmergencies } from './emergencies.ts';
+import { countOpenRequests } from './sharing/incoming-requests.ts';
+import { doctorAssignments } from './record/doctor-access.ts';
 import { unreadMessages } from './messaging/unread.ts';
-import { adviceThreads, unreadIn } from './messaging/consult-unread.ts';
+import { listConsultThreads, countUnreadConsults } from './messaging/consult-unread.ts';
 import { newShares } from './doctor/new-shares.ts';
 
 /** How much waits for who is no patient, by the page where it is. */
-export async function countForProfessional(context: WorkerContext): Promise<Record<string, number>> {
+export async function countProfessionalTasks(context: WorkerContext): Promise<Record<string, number>> {
   switch (context.signedIn().person.role) {
     case 'doctor':
       return await forDoctor(context);
@@ -25,7 +25,7 @@ export async function countForProfessional(context: WorkerContext): Promise<Reco
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
   const { signedIn, signal } = context;
   const [requests, unread, shares] = await Promise.all([
-    openRequests(signedIn().client, { signal }),
+    countOpenRequests(signedIn().client, { signal }),
     unreadMessages(context),
     underShares(context),
   ]);
@@ -38,23 +38,23 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
 
 /** Shares that are new to her, and what was written under those that she has or gave. */
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {
-  const [threads, fresh] = await Promise.all([adviceThreads(context), newShares(context)]);
+  const [threads, fresh] = await Promise.all([listConsultThreads(context), newShares(context)]);
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
   // Her list has the shares of those of whom she is in charge now: another could never be read.
-  const hers = answered.length === 0 ? [] : await assignmentsOf(context);
+  const hers = answered.length === 0 ? [] : await doctorAssignments(context);
   const wards = new Set(
     hers.filter(({ status }) => status === 'active').map(({ patient }) => toHex(patient)),
   );
   return {
-    '/doctor/shared': fresh + unreadIn(threads.filter(({ isIssuer }) => !isIssuer)),
-    '/doctor/delegations': unreadIn(answered.filter(({ patient }) => wards.has(toHex(patient)))),
+    '/doctor/shared': fresh + countUnreadConsults(threads.filter(({ isIssuer }) => !isIssuer)),
+    '/doctor/delegations': countUnreadConsults(answered.filter(({ patient }) => wards.has(toHex(patient)))),
   };
 }
 
 async function forAdministrator(context: WorkerContext): Promise<Record<string, number>> {
   const { client, person } = context.signedIn();
   const options = { signal: context.signal };
-  const { id } = await homeOf(client, options);
+  const { id } = await ownInstitution(client, options);
   const [applications, urgent] = await Promise.all([
     client.people.waiting(id, options),
     emergencies(context, ({ countersign, review }) => countersign || review),
@@ -71,6 +71,6 @@ async function emergencies(
   { signedIn, signal }: WorkerContext,
   isWaiting: (may: { countersign: boolean; review: boolean }) => boolean,
 ): Promise<number> {
-  const { concerns } = await emergenciesFor(signedIn().client, { limit: EMERGENCIES_LOOKED_AT }, { signal });
+  const { concerns } = await findEmergencies(signedIn().client, { limit: EMERGENCY_SCAN_LIMIT }, { signal });
   return concerns.filter(({ may }) => isWaiting(may)).length;
 }

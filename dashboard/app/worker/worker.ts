@@ -3,7 +3,7 @@ import { AccountState } from './account/state.ts';
 import { HANDLERS } from './calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import type { FromWorker, ToWorker } from './rpc/protocol.ts';
-import { wireErrorOf } from './rpc/serialize-error.ts';
+import { serializeError } from './rpc/serialize-error.ts';
 
 /**
  * The place where keys live. The page asks by name and gets plain data back; it never sees a key.
@@ -46,11 +46,11 @@ async function answer(id: number, name: string, input: unknown): Promise<void> {
     if (handler === undefined) throw new TypeError('unknown call');
     scope.postMessage({ kind: 'done', id, output: await handler(context, input as never) });
   } catch (error) {
-    scope.postMessage({ kind: 'failed', id, error: wireErrorOf(error) });
+    scope.postMessage({ kind: 'failed', id, error: serializeError(error) });
   } finally {
     running.delete(id);
     working.delete(controller);
-    void account.keepHeight();
+    void account.saveHeight();
   }
 }
 

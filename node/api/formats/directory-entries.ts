@@ -15,7 +15,7 @@ import type { Bodies, DecodedTransaction, PersonRole, TransactionKind } from '#c
 import { ClientError } from '../client-error.ts';
 
 /** Something that was decided about people: registrations, approvals, assignments, devices, keys. */
-export interface Act {
+export interface PersonEvent {
   readonly kind: TransactionKind;
   readonly height: number;
   readonly timeMs: number;
@@ -27,15 +27,15 @@ export interface Act {
 }
 
 /** What an institution's people are looked for by: their role, or something that was begun about them. */
-export type Topic = PersonRole | 'guardianship' | 'move' | 'recovery';
+export type DirectoryTopic = PersonRole | 'guardianship' | 'move' | 'recovery';
 
-const ACT_BYTES_MAX = 2_048;
+const PERSON_EVENT_BYTES_MAX = 2_048;
 const IDS_MAX = 32;
-const PARTS = /^(person|assignment|device|recovery|guardianship|cover)\./;
-const ABOUT = ['person', 'patient', 'doctor', 'doctors', 'device', 'guardian'] as const;
+const PERSON_EVENT_KINDS = /^(person|assignment|device|recovery|guardianship|cover)\./;
+const SUBJECT_FIELDS = ['person', 'patient', 'doctor', 'doctors', 'device', 'guardian'] as const;
 
 /** A block that has transactions: an idle network makes a block a minute without any. */
-export interface BusyBlock {
+export interface NonEmptyBlock {
   readonly height: number;
   readonly transactions: number;
   /** Transactions of all blocks up to this one. */
@@ -43,86 +43,89 @@ export interface BusyBlock {
 }
 
 /** A list of the directory: of an institution's people, of the acts of and about one of them, or of busy blocks. */
-export const listKeys = {
+export const directoryListKeys = {
   blocks: hash(DOMAIN.listKey, utf8('blocks')),
-  people: (home: Uint8Array, topic: Topic) => hash(DOMAIN.listKey, utf8(topic), home),
+  people: (home: Uint8Array, topic: DirectoryTopic) => hash(DOMAIN.listKey, utf8(topic), home),
   acts: (person: Uint8Array) => hash(DOMAIN.listKey, utf8('acts'), person),
 } as const;
 
 /** What whoever makes the lists has to remember from block to block, under 32 bytes each. */
-export interface Memory {
+export interface DirectoryState {
   get(key: Uint8Array): Uint8Array | undefined;
   set(key: Uint8Array, value: Uint8Array): void;
 }
 
 const homeKey = (person: Uint8Array): Uint8Array => hash(DOMAIN.listKey, utf8('home-of'), person);
-const THROUGH_KEY = hash(DOMAIN.listKey, utf8('transactions-through'));
-const wishKey = (person: Uint8Array): Uint8Array => hash(DOMAIN.listKey, utf8('wish-of'), person);
+const TRANSACTION_TOTAL_KEY = hash(DOMAIN.listKey, utf8('transactions-through'));
+const requestedHomeKey = (person: Uint8Array): Uint8Array => hash(DOMAIN.listKey, utf8('wish-of'), person);
 
 /**
  * The lines that a committed block adds to the lists, in order. Nodes and clients make the same lists with it: nothing here
  * depends on anything but the blocks so far.
  */
-export function linesOf(
+export function deriveDirectoryEntries(
   transactions: readonly DecodedTransaction[],
   header: { readonly height: number; readonly time: number },
-  memory: Memory,
+  memory: DirectoryState,
 ): { list: Uint8Array; line: Uint8Array }[] {
   if (transactions.length === 0) return [];
   const lines = transactions.flatMap((transaction) => {
-    const found = actOf(transaction, header, memory);
+    const found = toPersonEvent(transaction, header, memory);
     if (found === undefined) return [];
-    const line = encodeAct(found.act);
+    const line = encodePersonEvent(found.act);
     return found.lists.map((list) => ({ list, line }));
   });
-  const through = numberIn(memory.get(THROUGH_KEY)) + transactions.length;
-  memory.set(THROUGH_KEY, encode(through));
-  return [...lines, { list: listKeys.blocks, line: encode([header.height, transactions.length, through]) }];
+  const through = decodeCount(memory.get(TRANSACTION_TOTAL_KEY)) + transactions.length;
+  memory.set(TRANSACTION_TOTAL_KEY, encode(through));
+  return [
+    ...lines,
+    { list: directoryListKeys.blocks, line: encode([header.height, transactions.length, through]) },
+  ];
 }
 
-const numberIn = (bytes: Uint8Array | undefined): number =>
+const decodeCount = (bytes: Uint8Array | undefined): number =>
   bytes === undefined ? 0 : expectInteger(decode(bytes, 16), 0, Number.MAX_SAFE_INTEGER, 'through');
 
 /** The act that a transaction is, and the lists that it belongs to; undefined when it is about no person. */
-function actOf(
+function toPersonEvent(
   { transaction: { kind, sender, body }, hash: transaction }: DecodedTransaction,
   { height, time: timeMs }: { readonly height: number; readonly time: number },
-  memory: Memory,
-): { act: Act; lists: Uint8Array[] } | undefined {
-  if (!PARTS.test(kind)) return undefined;
+  memory: DirectoryState,
+): { act: PersonEvent; lists: Uint8Array[] } | undefined {
+  if (!PERSON_EVENT_KINDS.test(kind)) return undefined;
   const named = body as Readonly<Record<string, unknown>>;
-  const ids = ABOUT.flatMap((name) => named[name]).filter((id) => id instanceof Uint8Array);
+  const ids = SUBJECT_FIELDS.flatMap((name) => named[name]).filter((id) => id instanceof Uint8Array);
   const about = ids.length === 0 ? [sender] : distinct(ids);
   const act = { kind, height, timeMs, transaction, sender, about };
   const concerned = distinct([sender, ...about]);
-  return { act, lists: [...concerned.map(listKeys.acts), ...peopleLists(act, body, memory)] };
+  return { act, lists: [...concerned.map(directoryListKeys.acts), ...peopleLists(act, body, memory)] };
 }
 
 function peopleLists(
-  { kind, sender, about }: Act,
+  { kind, sender, about }: PersonEvent,
   body: Bodies[TransactionKind],
-  memory: Memory,
+  memory: DirectoryState,
 ): Uint8Array[] {
   const person = about[0] ?? sender;
-  const ofHome = (topic: Topic): Uint8Array[] => {
+  const ofHome = (topic: DirectoryTopic): Uint8Array[] => {
     const home = memory.get(homeKey(person));
-    return home === undefined ? [] : [listKeys.people(home, topic)];
+    return home === undefined ? [] : [directoryListKeys.people(home, topic)];
   };
   switch (kind) {
     case 'person.register': {
       const { home, role } = body as Bodies['person.register'];
       memory.set(homeKey(sender), home);
-      return [listKeys.people(home, role)];
+      return [directoryListKeys.people(home, role)];
     }
     case 'person.move':
-      memory.set(wishKey(person), (body as Bodies['person.move']).home);
+      memory.set(requestedHomeKey(person), (body as Bodies['person.move']).home);
       return ofHome('move');
     case 'person.receive': {
-      const home = memory.get(wishKey(person));
+      const home = memory.get(requestedHomeKey(person));
       if (home === undefined) return [];
       memory.set(homeKey(person), home);
       // Guardianships come along.
-      return [listKeys.people(home, 'patient'), listKeys.people(home, 'guardianship')];
+      return [directoryListKeys.people(home, 'patient'), directoryListKeys.people(home, 'guardianship')];
     }
     case 'recovery.start':
       return ofHome('recovery');
@@ -137,13 +140,13 @@ const distinct = (ids: readonly Uint8Array[]): Uint8Array[] => [
   ...new Map(ids.map((id) => [toHex(id), id])).values(),
 ];
 
-const encodeAct = ({ kind, height, timeMs, transaction, sender, about }: Act): Uint8Array =>
+const encodePersonEvent = ({ kind, height, timeMs, transaction, sender, about }: PersonEvent): Uint8Array =>
   encode([kind, height, timeMs, transaction, sender, [...about]]);
 
 /** @throws CryptoError `encoding`, ClientError `proof-invalid` */
-export function decodeAct(bytes: Uint8Array): Act {
+export function decodePersonEvent(bytes: Uint8Array): PersonEvent {
   const [kind, height, timeMs, transaction, sender, about] = expectList(
-    decode(bytes, ACT_BYTES_MAX),
+    decode(bytes, PERSON_EVENT_BYTES_MAX),
     6,
     6,
     'act',
@@ -161,8 +164,8 @@ export function decodeAct(bytes: Uint8Array): Act {
 }
 
 /** @throws CryptoError `encoding` */
-export function decodeBusyBlock(bytes: Uint8Array): BusyBlock {
-  const numbers = expectList(decode(bytes, ACT_BYTES_MAX), 3, 3, 'block');
+export function decodeNonEmptyBlock(bytes: Uint8Array): NonEmptyBlock {
+  const numbers = expectList(decode(bytes, PERSON_EVENT_BYTES_MAX), 3, 3, 'block');
   const [height = 0, transactions = 0, through = 0] = numbers.map((value) =>
     expectInteger(value, 1, Number.MAX_SAFE_INTEGER, 'block'),
   );
@@ -170,23 +173,23 @@ export function decodeBusyBlock(bytes: Uint8Array): BusyBlock {
 }
 
 /** Up to where a list goes: how many lines, and a hash over all of them in order. */
-export interface ListEnd {
+export interface ListHead {
   readonly count: number;
   /** 32 bytes; zeros of an empty list. */
   readonly digest: Uint8Array;
 }
 
-export const NO_LINES: ListEnd = { count: 0, digest: new Uint8Array(32) };
+export const EMPTY_LIST_HEAD: ListHead = { count: 0, digest: new Uint8Array(32) };
 
-export const withLine = ({ count, digest }: ListEnd, line: Uint8Array): ListEnd => ({
+export const advanceListHead = ({ count, digest }: ListHead, line: Uint8Array): ListHead => ({
   count: count + 1,
   digest: hash(DOMAIN.listLeaf, digest, line),
 });
 
-export const encodeEnd = ({ count, digest }: ListEnd): Uint8Array => encode([count, digest]);
+export const encodeListHead = ({ count, digest }: ListHead): Uint8Array => encode([count, digest]);
 
 /** @throws CryptoError `encoding` */
-export function decodeEnd(bytes: Uint8Array): ListEnd {
+export function decodeListHead(bytes: Uint8Array): ListHead {
   const [count, digest] = expectList(decode(bytes, 64), 2, 2, 'list');
   return {
     count: expectInteger(count, 1, Number.MAX_SAFE_INTEGER, 'count'),
@@ -195,8 +198,8 @@ export function decodeEnd(bytes: Uint8Array): ListEnd {
 }
 
 /** Lines lead from one end of a list to a later one: none left out, added or changed. */
-export function isStretch(from: ListEnd, lines: readonly Uint8Array[], to: ListEnd): boolean {
-  const end = lines.reduce(withLine, from);
-  const isWhole = from.count > 0 || equalBytes(from.digest, NO_LINES.digest);
+export function connectsListHeads(from: ListHead, lines: readonly Uint8Array[], to: ListHead): boolean {
+  const end = lines.reduce(advanceListHead, from);
+  const isWhole = from.count > 0 || equalBytes(from.digest, EMPTY_LIST_HEAD.digest);
   return isWhole && end.count === to.count && equalBytes(end.digest, to.digest);
 }

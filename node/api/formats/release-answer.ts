@@ -55,20 +55,20 @@ export const RELEASE_REQUEST_BYTES_MAX = 8 * 1024;
 const RELEASE_ANSWER_BYTES_MAX = 64 * 1024;
 const PAYLOAD_BYTES_MAX = 16 * 1024;
 
-const itemsValue = (items: readonly ReleaseItem[]): object[] =>
+const itemsToCbor = (items: readonly ReleaseItem[]): object[] =>
   items.map(({ record, slot }) => ({ record, slot }));
 
 export function encodeReleaseRequest({ ground, id, items }: ReleaseRequest): Uint8Array {
-  return encode({ ground, id, items: itemsValue(items) });
+  return encode({ ground, id, items: itemsToCbor(items) });
 }
 
 /** @throws CryptoError `encoding` */
 export function decodeReleaseRequest(bytes: Uint8Array): ReleaseRequest {
   const map = expectMap(decode(bytes, RELEASE_REQUEST_BYTES_MAX), ['ground', 'id', 'items'], 'request');
-  return requestFrom(map.ground, map.id, map.items);
+  return parseReleaseRequest(map.ground, map.id, map.items);
 }
 
-function requestFrom(ground: unknown, id: unknown, items: unknown): ReleaseRequest {
+function parseReleaseRequest(ground: unknown, id: unknown, items: unknown): ReleaseRequest {
   const known = RELEASE_GROUNDS.find((one) => one === ground);
   if (known === undefined) throw new CryptoError('encoding', 'ground');
   const list = expectList(items, 0, ACCESS_ITEMS_MAX, 'items').map((value) => {
@@ -88,7 +88,7 @@ export function encodeReleaseAnswer(
   const payload = encode({
     ground,
     id,
-    items: itemsValue(items),
+    items: itemsToCbor(items),
     node,
     index,
     height,
@@ -125,7 +125,7 @@ export function decodeReleasePayload(payload: unknown, signature: unknown): Unve
   const map = expectMap(decode(payload, PAYLOAD_BYTES_MAX), fields, 'payload');
   const view = expectMap(map.view, ['height', 'hash'], 'view');
   return {
-    ...requestFrom(map.ground, map.id, map.items),
+    ...parseReleaseRequest(map.ground, map.id, map.items),
     node: expectBytes(map.node, 32, 'node'),
     index: expectInteger(map.index, 1, INSTITUTIONS_MAX, 'index'),
     height: expectInteger(map.height, 1, Number.MAX_SAFE_INTEGER, 'height'),

@@ -1,17 +1,17 @@
 import { ClientError } from '../client-error.ts';
 
 /** Fails a proof with what does not hold. */
-export function demand(holds: boolean, what: string): asserts holds {
+export function assertProof(holds: boolean, what: string): asserts holds {
   if (!holds) throw new ClientError('proof-invalid', { what });
 }
 
-export function bytesOf(value: unknown): Uint8Array {
-  demand(value instanceof Uint8Array, 'bytes');
+export function expectProofBytes(value: unknown): Uint8Array {
+  assertProof(value instanceof Uint8Array, 'bytes');
   return value;
 }
 
 /** The smallest number of transactions for which `index` has the same path as for `count`. */
-export function leastCount(index: number, count: number): number {
+export function minimalLeafCount(index: number, count: number): number {
   let base = 0;
   let width = count;
   // Going right fixes the width of what lies left; going left leaves only "more than that" of what lies right.

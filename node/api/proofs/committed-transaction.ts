@@ -1,7 +1,7 @@
 import { expectInteger, expectList, expectMap } from '#crypto';
 import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
 import type { TransactionProof } from '#consensus/ledger';
-import { bytesOf } from './assert-proof.ts';
+import { expectProofBytes } from './assert-proof.ts';
 
 /** A transaction with its place in a certified block: head, certificate and path are all that is kept of the block. */
 export interface CommittedTransaction {
@@ -12,7 +12,12 @@ export interface CommittedTransaction {
 }
 
 /** The fields of one in canonical DAG-CBOR, for who adds more. */
-export function committedFields({ transaction, header, certificate, place }: CommittedTransaction): object {
+export function committedTransactionFields({
+  transaction,
+  header,
+  certificate,
+  place,
+}: CommittedTransaction): object {
   const { index, count, path } = place;
   return { transaction, header, certificate, index, count, path: [...path] };
 }
@@ -20,19 +25,19 @@ export function committedFields({ transaction, header, certificate, place }: Com
 export const COMMITTED_FIELDS = ['transaction', 'header', 'certificate', 'index', 'count', 'path'] as const;
 
 /** Shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
-export function committedFrom(value: unknown): CommittedTransaction {
-  return committedOf(expectMap(value, [...COMMITTED_FIELDS], 'committed'));
+export function parseCommittedTransaction(value: unknown): CommittedTransaction {
+  return committedTransactionFromFields(expectMap(value, [...COMMITTED_FIELDS], 'committed'));
 }
 
-export function committedOf(map: Readonly<Record<string, unknown>>): CommittedTransaction {
+export function committedTransactionFromFields(map: Readonly<Record<string, unknown>>): CommittedTransaction {
   return {
-    transaction: bytesOf(map['transaction']),
-    header: bytesOf(map['header']),
-    certificate: bytesOf(map['certificate']),
+    transaction: expectProofBytes(map['transaction']),
+    header: expectProofBytes(map['header']),
+    certificate: expectProofBytes(map['certificate']),
     place: {
       index: expectInteger(map['index'], 0, BLOCK_TRANSACTIONS_MAX - 1, 'index'),
       count: expectInteger(map['count'], 1, BLOCK_TRANSACTIONS_MAX, 'count'),
-      path: expectList(map['path'], 0, 32, 'path').map(bytesOf),
+      path: expectList(map['path'], 0, 32, 'path').map(expectProofBytes),
     },
   };
 }

@@ -1,8 +1,8 @@
 import { equalBytes, fromBase64Url, toBase64Url, utf8 } from '#crypto';
 import { decodeGenesis } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
-import { demand } from './assert-proof.ts';
-import { ClientError, proofFault } from '../client-error.ts';
+import { assertProof } from './assert-proof.ts';
+import { ClientError, toProofError } from '../client-error.ts';
 
 /** What a file shows to anybody who has the genesis. */
 export const PROOF_FORMATS = [
@@ -24,7 +24,7 @@ export type ProofFacts = Readonly<Record<string, string | number | readonly stri
 export const PROOF_FILE_BYTES_MAX = 8 * 1024 * 1024;
 
 /** The file: one line of JSON, the same bytes for the same facts and proof. `proof` is canonical DAG-CBOR. */
-export function frameProof(format: ProofFormat, facts: ProofFacts, proof: Uint8Array): Uint8Array {
+export function encodeProofEnvelope(format: ProofFormat, facts: ProofFacts, proof: Uint8Array): Uint8Array {
   return utf8(`${JSON.stringify({ format, version: 1, facts, proof: toBase64Url(proof) })}\n`);
 }
 
@@ -48,7 +48,7 @@ export function readProofFile(file: Uint8Array): { format: ProofFormat; proof: U
  * byte for byte, the one that frames exactly that: no byte of it is without a meaning.
  * @throws ClientError `input-invalid` for something else than such a file, `proof-invalid`.
  */
-export function verifyFramed<T>(
+export function verifyProofEnvelope<T>(
   format: ProofFormat,
   init: { genesis: Uint8Array; file: Uint8Array },
   check: (genesis: Genesis, proof: Uint8Array) => { value: T; facts: ProofFacts; proof: Uint8Array },
@@ -60,19 +60,19 @@ export function verifyFramed<T>(
   try {
     checked = check(genesis, read.proof);
   } catch (cause) {
-    throw proofFault(format, cause);
+    throw toProofError(format, cause);
   }
-  if (!equalBytes(frameProof(format, checked.facts, checked.proof), init.file))
+  if (!equalBytes(encodeProofEnvelope(format, checked.facts, checked.proof), init.file))
     throw new ClientError('proof-invalid', { what: 'the file says something else than its proof' });
   return checked.value;
 }
 
 /** Answers of enough institutions, each once: in the order of their share indices, so that a proof has one form. */
-export function demandAnswers(
+export function assertThresholdAnswers(
   answers: readonly { readonly index: number }[],
   { threshold }: { readonly threshold: number },
 ): void {
   const isOrdered = answers.every(({ index }, i) => i === 0 || index > (answers[i - 1]?.index ?? 0));
-  demand(isOrdered, 'order of the answers');
-  demand(answers.length >= threshold, 'fewer institutions than the threshold');
+  assertProof(isOrdered, 'order of the answers');
+  assertProof(answers.length >= threshold, 'fewer institutions than the threshold');
 }

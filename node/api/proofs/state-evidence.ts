@@ -1,24 +1,28 @@
 import { expectMap } from '#crypto';
 import { provenReader, verifyProof } from '#consensus/ledger';
 import type { Get, ValidatorHistory } from '#consensus/ledger';
-import { bytesOf } from './assert-proof.ts';
+import { expectProofBytes } from './assert-proof.ts';
 import type { StateEvidence } from '#client/sdk';
 
 /** For canonical DAG-CBOR. */
-export const evidenceValue = ({ header, certificate, proof }: StateEvidence): object => ({
+export const stateEvidenceToCbor = ({ header, certificate, proof }: StateEvidence): object => ({
   header,
   certificate,
   proof,
 });
 
 /** Shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
-export function evidenceFrom(value: unknown): StateEvidence {
+export function parseStateEvidence(value: unknown): StateEvidence {
   const map = expectMap(value, ['header', 'certificate', 'proof'], 'state');
-  return { header: bytesOf(map.header), certificate: bytesOf(map.certificate), proof: bytesOf(map.proof) };
+  return {
+    header: expectProofBytes(map.header),
+    certificate: expectProofBytes(map.certificate),
+    proof: expectProofBytes(map.proof),
+  };
 }
 
 /** The state under a head that a quorum certified; `entries` throws for a key that the file does not prove. @throws LedgerError */
-export function certifiedState(
+export function verifyStateEvidence(
   history: ValidatorHistory,
   { header, certificate, proof }: StateEvidence,
 ): { readonly height: number; entries(keys: readonly Uint8Array[]): Get } {

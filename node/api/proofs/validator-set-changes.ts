@@ -4,10 +4,10 @@ import type { Backend } from '#crypto';
 import { ValidatorHistory } from '#consensus/ledger';
 import type { Genesis, SetChange } from '#consensus/ledger';
 import { SET_CHANGES_MAX } from '../routes.ts';
-import { bytesOf } from './assert-proof.ts';
+import { expectProofBytes } from './assert-proof.ts';
 
 /** For canonical DAG-CBOR, to be spread into a map: the field is there when there is something in it. */
-export function changesField(changes: readonly SetChange[]): { changes?: object[] } {
+export function setChangesField(changes: readonly SetChange[]): { changes?: object[] } {
   if (changes.length === 0) return {};
   return {
     changes: changes.map(({ header, certificate, validators }) => ({
@@ -19,7 +19,7 @@ export function changesField(changes: readonly SetChange[]): { changes?: object[
 }
 
 /** The validators from the genesis along changes that a file carries. @throws LedgerError `head-invalid` */
-export function historyAlong(
+export function buildValidatorHistory(
   backend: Backend,
   genesis: Genesis,
   changes: readonly SetChange[],
@@ -30,12 +30,12 @@ export function historyAlong(
 }
 
 /** The name of the field, if the map has it. */
-export function changesNames(value: unknown): string[] {
+export function setChangesFieldKeys(value: unknown): string[] {
   return typeof value === 'object' && value !== null && 'changes' in value ? ['changes'] : [];
 }
 
-/** Inverse of `changesField` on the whole map; shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
-export function changesFrom(value: unknown): SetChange[] {
+/** Inverse of `setChangesField` on the whole map; shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
+export function parseSetChanges(value: unknown): SetChange[] {
   if (typeof value !== 'object' || value === null || !('changes' in value)) return [];
   return expectList(value.changes, 1, SET_CHANGES_MAX, 'changes').map((one) => {
     const map = expectMap(one, ['header', 'certificate', 'validators'], 'change');
@@ -43,6 +43,10 @@ export function changesFrom(value: unknown): SetChange[] {
       const [id, publicKey] = expectList(pair, 2, 2, 'validator');
       return { id: expectBytes(id, 32, 'id'), publicKey: expectBytes(publicKey, 32, 'publicKey') };
     });
-    return { header: bytesOf(map.header), certificate: bytesOf(map.certificate), validators };
+    return {
+      header: expectProofBytes(map.header),
+      certificate: expectProofBytes(map.certificate),
+      validators,
+    };
   });
 }

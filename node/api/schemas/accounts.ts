@@ -3,7 +3,7 @@ import { BASE64URL, bool, choice, int, list, nullable, object, optional, text } 
 import type { ShapeOf } from '../wire-shape.ts';
 
 /** Doors of one passphrase: one for each institution but the account's own. */
-const DOORS_MAX = 255;
+const HARDENED_WRAPS_MAX = 255;
 
 /** Of what a person calls a way into her account. */
 export const LABEL_LENGTH_MAX = 80;
@@ -29,7 +29,7 @@ export const wrapRequestSchema = object({
   kind: choice(WRAP_KINDS),
   box: accountBox,
   label: accountBox,
-  doors: optional(list(object({ lookup: hex32, box: accountBox }), { max: DOORS_MAX })),
+  doors: optional(list(object({ lookup: hex32, box: accountBox }), { max: HARDENED_WRAPS_MAX })),
   proof: optional(credentialProof),
 });
 export const wrapRemovalRequestSchema = object({ lookup: hex32, proof: optional(credentialProof) });

@@ -14,7 +14,7 @@ const topics = list(choice(MAIL_TOPICS), { max: MAIL_TOPICS.length });
 
 /** `isOffered`: the institution has a mail server for it. Without an address nothing is mailed. */
 export const mailSchema = object({ isOffered: bool(), address: optional(text()), topics });
-export type MailChoice = { isOffered: boolean; address?: string | undefined; topics: MailTopic[] };
+export type MailPreferences = { isOffered: boolean; address?: string | undefined; topics: MailTopic[] };
 
 /** A new address gets a code first, and no other mail before that was said back. */
 export const mailRequestSchema = object({

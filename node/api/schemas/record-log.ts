@@ -20,7 +20,7 @@ export const logRequestSchema = object({
 });
 
 /** Tags in a question: filled up to one of these, so that how much is looked for shows roughly. */
-export const QUESTION_TAGS = [512, 1024, 2048, 4096] as const;
+export const TAG_QUERY_SIZES = [512, 1024, 2048, 4096] as const;
 const textLengthOf = (tags: number): number => Math.ceil((tags * SEARCH_TAG_BYTES * 4) / 3);
 
 /** `tags`: one behind the other, in their own order. */
@@ -28,8 +28,8 @@ export const tagsRequestSchema = object({
   patient: hex32,
   tags: text({
     pattern: /^[\w-]+$/,
-    max: textLengthOf(QUESTION_TAGS[3]),
-    isGood: ({ length }) => QUESTION_TAGS.some((tags) => length === textLengthOf(tags)),
+    max: textLengthOf(TAG_QUERY_SIZES[3]),
+    isGood: ({ length }) => TAG_QUERY_SIZES.some((tags) => length === textLengthOf(tags)),
   }),
 });
 /** A bit for each tag, the lowest first: whether a record of the patient has it. The node's word, not proven. */

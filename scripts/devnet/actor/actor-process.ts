@@ -5,22 +5,29 @@ import { join } from 'node:path';
 import { tmpdir } from 'node:os';
 import { DevnetError } from '../devnet-error.ts';
 import { ACTOR_ENTRY } from '../entry-points.ts';
-import { codeOf } from './protocol.ts';
-import type { ActorAnswer, ArgsOf, BeginArgs, CommandName, Refusal, ResultOf } from './protocol.ts';
+import { actorFailureCode } from './protocol.ts';
+import type {
+  ActorResponse,
+  ActorArgs,
+  BeginArgs,
+  ActorCommandName,
+  ActorFailure,
+  ActorResult,
+} from './protocol.ts';
 
 export const COMMAND_TIMEOUT_MS = 60_000;
 const END_TIMEOUT_MS = 15_000;
 
 /** A command that the person's process, her node or the network refused. */
-export class ActorRefused extends Error {
+export class ActorCommandError extends Error {
   override readonly name = 'ActorRefused';
-  readonly refusal: Refusal;
+  readonly refusal: ActorFailure;
   /** The most telling code. */
   readonly code: string;
-  constructor(actor: string, command: string, refusal: Refusal) {
-    super(`${actor}: ${command} was refused: ${codeOf(refusal)} (${refusal.message})`);
+  constructor(actor: string, command: string, refusal: ActorFailure) {
+    super(`${actor}: ${command} was refused: ${actorFailureCode(refusal)} (${refusal.message})`);
     this.refusal = refusal;
-    this.code = codeOf(refusal);
+    this.code = actorFailureCode(refusal);
   }
 }
 
@@ -44,7 +51,7 @@ export class ActorProcess {
   private constructor(name: string, child: ChildProcess) {
     this.name = name;
     this.#child = child;
-    child.on('message', (answer: ActorAnswer) => this.#settle(answer));
+    child.on('message', (answer: ActorResponse) => this.#settle(answer));
     this.#exited = new Promise((done) => {
       child.once('exit', (code, signal) => {
         const error = new DevnetError('actor-failed', [`the process of ${name} ended (${signal ?? code})`]);
@@ -83,12 +90,12 @@ export class ActorProcess {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** @throws ActorRefused when it was refused, DevnetError `actor-failed` when the process ended or did not answer */
-  async call<K extends CommandName>(
+  /** @throws ActorCommandError when it was refused, DevnetError `actor-failed` when the process ended or did not answer */
+  async call<K extends ActorCommandName>(
     command: K,
-    args: ArgsOf<K>,
+    args: ActorArgs<K>,
     options: { timeoutMs?: number; onProgress?: (what: string, done: number, total: number) => void } = {},
-  ): Promise<ResultOf<K>> {
+  ): Promise<ActorResult<K>> {
     if (!this.running) throw new DevnetError('actor-failed', [`the process of ${this.name} is not running`]);
     const id = this.#next;
     this.#next += 1;
@@ -104,7 +111,7 @@ export class ActorProcess {
     }, timeoutMs);
     this.#child.send({ id, command, args });
     try {
-      return (await promise) as ResultOf<K>;
+      return (await promise) as ActorResult<K>;
     } finally {
       clearTimeout(timer);
       this.#waiting.delete(id);
@@ -112,12 +119,15 @@ export class ActorProcess {
   }
 
   /** Calls what must be refused. @returns the refusal, or undefined when it was not refused */
-  async tryCall<K extends CommandName>(command: K, args: ArgsOf<K>): Promise<ActorRefused | undefined> {
+  async tryCall<K extends ActorCommandName>(
+    command: K,
+    args: ActorArgs<K>,
+  ): Promise<ActorCommandError | undefined> {
     try {
       await this.call(command, args);
       return undefined;
     } catch (error) {
-      if (error instanceof ActorRefused) return error;
+      if (error instanceof ActorCommandError) return error;
       throw error;
     }
   }
@@ -135,7 +145,7 @@ export class ActorProcess {
     await this.#exited;
   }
 
-  #settle(answer: ActorAnswer): void {
+  #settle(answer: ActorResponse): void {
     const waiting = this.#waiting.get(answer.id);
     if (waiting === undefined) return;
     switch (answer.kind) {
@@ -146,7 +156,7 @@ export class ActorProcess {
         waiting.resolve(answer.result);
         return;
       case 'refused':
-        waiting.reject(new ActorRefused(this.name, waiting.command, answer.refusal));
+        waiting.reject(new ActorCommandError(this.name, waiting.command, answer.refusal));
     }
   }
 }

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { fromHex, toHex } from '#crypto';
-import type { Handlers } from './handlers.ts';
+import type { ActorHandlers } from './handlers.ts';
 
 /** Who saw what. */
-export const auditHandlers: Pick<Handlers, 'whoHasSeen' | 'exportAudit'> = {
+export const auditHandlers: Pick<ActorHandlers, 'whoHasSeen' | 'exportAudit'> = {
   async whoHasSeen(session, { patient }) {
     const list = await session.client().audit.whoHasSeen(fromHex(patient));
     return {

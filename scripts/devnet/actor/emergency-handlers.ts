@@ -1,12 +1,12 @@
 import { fromHex, toBase64Url, toHex } from '#crypto';
-import type { Handlers } from './handlers.ts';
+import type { ActorHandlers } from './handlers.ts';
 import { openedJson } from './record-handlers.ts';
 
 const LIFETIME_MS = 3_600_000;
 
 /** Break the glass: opting in, asking, vouching, opening, being told. */
 export const emergencyHandlers: Pick<
-  Handlers,
+  ActorHandlers,
   | 'shareForEmergency'
   | 'requestEmergency'
   | 'countersignEmergency'

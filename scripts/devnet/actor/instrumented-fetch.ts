@@ -3,7 +3,7 @@ export function recordingFetch(onToken: (token: string) => void): typeof fetch {
   return (input, init) => {
     const authorization = new Headers(init?.headers).get('authorization');
     if (authorization?.startsWith('Bearer ') === true) onToken(authorization.slice('Bearer '.length));
-    return steadyFetch(input, init);
+    return retryingFetch(input, init);
   };
 }
 
@@ -12,7 +12,7 @@ const CLOSED = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 const RETRIES_MAX = 3;
 
 /** `fetch` that takes a new connection when a kept one turned out to be closed. */
-async function steadyFetch(...args: Parameters<typeof fetch>): Promise<Response> {
+async function retryingFetch(...args: Parameters<typeof fetch>): Promise<Response> {
   for (let retry = 0; ; retry += 1) {
     try {
       return await fetch(...args);

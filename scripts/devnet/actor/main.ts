@@ -1,9 +1,16 @@
 import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { auditHandlers } from './audit-handlers.ts';
-import type { ActorAnswer, ActorRequest, ArgsOf, BeginArgs, CommandName, Refusal } from './protocol.ts';
+import type {
+  ActorResponse,
+  ActorRequest,
+  ActorArgs,
+  BeginArgs,
+  ActorCommandName,
+  ActorFailure,
+} from './protocol.ts';
 import { emergencyHandlers } from './emergency-handlers.ts';
-import type { Handlers, OnProgress } from './handlers.ts';
+import type { ActorHandlers, OnProgress } from './handlers.ts';
 import { peopleHandlers } from './people-handlers.ts';
 import { recordHandlers } from './record-handlers.ts';
 import { PersonSession, publicKeysJson } from './session.ts';
@@ -13,7 +20,7 @@ import { sharingHandlers } from './sharing-handlers.ts';
  * The process of one person (or device). It alone holds her keys. It takes commands from the process that started it
  * and speaks HTTP to nodes; nothing listens here.
  */
-const HANDLERS: Handlers = {
+const HANDLERS: ActorHandlers = {
   ...peopleHandlers,
   ...recordHandlers,
   ...sharingHandlers,
@@ -22,7 +29,7 @@ const HANDLERS: Handlers = {
 };
 let session: PersonSession | undefined;
 
-function send(answer: ActorAnswer, then: () => void = () => undefined): void {
+function send(answer: ActorResponse, then: () => void = () => undefined): void {
   process.send?.(answer, undefined, undefined, then);
 }
 
@@ -44,16 +51,16 @@ async function answer(request: ActorRequest): Promise<unknown> {
   return await handle(session, request.command, request.args, onProgress);
 }
 
-function handle<K extends Exclude<CommandName, 'begin' | 'end'>>(
+function handle<K extends Exclude<ActorCommandName, 'begin' | 'end'>>(
   person: PersonSession,
   command: K,
   args: unknown,
   onProgress: OnProgress,
 ): Promise<unknown> {
-  return HANDLERS[command](person, args as ArgsOf<K>, onProgress);
+  return HANDLERS[command](person, args as ActorArgs<K>, onProgress);
 }
 
-function refusalOf(error: unknown): Refusal {
+function refusalOf(error: unknown): ActorFailure {
   if (!(error instanceof Error)) return { code: 'unknown', api: null, reason: null, message: 'unknown' };
   const code = 'code' in error && typeof error.code === 'string' ? error.code : error.name;
   const api = error instanceof ClientError ? error.api : undefined;

@@ -1,13 +1,13 @@
 import { fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
-import type { Handlers } from './handlers.ts';
+import type { ActorHandlers } from './handlers.ts';
 import type { PublicKeysJson } from './protocol.ts';
 import { publicKeysJson } from './session.ts';
 
 /** Registration, decisions, assignment, devices. */
 export const peopleHandlers: Pick<
-  Handlers,
+  ActorHandlers,
   | 'register'
   | 'answerPatient'
   | 'myself'
@@ -61,7 +61,7 @@ export const peopleHandlers: Pick<
   },
   async enrolDevice(session, { keys, signature, categories, months }) {
     const { device, height } = await session.client().care.enrolDevice({
-      keys: publicKeysOf(keys),
+      keys: publicKeysFromJson(keys),
       signature: fromBase64Url(signature),
       categories,
       months,
@@ -70,7 +70,7 @@ export const peopleHandlers: Pick<
   },
 };
 
-export function publicKeysOf(json: PublicKeysJson): PublicKeys {
+export function publicKeysFromJson(json: PublicKeysJson): PublicKeys {
   return {
     sign: fromBase64Url(json.sign),
     seal: fromBase64Url(json.seal),

@@ -10,43 +10,43 @@ export interface ActorCommands {
   };
   register: {
     args: { role: 'patient' | 'doctor' | 'administrator'; home: string };
-    result: Committed & { status: string };
+    result: CommittedJson & { status: string };
   };
   /** As a device: its keys, and its consent to be this patient's. */
   answerPatient: { args: { patient: string }; result: DeviceAnswerJson };
   myself: { args: Record<never, never>; result: { status: string } };
   statusOf: { args: { person: string }; result: { status: string } };
   waiting: { args: { home: string }; result: { people: string[] } };
-  approve: { args: { person: string }; result: Committed & { remaining: number } };
-  refuse: { args: { person: string; reason: string }; result: Committed };
-  assign: { args: { patient: string; doctor: string }; result: Committed };
-  acceptAssignment: { args: { doctor: string }; result: Committed };
+  approve: { args: { person: string }; result: CommittedJson & { remaining: number } };
+  refuse: { args: { person: string; reason: string }; result: CommittedJson };
+  assign: { args: { patient: string; doctor: string }; result: CommittedJson };
+  acceptAssignment: { args: { doctor: string }; result: CommittedJson };
   fetchKeys: { args: { patient: string }; result: { categories: number; kits: number } };
   enrolDevice: {
     args: DeviceAnswerJson & { categories: string[]; months: string[] };
     result: { device: string; height: number };
   };
-  uploadBundle: { args: Via & { patient: string; file: string }; result: Uploaded };
-  uploadWearable: { args: Via & WearableArgs; result: Uploaded };
-  uploadNote: { args: Via & NoteArgs; result: Uploaded };
-  search: { args: Via & SelectArgs; result: Found };
+  uploadBundle: { args: ViaNode & { patient: string; file: string }; result: UploadResultJson };
+  uploadWearable: { args: ViaNode & WearableArgs; result: UploadResultJson };
+  uploadNote: { args: ViaNode & NoteArgs; result: UploadResultJson };
+  search: { args: ViaNode & SelectArgs; result: SearchResultJson };
   /** Opens hits of this process's last searches. */
-  open: { args: Via & { records: string[] }; result: { opened: OpenedJson[] } };
+  open: { args: ViaNode & { records: string[] }; result: { opened: OpenedJson[] } };
   /** Searches while one bit of every proven answer is flipped on its way: must be refused. */
-  searchTampered: { args: Via & SelectArgs; result: Found };
+  searchTampered: { args: ViaNode & SelectArgs; result: SearchResultJson };
   requestAccess: {
     args: { patient: string; to: string; message: string };
     result: { request: string; height: number };
   };
   grant: { args: GrantArgs; result: { grant: string; height: number; threshold: number } };
-  revoke: { args: { grant: string }; result: Committed };
+  revoke: { args: { grant: string }; result: CommittedJson };
   readGrant: {
     args: { grant: string };
     result: { categories: string[]; months: string[]; purpose: string; expiresAtMs: number };
   };
-  searchShared: { args: Via & { grant: string; keywords: string }; result: Found };
+  searchShared: { args: ViaNode & { grant: string; keywords: string }; result: SearchResultJson };
   openShared: {
-    args: Via & { grant: string; records: string[] };
+    args: ViaNode & { grant: string; records: string[] };
     result: {
       opened: OpenedJson[];
       accesses: string[];
@@ -58,21 +58,21 @@ export interface ActorCommands {
   bankAccess: { args: { grant: string; records: string[] }; result: { access: string; height: number } };
   /** Asks the proxies to convert a committed access request; counts what they give and names who refuses and why. */
   convert: {
-    args: Via & { access: string };
+    args: ViaNode & { access: string };
     result: { answers: string[]; refusals: { node: string; code: string }[] };
   };
   /** Converts a record that the grant is not for and tries to open it with every key that the grant gave. */
   forceOpen: {
-    args: Via & { grant: string; record: string };
+    args: ViaNode & { grant: string; record: string };
     result: { access: string; conversions: number; opened: boolean; tried: number };
   };
   /** Opts in to emergency access: deals the parts to the institutions. */
-  shareForEmergency: { args: { patient: string }; result: Committed };
+  shareForEmergency: { args: { patient: string }; result: CommittedJson };
   requestEmergency: {
     args: { patient: string; text: string };
     result: { emergency: string; height: number };
   };
-  countersignEmergency: { args: { emergency: string }; result: Committed };
+  countersignEmergency: { args: { emergency: string }; result: CommittedJson };
   openEmergency: {
     args: { emergency: string };
     result: {
@@ -81,22 +81,22 @@ export interface ActorCommands {
       ms: number;
     };
   };
-  endEmergency: { args: { emergency: string }; result: Committed };
+  endEmergency: { args: { emergency: string }; result: CommittedJson };
   emergencyNotices: {
     args: Record<never, never>;
     result: { notices: { emergency: string; phase: string; duty: string; doctor: string }[] };
   };
   /** A new generation of the emergency records, and a new deposit. */
   renewEmergency: { args: { patient: string }; result: { moved: number } };
-  whoHasSeen: { args: { patient: string }; result: Seen };
+  whoHasSeen: { args: { patient: string }; result: AuditLogJson };
   exportAudit: { args: { patient: string; file: string }; result: { bytes: number } };
   /** Saves the vault under the passphrase and ends the process. */
   end: { args: Record<never, never>; result: { vaultBytes: number } };
 }
 
-export type CommandName = keyof ActorCommands;
-export type ArgsOf<K extends CommandName> = ActorCommands[K]['args'];
-export type ResultOf<K extends CommandName> = ActorCommands[K]['result'];
+export type ActorCommandName = keyof ActorCommands;
+export type ActorArgs<K extends ActorCommandName> = ActorCommands[K]['args'];
+export type ActorResult<K extends ActorCommandName> = ActorCommands[K]['result'];
 
 export interface BeginArgs {
   name: string;
@@ -123,11 +123,11 @@ export interface PublicKeysJson {
 }
 
 /** Name of the node to go through; the person's own when absent. */
-export interface Via {
+export interface ViaNode {
   via?: string;
 }
 
-export interface Committed {
+export interface CommittedJson {
   height: number;
 }
 
@@ -175,7 +175,7 @@ export interface UploadedJson {
   month: string;
 }
 
-export interface Uploaded {
+export interface UploadResultJson {
   records: UploadedJson[];
   heights: number[];
   /** Fewest institutions that signed for a record of this upload. */
@@ -183,7 +183,7 @@ export interface Uploaded {
   ms: number;
 }
 
-export interface FoundHit {
+export interface SearchHitJson {
   record: string;
   category: string;
   month: string;
@@ -192,8 +192,8 @@ export interface FoundHit {
   height: number;
 }
 
-export interface Found {
-  hits: FoundHit[];
+export interface SearchResultJson {
+  hits: SearchHitJson[];
   height: number;
   complete: boolean;
   lanes: number;
@@ -207,7 +207,7 @@ export interface OpenedJson {
   bytes: number;
 }
 
-export interface SeenLine {
+export interface AuditEntryJson {
   kind: string;
   transaction: string;
   height: number;
@@ -217,25 +217,25 @@ export interface SeenLine {
   records: string[];
 }
 
-export interface Seen {
-  lines: SeenLine[];
+export interface AuditLogJson {
+  lines: AuditEntryJson[];
   /** The list is complete up to this block: its length is proven. */
   height: number;
 }
 
 export interface ActorRequest {
   id: number;
-  command: CommandName;
+  command: ActorCommandName;
   args: unknown;
 }
 
-export type ActorAnswer =
+export type ActorResponse =
   | { kind: 'result'; id: number; result: unknown }
-  | { kind: 'refused'; id: number; refusal: Refusal }
+  | { kind: 'refused'; id: number; refusal: ActorFailure }
   | { kind: 'progress'; id: number; what: string; done: number; total: number };
 
 /** Why a command was refused or failed. */
-export interface Refusal {
+export interface ActorFailure {
   /** Code of the client: `refused`, `proof-invalid`, `no-access`, ... */
   code: string;
   /** Code of the node's API when the node refused. */
@@ -246,6 +246,6 @@ export interface Refusal {
 }
 
 /** The most telling code of a refusal: the ledger's, else the node's, else the client's. */
-export function codeOf(refusal: Refusal): string {
+export function actorFailureCode(refusal: ActorFailure): string {
   return refusal.reason ?? refusal.api ?? refusal.code;
 }

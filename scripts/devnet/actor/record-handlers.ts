@@ -9,13 +9,13 @@ import {
   parseBundle,
   simulateWearable,
 } from '#client/clinical';
-import type { Found, OpenedJson, SelectArgs, Uploaded } from './protocol.ts';
-import type { Handlers, OnProgress } from './handlers.ts';
+import type { SearchResultJson, OpenedJson, SelectArgs, UploadResultJson } from './protocol.ts';
+import type { ActorHandlers, OnProgress } from './handlers.ts';
 import type { PersonSession } from './session.ts';
 
 /** Uploading, searching and opening of the records whose keys the person has. */
 export const recordHandlers: Pick<
-  Handlers,
+  ActorHandlers,
   'uploadBundle' | 'uploadWearable' | 'uploadNote' | 'search' | 'searchTampered' | 'open'
 > = {
   async uploadBundle(session, { patient, file, ...via }, onProgress) {
@@ -45,13 +45,15 @@ export const recordHandlers: Pick<
     return await timedSearch(session, args, session.tamperedClient(via === undefined ? {} : { via }));
   },
   async open(session, { records, ...via }, onProgress) {
-    const opened = await session.client(via).records.openAll(hitsOf(session, records), { onProgress });
+    const opened = await session
+      .client(via)
+      .records.openAll(rememberedHits(session, records), { onProgress });
     return { opened: opened.map(openedJson) };
   },
 };
 
 /** The hits of earlier searches with these record ids. */
-export function hitsOf(session: PersonSession, records: readonly string[]) {
+export function rememberedHits(session: PersonSession, records: readonly string[]) {
   return records.map((record) => {
     const hit = session.hits.get(record);
     if (hit === undefined) throw new Error(`record ${record.slice(0, 8)} was not found in a search before`);
@@ -64,7 +66,11 @@ export function openedJson({ hit, resource }: OpenedRecord): OpenedJson {
 }
 
 /** A search result as JSON; its hits stay in the session. */
-export function foundJson(session: PersonSession, result: SearchResult, begun: number): Found {
+export function searchResultJson(
+  session: PersonSession,
+  result: SearchResult,
+  begun: number,
+): SearchResultJson {
   for (const hit of result.hits) session.hits.set(toHex(hit.recordId), hit);
   return {
     hits: result.hits.map(({ recordId, compartment, writer, height }) => ({
@@ -94,7 +100,7 @@ async function upload(
   patient: string,
   records: readonly UploadRecord[],
   onProgress: OnProgress,
-): Promise<Uploaded> {
+): Promise<UploadResultJson> {
   const begun = performance.now();
   const uploaded = await client.records.upload({ patient: fromHex(patient), records }, { onProgress });
   return {
@@ -112,10 +118,14 @@ async function upload(
   };
 }
 
-async function timedSearch(session: PersonSession, args: SelectArgs, client: PhrClient): Promise<Found> {
+async function timedSearch(
+  session: PersonSession,
+  args: SelectArgs,
+  client: PhrClient,
+): Promise<SearchResultJson> {
   const begun = performance.now();
   const { patient, categories, months, keywords } = args;
-  return foundJson(
+  return searchResultJson(
     session,
     await client.records.search({ patient: fromHex(patient), categories, months, keywords }),
     begun,

@@ -6,7 +6,7 @@ import type { Backend, PersonKeys } from '#crypto';
 import { createClient, emptyVault, openVault, sealVault, TRUST_NODE } from '#client/sdk';
 import type { Hit, PhrClient, Vault } from '#client/sdk';
 import { createNativeBackend } from '#crypto/native';
-import type { BeginArgs, PublicKeysJson, Via } from './protocol.ts';
+import type { BeginArgs, PublicKeysJson, ViaNode } from './protocol.ts';
 import { recordingFetch, tamperingFetch } from './instrumented-fetch.ts';
 
 const ROOT_BYTES = 32;
@@ -61,7 +61,7 @@ export class PersonSession {
   }
 
   /** The client that speaks to one node; the person's own by default. */
-  client({ via }: Via = {}): PhrClient {
+  client({ via }: ViaNode = {}): PhrClient {
     const name = via ?? this.#args.home;
     const known = this.#clients.get(name);
     if (known !== undefined) return known;
@@ -74,7 +74,7 @@ export class PersonSession {
   }
 
   /** A client whose node's proven answers are changed by one bit on their way. */
-  tamperedClient({ via }: Via): PhrClient {
+  tamperedClient({ via }: ViaNode): PhrClient {
     return this.#connect(via ?? this.#args.home, tamperingFetch());
   }
 
@@ -88,7 +88,7 @@ export class PersonSession {
   }
 
   /** URL and session token for a request that the client has no verb for. */
-  async raw(via: Via): Promise<{ url: string; token: string }> {
+  async raw(via: ViaNode): Promise<{ url: string; token: string }> {
     const name = via.via ?? this.#args.home;
     await this.client(via).signIn();
     const token = this.#tokens.get(name);

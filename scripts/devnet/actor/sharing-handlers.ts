@@ -20,13 +20,13 @@ import {
   purposeCommitment,
 } from '#client/sdk';
 import type { GrantPart } from '#client/sdk';
-import type { Handlers } from './handlers.ts';
-import { foundJson, hitsOf, openedJson } from './record-handlers.ts';
+import type { ActorHandlers } from './handlers.ts';
+import { searchResultJson, rememberedHits, openedJson } from './record-handlers.ts';
 import type { PersonSession } from './session.ts';
 
 /** Requests, grants, revocations, and reading what was shared; honestly, and as somebody who tries for more. */
 export const sharingHandlers: Pick<
-  Handlers,
+  ActorHandlers,
   | 'requestAccess'
   | 'grant'
   | 'revoke'
@@ -64,7 +64,7 @@ export const sharingHandlers: Pick<
   },
   async searchShared(session, { grant, keywords, ...via }) {
     const begun = performance.now();
-    return foundJson(
+    return searchResultJson(
       session,
       await session.client(via).sharing.search({ grant: fromHex(grant), keywords }),
       begun,
@@ -72,7 +72,7 @@ export const sharingHandlers: Pick<
   },
   async openShared(session, { grant, records, ...via }, onProgress) {
     const begun = performance.now();
-    const init = { grant: fromHex(grant), hits: hitsOf(session, records) };
+    const init = { grant: fromHex(grant), hits: rememberedHits(session, records) };
     const {
       records: opened,
       accesses,
@@ -88,7 +88,7 @@ export const sharingHandlers: Pick<
   async bankAccess(session, { grant: grantText, records }) {
     const client = session.client();
     const { parts } = await client.sharing.open(fromHex(grantText));
-    const hits = hitsOf(session, records);
+    const hits = rememberedHits(session, records);
     const itemsIn = ({ terms }: GrantPart) =>
       hits.flatMap(({ recordId, compartment: { category, generation, period } }) => {
         const granted = terms.compartments.find(

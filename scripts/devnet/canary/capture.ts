@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { poll } from '../poll.ts';
 import { scanFile, scanRange } from './scan-files.ts';
 import type { ScanResult } from './scan-files.ts';
-import { needlesOf, overlapOf } from './needles.ts';
+import { encodedNeedles, windowOverlap } from './needles.ts';
 import type { Needle } from './needles.ts';
 
 /** Writes every frame of the loopback interface to a file, from an AF_PACKET socket (packet(7)); for machines without tcpdump. */
@@ -45,7 +45,7 @@ const WORDS_MAX = 4096;
 const START_TIMEOUT_MS = 60_000;
 
 /** A running capture of the loopback interface. */
-export interface Capture {
+export interface PacketCapture {
   file: string;
   /** The program that captures. */
   by: string;
@@ -61,7 +61,10 @@ export interface Capture {
  * @param control stem of the word that proves the capture works
  * @returns the capture, or why there is none
  */
-export async function startCapture(file: string, control: string): Promise<Capture | { skipped: string }> {
+export async function startCapture(
+  file: string,
+  control: string,
+): Promise<PacketCapture | { skipped: string }> {
   const reasons: string[] = [];
   for (const candidate of candidates(file)) {
     if (spawnSync(candidate.command, ['--version'], { stdio: 'ignore' }).error !== undefined) {
@@ -69,7 +72,7 @@ export async function startCapture(file: string, control: string): Promise<Captu
       continue;
     }
     const child = spawn(candidate.command, candidate.args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    const needles = needlesOf(control);
+    const needles = encodedNeedles(control);
     let searched = 0;
     const working = await poll(
       async () => {
@@ -78,7 +81,7 @@ export async function startCapture(file: string, control: string): Promise<Captu
         if (!existsSync(file)) return undefined;
         // Only what is new: others may send much over loopback meanwhile.
         const { hits, bytes } = scanTail(file, searched, needles);
-        searched += Math.max(0, bytes - overlapOf(needles));
+        searched += Math.max(0, bytes - windowOverlap(needles));
         return hits.length > 0 ? true : undefined;
       },
       { timeoutMs: START_TIMEOUT_MS },
@@ -97,7 +100,7 @@ function candidates(file: string): { command: string; args: string[] }[] {
   ];
 }
 
-function captureOf(child: ChildProcess, file: string, by: string, control: string): Capture {
+function captureOf(child: ChildProcess, file: string, by: string, control: string): PacketCapture {
   let words = '';
   for (const stream of [child.stdout, child.stderr]) {
     stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -112,7 +115,7 @@ function captureOf(child: ChildProcess, file: string, by: string, control: strin
     async finish(needles) {
       // A last word is sent: when it has arrived in the file, so has everything before it.
       const from = statSync(file).size;
-      const last = needlesOf(`${control}last`);
+      const last = encodedNeedles(`${control}last`);
       await sendOverLoopback(`${control}last`);
       await poll(() => (scanTail(file, from, last).hits.length > 0 ? true : undefined), {
         timeoutMs: END_TIMEOUT_MS,

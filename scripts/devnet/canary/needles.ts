@@ -14,7 +14,7 @@ export interface Canaries {
 /** Long, because a search skips ahead by the length of what it looks for. */
 const STEM_BYTES = 16;
 
-export function drawCanaries(label: string): Canaries {
+export function generateCanaries(label: string): Canaries {
   const stem = `${label}${randomBytes(STEM_BYTES).toString('hex')}`;
   return { stem, word: (place) => `${stem}${place}` };
 }
@@ -30,7 +30,7 @@ export interface Needle {
  * in memory, big-endian), hex of both cases, base64 and base64url at the three alignments that a word can have in
  * a longer text.
  */
-export function needlesOf(stem: string): Needle[] {
+export function encodedNeedles(stem: string): Needle[] {
   const utf8 = Buffer.from(stem, 'utf8');
   const little = Buffer.from(stem, 'utf16le');
   const hex = utf8.toString('hex');
@@ -54,7 +54,7 @@ export function needlesOf(stem: string): Needle[] {
 }
 
 /** A word as it stands in text and in the strings of a running program, without the encodings of a transport. */
-export function plainNeedlesOf(word: string): Needle[] {
+export function plainNeedles(word: string): Needle[] {
   return [
     { encoding: 'utf-8', bytes: Buffer.from(word, 'utf8') },
     { encoding: 'utf-16le', bytes: Buffer.from(word, 'utf16le') },
@@ -71,7 +71,7 @@ function alignedBase64(word: Buffer, alignment: number, alphabet: 'base64' | 'ba
   return text.slice(first, last);
 }
 
-export interface Hit {
+export interface NeedleMatch {
   /** Where: a file, or a process and address. */
   place: string;
   encoding: string;
@@ -84,8 +84,13 @@ export const HITS_PER_PLACE_MAX = 16;
 const EXCERPT_BYTES = 48;
 
 /** Every needle in one stretch of bytes. */
-export function findNeedles(bytes: Buffer, needles: readonly Needle[], place: string, base: number): Hit[] {
-  const hits: Hit[] = [];
+export function findNeedles(
+  bytes: Buffer,
+  needles: readonly Needle[],
+  place: string,
+  base: number,
+): NeedleMatch[] {
+  const hits: NeedleMatch[] = [];
   for (const needle of needles) {
     let at = bytes.indexOf(needle.bytes);
     while (at !== -1 && hits.length < HITS_PER_PLACE_MAX) {
@@ -101,6 +106,6 @@ export function findNeedles(bytes: Buffer, needles: readonly Needle[], place: st
 }
 
 /** How many bytes two neighbouring windows must share, so that no needle is lost between them. */
-export function overlapOf(needles: readonly Needle[]): number {
+export function windowOverlap(needles: readonly Needle[]): number {
   return Math.max(...needles.map((needle) => needle.bytes.length)) - 1;
 }

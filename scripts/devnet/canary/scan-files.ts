@@ -1,15 +1,15 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { HITS_PER_PLACE_MAX, findNeedles, overlapOf } from './needles.ts';
-import type { Hit, Needle } from './needles.ts';
+import { HITS_PER_PLACE_MAX, findNeedles, windowOverlap } from './needles.ts';
+import type { NeedleMatch, Needle } from './needles.ts';
 
 /** Small enough that one window stays in the processor's cache while every needle is looked for in it. */
 const WINDOW_BYTES = 512 * 1024;
 const ZEROS = Buffer.alloc(WINDOW_BYTES);
 
 export interface ScanResult {
-  hits: Hit[];
+  hits: NeedleMatch[];
   bytes: number;
   /** Files, or regions of memory. */
   parts: number;
@@ -66,7 +66,7 @@ export function scanRange(
   needles: readonly Needle[],
   place: string,
 ): ScanResult {
-  const overlap = overlapOf(needles);
+  const overlap = windowOverlap(needles);
   const window = Buffer.allocUnsafe(
     Math.min(WINDOW_BYTES, Math.max(range.to - range.from, overlap + 1)) + overlap,
   );

@@ -12,18 +12,18 @@ import { DevnetError } from '../devnet-error.ts';
 import { EXIT, numberOption } from '../node-cli.ts';
 import type { CliIo, Command } from '../node-cli.ts';
 import { nodeFiles } from '../processes/spawn.ts';
-import { startNode } from '../processes/lifecycle.ts';
+import { startDevnetNode } from '../processes/lifecycle.ts';
 import { planDevnet } from '../plan.ts';
 import type { DevnetPlan, NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';
 import { genesisFile } from '../prepare.ts';
-import { requireAlive, viewNodes } from '../processes/readiness.ts';
-import { nodeRootOf, personRootOf } from '../seeded-keys.ts';
-import { requireState, writeState } from '../state-file.ts';
-import { dataDirOf } from './up.ts';
+import { requireAlive, inspectNodes } from '../processes/readiness.ts';
+import { seededNodeRoot, seededPersonRoot } from '../seeded-keys.ts';
+import { requireDevnetState, writeDevnetState } from '../state-file.ts';
+import { dataDirOption } from './up.ts';
 
 /** Votes take a block each; the change is stated for a height after them. */
-const AHEAD_HEIGHTS = 10;
+const ACTIVATION_DELAY_BLOCKS = 10;
 const JOIN_TIMEOUT_MS = 180_000;
 
 export const addNodeCommand: Command = {
@@ -34,12 +34,12 @@ export const addNodeCommand: Command = {
 Makes the keys and configuration of the next node (n5, n6, ...), applies, has two administrators each of more than two
 thirds of the institutions agree, starts it, and waits until it decides with the others.
 
-  --from-height <n>   first height that it decides (default ${AHEAD_HEIGHTS} ahead)`,
+  --from-height <n>   first height that it decides (default ${ACTIVATION_DELAY_BLOCKS} ahead)`,
   options: { data: { type: 'string' }, 'from-height': { type: 'string' } },
   positionals: { min: 0, max: 0 },
   async run({ values, io }) {
     const fromHeight = numberOption(values, 'from-height', { min: 1, max: 999_999_999 });
-    const dataDir = dataDirOf(values, io);
+    const dataDir = dataDirOption(values, io);
     const added = await addNode(dataDir, { io, ...(fromHeight === undefined ? {} : { fromHeight }) });
     io.out(`${added.node.name} decides from height ${added.fromHeight} on: ${added.node.dashboardUrl}\n`);
     return EXIT.ok;
@@ -57,7 +57,7 @@ export async function addNode(
   init: { io: Pick<CliIo, 'out' | 'signal'>; fromHeight?: number },
 ): Promise<AddedNode> {
   const { io } = init;
-  const { plan, processes } = requireState(dataDir);
+  const { plan, processes } = requireDevnetState(dataDir);
   const { seed, basePort, founders } = plan;
   const grown = planDevnet({ seed, basePort, founders, nodes: plan.nodes.length + 1 });
   const node = grown.nodes.at(-1);
@@ -66,10 +66,11 @@ export async function addNode(
   const voices = await administratorsOf(dataDir, plan, genesis);
   const [first] = voices;
   if (first === undefined) throw new DevnetError('not-running', ['no node answers']);
-  const fromHeight = init.fromHeight ?? (await first.head({ signal: io.signal })).height + AHEAD_HEIGHTS;
+  const fromHeight =
+    init.fromHeight ?? (await first.head({ signal: io.signal })).height + ACTIVATION_DELAY_BLOCKS;
   const expiresAtMs = (await first.head({ signal: io.signal })).time + 24 * 3_600_000;
   const applicant = await applicantOf(grown.seed, node, expiresAtMs);
-  const keys = deriveNodeKeys(nobleBackend, nodeRootOf(grown.seed, node.name));
+  const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(grown.seed, node.name));
   const signature = signAdmission(nobleBackend, first.chainId, applicant, keys.validator.secretKey);
   const { members } = await first.consortium.view({ signal: io.signal });
   const { hash } = await first.consortium.admit(
@@ -77,10 +78,10 @@ export async function addNode(
     { signal: io.signal },
   );
   io.out(`${node.name} applies; administrators vote\n`);
-  const effective = await decide(voices, hash, io.signal);
+  const effective = await voteUntilDecided(voices, hash, io.signal);
   writeNode(dataDir, grown.seed, node, members);
-  writeState(dataDir, { plan: grown, processes });
-  startNode(dataDir, node.name);
+  writeDevnetState(dataDir, { plan: grown, processes });
+  startDevnetNode(dataDir, node.name);
   await waitMember(dataDir, node.name, effective, io.signal);
   return { node, fromHeight: effective };
 }
@@ -93,7 +94,7 @@ async function administratorsOf(
 ): Promise<PhrClient[]> {
   const { createNativeBackend } = await import('#crypto/native');
   const backend = await createNativeBackend();
-  const views = (await viewNodes(dataDir)).flatMap((view) => (view.answers ? [view] : []));
+  const views = (await inspectNodes(dataDir)).flatMap((view) => (view.answers ? [view] : []));
   return views.flatMap(({ node, status }) =>
     node.administrators.map((name) =>
       createClient({
@@ -101,7 +102,7 @@ async function administratorsOf(
         genesis,
         nodeId: status.node,
         backend,
-        keys: derivePersonKeys(backend, personRootOf(plan.seed, name)),
+        keys: derivePersonKeys(backend, seededPersonRoot(plan.seed, name)),
         members: TRUST_NODE,
       }),
     ),
@@ -109,23 +110,23 @@ async function administratorsOf(
 }
 
 async function applicantOf(seed: string, node: NodePlan, expiresAtMs: number): Promise<Applicant> {
-  const { peerIdOf } = await import('#node/network');
-  const keys = deriveNodeKeys(nobleBackend, nodeRootOf(seed, node.name));
+  const { peerIdFromSeed } = await import('#node/network');
+  const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(seed, node.name));
   return {
     name: node.name,
     validatorKey: keys.validator.publicKey,
     sealKey: keys.seal.publicKey,
-    peerId: await peerIdOf(keys.peerSeed),
+    peerId: await peerIdFromSeed(keys.peerSeed),
     addresses: [node.listen],
     administrators: node.administrators.map(
-      (name): PublicKeys => derivePersonKeys(nobleBackend, personRootOf(seed, name)).publicKeys,
+      (name): PublicKeys => derivePersonKeys(nobleBackend, seededPersonRoot(seed, name)).publicKeys,
     ),
     expiresAtMs,
   };
 }
 
 /** Votes until the proposal is decided. Gives the first height of the change. @throws DevnetError `not-ready` */
-export async function decide(
+export async function voteUntilDecided(
   voices: readonly PhrClient[],
   proposal: Uint8Array,
   signal: AbortSignal,
@@ -167,7 +168,7 @@ function writeNode(
   };
   writeFileSync(files.config, `${JSON.stringify(config, undefined, 2)}\n`);
   if (!existsSync(files.key))
-    createNodeKeyFile(files.key, { root: nodeRootOf(seed, node.name), devnet: true });
+    createNodeKeyFile(files.key, { root: seededNodeRoot(seed, node.name), devnet: true });
 }
 
 async function waitMember(
@@ -178,7 +179,7 @@ async function waitMember(
 ): Promise<void> {
   const came = await poll(
     async () => {
-      const view = (await viewNodes(dataDir)).find(({ node }) => node.name === name);
+      const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === name);
       if (view !== undefined) requireAlive(dataDir, view);
       if (view?.answers !== true || view.status.height < fromHeight - 1) return undefined;
       return view.status.validators.some(({ self }) => self) && view.status.condition === 'working'

@@ -1,10 +1,10 @@
 import { EXIT, UsageError } from '../node-cli.ts';
 import type { Command } from '../node-cli.ts';
-import { endNodes, requireNode, signalNode, startNode } from '../processes/lifecycle.ts';
+import { stopNodes, requireNode, signalNode, startDevnetNode } from '../processes/lifecycle.ts';
 import { removeDevnet } from '../prepare.ts';
 import { waitReady } from '../processes/readiness.ts';
-import { aliveProcesses, requireState } from '../state-file.ts';
-import { dataDirOf } from './up.ts';
+import { aliveProcesses, requireDevnetState } from '../state-file.ts';
+import { dataDirOption } from './up.ts';
 
 const data = { type: 'string' } as const;
 const FAULTS = ['kill', 'restart', 'pause', 'resume'] as const;
@@ -22,7 +22,7 @@ export const faultCommand: Command = {
   options: { data },
   positionals: { min: 2, max: 2 },
   async run({ values, positionals, io }) {
-    const dataDir = dataDirOf(values, io);
+    const dataDir = dataDirOption(values, io);
     const [verb = '', name = ''] = positionals;
     if (!isFault(verb))
       throw new UsageError(`no fault "${verb.slice(0, 64)}"; there are ${FAULTS.join(', ')}`);
@@ -41,9 +41,9 @@ async function applyFault(dataDir: string, fault: Fault, name: string): Promise<
     case 'resume':
       return `goes on (pid ${(await signalNode(dataDir, name, 'SIGCONT')).pid})`;
     case 'restart': {
-      const running = aliveProcesses(requireState(dataDir)).map((alive) => alive.name);
+      const running = aliveProcesses(requireDevnetState(dataDir)).map((alive) => alive.name);
       if (running.includes(name)) await signalNode(dataDir, name, 'SIGKILL');
-      const id = startNode(dataDir, name);
+      const id = startDevnetNode(dataDir, name);
       const [status] = await waitReady(dataDir, [name]);
       return `restarted as pid ${id.pid}, height ${status?.height ?? 'not known'}`;
     }
@@ -62,7 +62,7 @@ export const downCommand: Command = {
   options: { data },
   positionals: { min: 0, max: 0 },
   async run({ values, io }) {
-    const { ended, forced } = await endNodes(dataDirOf(values, io));
+    const { ended, forced } = await stopNodes(dataDirOption(values, io));
     io.out(ended.length === 0 ? 'nothing was running\n' : `ended ${ended.join(', ')}\n`);
     if (forced.length > 0) io.out(`${forced.join(', ')} had to be made to\n`);
     return EXIT.ok;
@@ -77,9 +77,9 @@ export const resetCommand: Command = {
   options: { data },
   positionals: { min: 0, max: 0 },
   async run({ values, io }) {
-    const dataDir = dataDirOf(values, io);
-    requireState(dataDir);
-    await endNodes(dataDir);
+    const dataDir = dataDirOption(values, io);
+    requireDevnetState(dataDir);
+    await stopNodes(dataDir);
     removeDevnet(dataDir);
     io.out(`removed ${dataDir}\n`);
     return EXIT.ok;

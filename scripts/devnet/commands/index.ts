@@ -1,5 +1,5 @@
 import { addNodeCommand } from './add-node.ts';
-import { accountsCommand, envCommand, logsCommand, statusCommand } from './inspect.ts';
+import { accountsCommand, envCommand, logsCommand, devnetStatusCommand } from './inspect.ts';
 import { demoCommand } from '../demo/command.ts';
 import { downCommand, faultCommand, resetCommand } from './fault.ts';
 import type { Command } from '../node-cli.ts';
@@ -8,7 +8,7 @@ import { upCommand } from './up.ts';
 /** The commands of `phr devnet`, in the order of its help. */
 export const DEVNET_COMMANDS: readonly Command[] = [
   upCommand,
-  statusCommand,
+  devnetStatusCommand,
   envCommand,
   accountsCommand,
   logsCommand,

@@ -9,23 +9,23 @@ import {
   unwatchFile,
 } from 'node:fs';
 import { fhirAccess } from '../processes/fhir-server.ts';
-import { conditionText, EXIT, flagOption, numberOption } from '../node-cli.ts';
+import { describeNetworkCondition, EXIT, flagOption, numberOption } from '../node-cli.ts';
 import type { Command, ExitCode } from '../node-cli.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { requireNode } from '../processes/lifecycle.ts';
 import { genesisFile } from '../prepare.ts';
-import { viewNodes } from '../processes/readiness.ts';
-import type { NodeView } from '../processes/readiness.ts';
-import { accountsOf, accountTable } from '../scenario/accounts.ts';
-import { requireState } from '../state-file.ts';
-import { dataDirOf } from './up.ts';
+import { inspectNodes } from '../processes/readiness.ts';
+import type { DevnetNodeState } from '../processes/readiness.ts';
+import { seededAccounts, accountTable } from '../scenario/accounts.ts';
+import { requireDevnetState } from '../state-file.ts';
+import { dataDirOption } from './up.ts';
 
 const LOG_LINES_DEFAULT = 40;
 const FOLLOW_MS = 200;
 const data = { type: 'string' } as const;
 const json = { type: 'boolean' } as const;
 
-export const statusCommand: Command = {
+export const devnetStatusCommand: Command = {
   name: 'status',
   summary: 'every node: process, height, condition',
   usage: '[--data <directory>] [--json]',
@@ -33,7 +33,7 @@ export const statusCommand: Command = {
   options: { data, json },
   positionals: { min: 0, max: 0 },
   async run({ values, io }) {
-    const views = await viewNodes(dataDirOf(values, io));
+    const views = await inspectNodes(dataDirOption(values, io));
     if (flagOption(values, 'json')) {
       io.out(
         `${JSON.stringify(views.map((view) => ({ name: view.node.name, pid: view.pid ?? null, process: view.process, ...(view.answers ? { status: view.status } : { reason: view.reason }) })))}\n`,
@@ -41,21 +41,21 @@ export const statusCommand: Command = {
     } else {
       for (const view of views) io.out(`${statusRow(view)}\n`);
     }
-    return conditionOf(views);
+    return exitCodeForNodes(views);
   },
 };
 
-export function conditionOf(views: readonly NodeView[]): ExitCode {
+export function exitCodeForNodes(views: readonly DevnetNodeState[]): ExitCode {
   if (!views.some((view) => view.answers)) return EXIT.unavailable;
   return views.every((view) => view.answers && view.status.condition === 'working') ? EXIT.ok : EXIT.degraded;
 }
 
-function statusRow(view: NodeView): string {
+function statusRow(view: DevnetNodeState): string {
   const head =
     `${view.node.name.padEnd(6)} ${view.pid === undefined ? 'no process' : `pid ${view.pid}`}`.padEnd(20);
   if (!view.answers) return `${head} ${view.process === 'stopped' ? 'paused' : view.reason}`;
   const { height, stateRoot } = view.status;
-  return `${head} height ${height}  root ${stateRoot.slice(0, 12)}  ${conditionText(view.status)}  ${view.node.dashboardUrl}`;
+  return `${head} height ${height}  root ${stateRoot.slice(0, 12)}  ${describeNetworkCondition(view.status)}  ${view.node.dashboardUrl}`;
 }
 
 export const envCommand: Command = {
@@ -66,8 +66,8 @@ export const envCommand: Command = {
   options: { data },
   positionals: { min: 0, max: 0 },
   run({ values, io }) {
-    const dataDir = dataDirOf(values, io);
-    const { plan } = requireState(dataDir);
+    const dataDir = dataDirOption(values, io);
+    const { plan } = requireDevnetState(dataDir);
     io.out(`export PHR_GENESIS='${genesisFile(dataDir)}'\n`);
     for (const node of plan.nodes) io.out(`export PHR_${node.name.toUpperCase()}_API='${node.apiUrl}'\n`);
     const fhir = fhirAccess(dataDir, plan);
@@ -87,8 +87,8 @@ the person's own institution. These keys are computed from the public seed. A re
   options: { data, json },
   positionals: { min: 0, max: 0 },
   run({ values, io }) {
-    const { plan, scenario } = requireState(dataDirOf(values, io));
-    const accounts = accountsOf(plan, scenario ?? 'empty');
+    const { plan, scenario } = requireDevnetState(dataDirOption(values, io));
+    const accounts = seededAccounts(plan, scenario ?? 'empty');
     if (flagOption(values, 'json')) io.out(`${JSON.stringify(accounts)}\n`);
     else io.out(`DEV ONLY: anybody can compute these.\n${accountTable(accounts)}`);
     return EXIT.ok;
@@ -105,10 +105,10 @@ export const logsCommand: Command = {
   options: { data, lines: { type: 'string' }, follow: { type: 'boolean' } },
   positionals: { min: 0, max: 1 },
   async run({ values, positionals, io }) {
-    const dataDir = dataDirOf(values, io);
+    const dataDir = dataDirOption(values, io);
     const lines = numberOption(values, 'lines', { min: 1, max: 100_000 }) ?? LOG_LINES_DEFAULT;
     const [only] = positionals;
-    const nodes = only === undefined ? requireState(dataDir).plan.nodes : [requireNode(dataDir, only)];
+    const nodes = only === undefined ? requireDevnetState(dataDir).plan.nodes : [requireNode(dataDir, only)];
     const files = nodes.map((node) => nodeFiles(dataDir, node.name).log);
     for (const file of files) {
       if (!existsSync(file)) continue;

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { EXIT, flagOption, numberOption, textOption, UsageError } from '../node-cli.ts';
 import type { CliIo, Command, ExitCode, OptionValues } from '../node-cli.ts';
 import { startFhir } from '../processes/fhir-server.ts';
-import { endNodes, startNode } from '../processes/lifecycle.ts';
+import { stopNodes, startDevnetNode } from '../processes/lifecycle.ts';
 import { DEVNET_COMMAND, NODE_ENTRY } from '../entry-points.ts';
 import { BASE_PORT_DEFAULT, NODES_DEFAULT, NODES_MAX, planDevnet, SEED_DEFAULT } from '../plan.ts';
 import type { DevnetPlan } from '../plan.ts';
@@ -16,7 +16,7 @@ import { genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../
 import { processState } from '../processes/process-table.ts';
 import { waitReady } from '../processes/readiness.ts';
 import { playScenario, requireHomes, scenarioNamed } from '../scenario/scenario.ts';
-import { readState, requireState } from '../state-file.ts';
+import { readDevnetState, requireDevnetState } from '../state-file.ts';
 
 export const DATA_DEFAULT = '.devnet';
 const WATCH_MS = 250;
@@ -52,17 +52,17 @@ these keys.
   },
   positionals: { min: 0, max: 0 },
   async run({ values, io }) {
-    const dataDir = dataDirOf(values, io);
+    const dataDir = dataDirOption(values, io);
     const fresh = flagOption(values, 'fresh');
     const scenario = scenarioNamed(textOption(values, 'scenario'));
-    const plan = planOf(values, fresh ? undefined : readState(dataDir)?.plan);
+    const plan = planFromOptions(values, fresh ? undefined : readDevnetState(dataDir)?.plan);
     requireHomes(scenario, plan);
-    await bringUp(dataDir, plan, { fresh, io });
+    await startDevnet(dataDir, plan, { fresh, io });
     try {
       await playScenario(scenario, { dataDir, plan, io, nowMs: Date.now() });
-      if (requireState(dataDir).scenario === 'clinic') await startFhir(dataDir, plan, io);
+      if (requireDevnetState(dataDir).scenario === 'clinic') await startFhir(dataDir, plan, io);
     } catch (error) {
-      await endNodes(dataDir);
+      await stopNodes(dataDir);
       throw error;
     }
     if (flagOption(values, 'detach')) {
@@ -76,12 +76,12 @@ these keys.
   },
 };
 
-export function dataDirOf(values: OptionValues, io: CliIo): string {
+export function dataDirOption(values: OptionValues, io: CliIo): string {
   return resolve(io.cwd, textOption(values, 'data') ?? DATA_DEFAULT);
 }
 
 /** The plan that the options name; what they leave open is as in the existing devnet, or the default. */
-export function planOf(values: OptionValues, existing: DevnetPlan | undefined): DevnetPlan {
+export function planFromOptions(values: OptionValues, existing: DevnetPlan | undefined): DevnetPlan {
   const seed = textOption(values, 'seed') ?? existing?.seed ?? SEED_DEFAULT;
   if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(seed))
     throw new UsageError('--seed takes lowercase letters, digits and -');
@@ -97,7 +97,7 @@ export function planOf(values: OptionValues, existing: DevnetPlan | undefined): 
 }
 
 /** Prepares and starts a devnet and returns when its nodes agree; on any failure nothing is left running. */
-export async function bringUp(
+export async function startDevnet(
   dataDir: string,
   plan: DevnetPlan,
   options: { fresh: boolean; io: Pick<CliIo, 'out' | 'signal'>; entry?: string },
@@ -114,7 +114,7 @@ export async function bringUp(
     `${genesis.name}: ${plan.nodes.length} nodes, chain ${toHex(chainIdOf(genesis)).slice(0, 16)}, data in ${dataDir}\n`,
   );
   try {
-    for (const node of plan.nodes) startNode(dataDir, node.name, entry);
+    for (const node of plan.nodes) startDevnetNode(dataDir, node.name, entry);
     const names = plan.nodes.map((node) => node.name);
     await waitReady(dataDir, names, {
       signal: io.signal,
@@ -122,7 +122,7 @@ export async function bringUp(
         io.out(`  ${node.name.padEnd(6)} ready at height ${status.height}  ${node.dashboardUrl}\n`),
     });
   } catch (error) {
-    await endNodes(dataDir);
+    await stopNodes(dataDir);
     throw error;
   }
   io.out(`ready in ${((performance.now() - begun) / 1000).toFixed(1)} s\n`);
@@ -142,7 +142,7 @@ async function buildPages(io: Pick<CliIo, 'out'>): Promise<void> {
 async function watch(dataDir: string, io: CliIo): Promise<ExitCode> {
   const seen = new Map<string, string>();
   while (!io.signal.aborted) {
-    const state = readState(dataDir);
+    const state = readDevnetState(dataDir);
     if (state === undefined) return EXIT.ok;
     for (const [name, id] of state.processes) {
       const now = `${processState(id)} ${id.pid}`;
@@ -155,8 +155,8 @@ async function watch(dataDir: string, io: CliIo): Promise<ExitCode> {
     }
     await delay(WATCH_MS, undefined, { signal: io.signal }).catch(() => undefined);
   }
-  const { forced } = await endNodes(dataDir);
-  const heard = requireState(dataDir).plan.nodes.length;
+  const { forced } = await stopNodes(dataDir);
+  const heard = requireDevnetState(dataDir).plan.nodes.length;
   io.out(
     forced.length === 0 ? `all ${heard} nodes ended\n` : `ended; ${forced.join(', ')} had to be made to\n`,
   );

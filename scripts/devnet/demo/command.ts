@@ -2,13 +2,13 @@ import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { EXIT, flagOption, numberOption, textOption } from '../node-cli.ts';
 import type { CliIo, Command, ExitCode } from '../node-cli.ts';
-import { endNodes } from '../processes/lifecycle.ts';
+import { stopNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';
 import { requireNotRunning } from '../prepare.ts';
-import { bringUp, DATA_DEFAULT } from '../commands/up.ts';
-import { beginCapture, outcomeText, playSteps, STEPS } from './run.ts';
-import { World } from './context.ts';
+import { startDevnet, DATA_DEFAULT } from '../commands/up.ts';
+import { beginCapture, outcomeText, playSteps, DEMO_STEPS } from './run.ts';
+import { DemoContext } from './context.ts';
 
 /** The mission is written for these four. */
 const NODES = 4;
@@ -62,8 +62,8 @@ export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): 
     nodes: NODES,
     basePort: await findFreeBasePort(NODES, port),
   });
-  await bringUp(dataDir, plan, { fresh: true, io });
-  const world = new World({
+  await startDevnet(dataDir, plan, { fresh: true, io });
+  const world = new DemoContext({
     dataDir,
     plan,
     signal: io.signal,
@@ -72,14 +72,14 @@ export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): 
   let allTrue = false;
   try {
     await beginCapture(world);
-    const outcomes = await playSteps(world, STEPS, (outcome) => io.out(`${outcomeText(outcome)}\n`));
+    const outcomes = await playSteps(world, DEMO_STEPS, (outcome) => io.out(`${outcomeText(outcome)}\n`));
     const count = outcomes.filter(({ kind }) => kind === 'true').length;
-    allTrue = count === STEPS.length;
-    io.out(`${count} of ${STEPS.length} true, ${((performance.now() - begun) / 1000).toFixed(0)} s\n`);
+    allTrue = count === DEMO_STEPS.length;
+    io.out(`${count} of ${DEMO_STEPS.length} true, ${((performance.now() - begun) / 1000).toFixed(0)} s\n`);
   } finally {
     await world.capture?.end();
     await world.endActors();
-    await endNodes(dataDir);
+    await stopNodes(dataDir);
     if (allTrue && !keep) rmSync(dataDir, { recursive: true, force: true });
     else io.out(`data, logs and vaults are in ${dataDir}\n`);
   }

@@ -4,23 +4,29 @@ import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
 import { ActorProcess } from '../actor/actor-process.ts';
-import type { ActorRefused } from '../actor/actor-process.ts';
-import type { ArgsOf, BeginArgs, CommandName, UploadedJson } from '../actor/protocol.ts';
-import { drawCanaries } from '../canary/needles.ts';
+import type { ActorCommandError } from '../actor/actor-process.ts';
+import type { ActorArgs, BeginArgs, ActorCommandName, UploadedJson } from '../actor/protocol.ts';
+import { generateCanaries } from '../canary/needles.ts';
 import type { Canaries } from '../canary/needles.ts';
-import type { Capture } from '../canary/capture.ts';
+import type { PacketCapture } from '../canary/capture.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { genesisFile } from '../prepare.ts';
-import { FIXTURES } from '../entry-points.ts';
-import { passphraseOf, personRootOf } from '../seeded-keys.ts';
-import { claim, Untrue } from './step.ts';
+import { FHIR_FIXTURES } from '../entry-points.ts';
+import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
+import { assertThat, DemoAssertionError } from './step.ts';
 
 /** Synthea R4 bundles: 223 entries for Maria, 237 for Tom. */
-export const MARIA_BUNDLE = join(FIXTURES, 'Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json');
-export const TOM_BUNDLE = join(FIXTURES, 'Johnnie679_Hermiston71_2cd30bd6-3a87-4191-af90-6daa70f58f55.json');
+export const MARIA_BUNDLE = join(
+  FHIR_FIXTURES,
+  'Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json',
+);
+export const TOM_BUNDLE = join(
+  FHIR_FIXTURES,
+  'Johnnie679_Hermiston71_2cd30bd6-3a87-4191-af90-6daa70f58f55.json',
+);
 
 /** What earlier steps found out and later ones use. */
-export interface Notes {
+export interface DemoResults {
   device?: string;
   /** Everything of Maria's that is anchored, as her side and the gateway put it in. */
   marias: UploadedJson[];
@@ -42,19 +48,19 @@ export interface Notes {
 const startOfNextMonth = (now: Date): number => Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + 1);
 
 /** Everything that the steps share: a running network, people in processes of their own, and what came out so far. */
-export class World {
+export class DemoContext {
   readonly dataDir: string;
   readonly plan: DevnetPlan;
   readonly genesis: Genesis;
   readonly chainId: string;
-  readonly canaries: Canaries = drawCanaries('kq');
-  readonly notes: Notes = { marias: [], toms: [], granted: [], accesses: [], opened: [] };
+  readonly canaries: Canaries = generateCanaries('kq');
+  readonly notes: DemoResults = { marias: [], toms: [], granted: [], accesses: [], opened: [] };
   /** When the next calendar month begins. */
   readonly nextMonthMs = startOfNextMonth(new Date());
   readonly progress: (text: string) => void;
   readonly signal: AbortSignal;
   /** Undefined while nothing captures; `captureSkipped` then says why. */
-  capture: Capture | undefined;
+  capture: PacketCapture | undefined;
   captureSkipped = '';
   readonly #actors = new Map<string, ActorProcess>();
 
@@ -85,7 +91,7 @@ export class World {
 
   nodeId(name: string): string {
     const institution = this.genesis.institutions.find((candidate) => candidate.name === name);
-    claim(institution !== undefined, `an institution ${name} in the genesis`, 'none');
+    assertThat(institution !== undefined, `an institution ${name} in the genesis`, 'none');
     return toHex(institution.id);
   }
 
@@ -98,9 +104,9 @@ export class World {
       name,
       // The canary stands in every passphrase: none may ever leave its person's process.
       passphrase: isAdministrator
-        ? passphraseOf(this.plan.seed, name)
+        ? seededPassphrase(this.plan.seed, name)
         : `${this.canaries.word('passphrase')} of ${name}`,
-      root: isAdministrator ? toHex(personRootOf(this.plan.seed, name)) : null,
+      root: isAdministrator ? toHex(seededPersonRoot(this.plan.seed, name)) : null,
       genesisFile: genesisFile(this.dataDir),
       vaultFile: join(this.peopleDir, `${name}.vault.json`),
       home,
@@ -118,7 +124,7 @@ export class World {
   /** A person whose process was started in an earlier step. */
   actor(name: string): ActorProcess {
     const actor = this.#actors.get(name);
-    claim(actor !== undefined, `a process of ${name}`, 'none');
+    assertThat(actor !== undefined, `a process of ${name}`, 'none');
     return actor;
   }
 
@@ -127,27 +133,28 @@ export class World {
   }
 }
 
-/** A fact that an earlier step must have noted. @throws Untrue */
-export function noted<T>(value: T | undefined, what: string): T {
-  if (value === undefined) throw new Untrue(`${what} from an earlier step`, 'nothing');
+/** A fact that an earlier step must have noted. @throws DemoAssertionError */
+export function requireResult<T>(value: T | undefined, what: string): T {
+  if (value === undefined) throw new DemoAssertionError(`${what} from an earlier step`, 'nothing');
   return value;
 }
 
 /**
  * A try that must be refused, with one of these codes: a refusal for another reason proves nothing.
  *
- * @throws Untrue when it was allowed, or refused for another reason
+ * @throws DemoAssertionError when it was allowed, or refused for another reason
  */
-export async function claimRefused<K extends CommandName>(
+export async function assertRefused<K extends ActorCommandName>(
   actor: ActorProcess,
   command: K,
-  args: ArgsOf<K>,
+  args: ActorArgs<K>,
   codes: readonly string[],
   what: string,
-): Promise<ActorRefused> {
+): Promise<ActorCommandError> {
   const refused = await actor.tryCall(command, args);
-  if (refused === undefined) throw new Untrue(`${what}: refused (${codes.join(' or ')})`, 'it was allowed');
+  if (refused === undefined)
+    throw new DemoAssertionError(`${what}: refused (${codes.join(' or ')})`, 'it was allowed');
   if (!codes.includes(refused.code))
-    throw new Untrue(`${what}: refused as ${codes.join(' or ')}`, `refused as ${refused.code}`);
+    throw new DemoAssertionError(`${what}: refused as ${codes.join(' or ')}`, `refused as ${refused.code}`);
   return refused;
 }

@@ -2,15 +2,15 @@ import { readFileSync } from 'node:fs';
 import { fromBase64Url, nobleBackend, toHex } from '#crypto';
 import { verifyEmergencyReceipt } from '#client/sdk';
 import { genesisFile } from '../prepare.ts';
-import { claim, claimEqual, claimSame } from './step.ts';
-import { claimRefused, noted } from './context.ts';
-import type { World } from './context.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
+import { assertRefused, requireResult } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 /** What Maria's emergency card says; the words are her own and go through no node in the clear. */
 const CARD = ['allergic to penicillin: anaphylaxis', 'blood group 0 negative', 'has a pacemaker'];
 
 /** Maria has a card for emergencies and lets institutions, three of them together, open it. */
-export async function prepareCard(world: World): Promise<void> {
+export async function prepareEmergencyCard(world: DemoContext): Promise<void> {
   const maria = world.actor('maria');
   const patient = maria.person;
   await maria.call('shareForEmergency', { patient });
@@ -25,13 +25,13 @@ export async function prepareCard(world: World): Promise<void> {
  * At night, with one institution away: Bob, who has no grant for it, needs Maria's card. Nothing opens on his word alone;
  * it does when somebody of his institution vouches; Maria sees it, and when it is over Bob opens nothing any more.
  */
-export async function playNight(world: World, awake: readonly string[]): Promise<string> {
+export async function playEmergencyAccess(world: DemoContext, awake: readonly string[]): Promise<string> {
   const [maria, bob] = [world.actor('maria'), world.actor('bob')];
   const patient = maria.person;
   const asked = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
   const { emergency } = asked;
-  await claimRefused(bob, 'openEmergency', { emergency }, ['no-access'], 'an emergency on one word alone');
-  await claimRefused(
+  await assertRefused(bob, 'openEmergency', { emergency }, ['no-access'], 'an emergency on one word alone');
+  await assertRefused(
     world.actor('north-admin-1'),
     'countersignEmergency',
     { emergency },
@@ -42,17 +42,21 @@ export async function playNight(world: World, awake: readonly string[]): Promise
   const opening = await bob.call('openEmergency', { emergency }, { timeoutMs: 60_000 });
   const card = world.notes.marias.filter(({ category }) => category === 'emergency');
   const ofCard = opening.opened.filter((one) => card.some(({ digest }) => digest === one.digest));
-  claimEqual(opening.opened.length - ofCard.length, 1, 'summaries that her software keeps beside the card');
-  claimSame(
+  assertEqual(opening.opened.length - ofCard.length, 1, 'summaries that her software keeps beside the card');
+  assertSameItems(
     ofCard.map(({ digest }) => digest),
     card.map(({ digest }) => digest),
     'the emergency card that Bob opens, byte for byte',
   );
   const genesis = new Uint8Array(readFileSync(genesisFile(world.dataDir)));
   const [, receipt] = opening.receipts;
-  const shown = verifyEmergencyReceipt(nobleBackend, genesis, fromBase64Url(noted(receipt, 'a receipt')));
-  claimEqual(toHex(shown.emergency), emergency, 'the emergency of the receipt');
-  claimSame(
+  const shown = verifyEmergencyReceipt(
+    nobleBackend,
+    genesis,
+    fromBase64Url(requireResult(receipt, 'a receipt')),
+  );
+  assertEqual(toHex(shown.emergency), emergency, 'the emergency of the receipt');
+  assertSameItems(
     shown.nodes.map(
       (node) => world.genesis.institutions.find(({ id }) => toHex(id) === toHex(node))?.name ?? '',
     ),
@@ -60,16 +64,16 @@ export async function playNight(world: World, awake: readonly string[]): Promise
     'institutions that released, by the receipt',
   );
   const [notice] = (await maria.call('emergencyNotices', {})).notices;
-  claimEqual(`${notice?.phase} by ${notice?.doctor}`, `open by ${bob.person}`, 'what Maria is told');
+  assertEqual(`${notice?.phase} by ${notice?.doctor}`, `open by ${bob.person}`, 'what Maria is told');
   await bob.call('endEmergency', { emergency });
-  await claimRefused(bob, 'openEmergency', { emergency }, ['not-enough-conversions'], 'a try after the end');
+  await assertRefused(bob, 'openEmergency', { emergency }, ['not-enough-conversions'], 'a try after the end');
   const [review] = (await world.actor('north-admin-1').call('emergencyNotices', {})).notices;
-  claim(
+  assertThat(
     review?.duty === 'review',
     'a review due at the institution of the patient',
     review?.duty ?? 'nothing',
   );
   const { moved } = await maria.call('renewEmergency', { patient });
-  claimEqual(moved, opening.opened.length, 'emergency records in a new generation');
+  assertEqual(moved, opening.opened.length, 'emergency records in a new generation');
   return `at night ${awake.join(', ')} open the emergency summary and the ${card.length} records of the card for Bob in ${opening.ms.toFixed(0)} ms, after a second person vouched; Maria is told, the receipt verifies offline, and afterwards nothing opens`;
 }

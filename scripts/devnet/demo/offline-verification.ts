@@ -8,7 +8,7 @@ export type OfflineVerdict =
   | { ok: true; height: number; transactions: string[] }
   | { ok: false; reason: string };
 
-export interface OfflineAnswer {
+export interface OfflineResult {
   /** How the process was kept from the network. */
   isolation: string;
   /** Whether it reached the probe in spite of that. */
@@ -27,7 +27,7 @@ export async function verifyOffline(init: {
   genesis: string;
   exports: string[];
   probeUrl: string;
-}): Promise<OfflineAnswer> {
+}): Promise<OfflineResult> {
   const node = [
     process.execPath,
     '--disable-warning=ExperimentalWarning',
@@ -49,5 +49,5 @@ export async function verifyOffline(init: {
   });
   const isolation =
     namespace === undefined ? 'whose sockets are taken away' : 'without a network (a namespace of its own)';
-  return { ...(JSON.parse(stdout) as Omit<OfflineAnswer, 'isolation'>), isolation };
+  return { ...(JSON.parse(stdout) as Omit<OfflineResult, 'isolation'>), isolation };
 }

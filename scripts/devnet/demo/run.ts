@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { startCapture } from '../canary/capture.ts';
-import { drawCanaries } from '../canary/needles.ts';
+import { generateCanaries } from '../canary/needles.ts';
 import { peopleStep } from './step-01-people.ts';
 import { assignmentStep } from './step-02-assignment.ts';
 import { uploadStep } from './step-03-upload.ts';
@@ -12,11 +12,11 @@ import { faultsStep } from './step-08-faults.ts';
 import { revokeStep } from './step-09-revoke.ts';
 import { auditStep } from './step-10-audit.ts';
 import { canariesStep } from './step-11-canaries.ts';
-import { Untrue } from './step.ts';
+import { DemoAssertionError } from './step.ts';
 import type { DemoStep } from './step.ts';
-import type { World } from './context.ts';
+import type { DemoContext } from './context.ts';
 
-export const STEPS: readonly DemoStep[] = [
+export const DEMO_STEPS: readonly DemoStep[] = [
   peopleStep,
   assignmentStep,
   uploadStep,
@@ -42,7 +42,7 @@ export type StepOutcome = { number: number; title: string; ms: number } & (
  * @param onOutcome called after each step, in order
  */
 export async function playSteps(
-  world: World,
+  world: DemoContext,
   steps: readonly DemoStep[],
   onOutcome: (outcome: StepOutcome) => void,
 ): Promise<StepOutcome[]> {
@@ -59,8 +59,8 @@ export async function playSteps(
 }
 
 /** Starts to capture loopback traffic, or notes why not. */
-export async function beginCapture(world: World): Promise<void> {
-  const capture = await startCapture(join(world.peopleDir, 'loopback.capture'), drawCanaries('ct').stem);
+export async function beginCapture(world: DemoContext): Promise<void> {
+  const capture = await startCapture(join(world.peopleDir, 'loopback.capture'), generateCanaries('ct').stem);
   if ('skipped' in capture) world.captureSkipped = capture.skipped;
   else world.capture = capture;
 }
@@ -78,7 +78,7 @@ export function outcomeText(outcome: StepOutcome): string {
   }
 }
 
-async function play(world: World, step: DemoStep): Promise<StepOutcome> {
+async function play(world: DemoContext, step: DemoStep): Promise<StepOutcome> {
   const begun = performance.now();
   const base = { number: step.number, title: step.title };
   try {
@@ -87,7 +87,7 @@ async function play(world: World, step: DemoStep): Promise<StepOutcome> {
   } catch (error) {
     world.signal.throwIfAborted();
     const [expected, came] =
-      error instanceof Untrue
+      error instanceof DemoAssertionError
         ? [error.expected, error.came]
         : ['the step to go through', error instanceof Error ? error.message : 'an unknown failure'];
     return { ...base, kind: 'untrue', expected, came, ms: performance.now() - begun };

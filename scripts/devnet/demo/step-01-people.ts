@@ -1,9 +1,9 @@
 import type { ActorProcess } from '../actor/actor-process.ts';
-import { readStatus } from '../node-cli.ts';
-import { claim, claimEqual, claimSame } from './step.ts';
+import { fetchNodeStatus } from '../node-cli.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { claimRefused } from './context.ts';
-import type { World } from './context.ts';
+import { assertRefused } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 const APPLICANTS = [
   { name: 'maria', home: 'north', role: 'patient' },
@@ -28,53 +28,53 @@ export const peopleStep: DemoStep = {
   title: 'nobody can do anything until their institution approves',
   needs: [],
   async run(world) {
-    await claimGenesis(world);
+    await assertGenesis(world);
     await Promise.all([...APPLICANTS, ...OTHERS].map(({ name, home }) => world.begin(name, home)));
     await Promise.all(
       APPLICANTS.map(async ({ name, home, role }) => {
         const { status } = await world.actor(name).call('register', { role, home: world.nodeId(home) });
-        claimEqual(status, 'pending', `${name} after registering`);
+        assertEqual(status, 'pending', `${name} after registering`);
       }),
     );
-    await claimNothingBefore(world);
+    await assertNoAccessBeforeApproval(world);
     await Promise.all([
       approvePatients(world),
       approveDoctor(world, 'bob', 'east'),
       approveDoctor(world, 'alice', 'north'),
     ]);
     await approveDoctor(world, 'carl', 'east');
-    await claimRefusedStaysOut(world);
+    await assertRejectedHasNoAccess(world);
     for (const name of ['maria', 'tom', 'alice', 'bob', 'carl']) {
-      claimEqual((await world.actor(name).call('myself', {})).status, 'active', name);
+      assertEqual((await world.actor(name).call('myself', {})).status, 'active', name);
     }
     return `${world.plan.nodes.length} institutions, chain ${world.chainId.slice(0, 12)}; 5 of 6 applicants approved (doctors by two administrators), early, foreign and repeated tries refused, the refused one stays out`;
   },
 };
 
-async function claimGenesis(world: World): Promise<void> {
-  claimEqual(world.genesis.institutions.length, world.plan.nodes.length, 'institutions in the genesis');
+async function assertGenesis(world: DemoContext): Promise<void> {
+  assertEqual(world.genesis.institutions.length, world.plan.nodes.length, 'institutions in the genesis');
   for (const node of world.plan.nodes) {
-    const answer = await readStatus(node.apiUrl, 5_000);
-    claim(answer.ok, `${node.name} answers`, answer.ok ? '' : answer.reason);
-    claimEqual(answer.status.chainId, world.chainId, `chain of ${node.name}`);
-    claimEqual(answer.status.node, world.nodeId(node.name), `id of ${node.name}`);
+    const answer = await fetchNodeStatus(node.apiUrl, 5_000);
+    assertThat(answer.ok, `${node.name} answers`, answer.ok ? '' : answer.reason);
+    assertEqual(answer.status.chainId, world.chainId, `chain of ${node.name}`);
+    assertEqual(answer.status.node, world.nodeId(node.name), `id of ${node.name}`);
   }
 }
 
-async function claimNothingBefore(world: World): Promise<void> {
+async function assertNoAccessBeforeApproval(world: DemoContext): Promise<void> {
   const [maria, alice, bob] = [world.actor('maria'), world.actor('alice'), world.actor('bob')];
   const answer = await world.actor('gateway').call('answerPatient', { patient: maria.person });
   const device = { ...answer, categories: ['vital-signs'], months: ['2026-11'] };
-  await claimRefused(maria, 'enrolDevice', device, NOT_ACTIVE, 'a device enrolled before approval');
+  await assertRefused(maria, 'enrolDevice', device, NOT_ACTIVE, 'a device enrolled before approval');
   const request = { patient: maria.person, to: alice.person, message: 'now' };
-  await claimRefused(bob, 'requestAccess', request, NOT_ACTIVE, 'a request before approval');
+  await assertRefused(bob, 'requestAccess', request, NOT_ACTIVE, 'a request before approval');
   const { people } = await world.actor('north-admin-1').call('waiting', { home: world.nodeId('north') });
   const applied = APPLICANTS.filter(({ home }) => home === 'north').map(
     ({ name }) => world.actor(name).person,
   );
-  claimSame(people, applied, 'applications that wait at north');
+  assertSameItems(people, applied, 'applications that wait at north');
   const foreign = world.actor('east-admin-1');
-  await claimRefused(
+  await assertRefused(
     foreign,
     'approve',
     { person: maria.person },
@@ -83,22 +83,22 @@ async function claimNothingBefore(world: World): Promise<void> {
   );
 }
 
-async function approvePatients(world: World): Promise<void> {
+async function approvePatients(world: DemoContext): Promise<void> {
   for (const name of ['maria', 'tom']) {
     await approve(world.actor('north-admin-1'), world.actor(name), 0);
   }
 }
 
-async function approveDoctor(world: World, name: string, home: string): Promise<void> {
+async function approveDoctor(world: DemoContext, name: string, home: string): Promise<void> {
   const [first, second, doctor] = [
     world.actor(`${home}-admin-1`),
     world.actor(`${home}-admin-2`),
     world.actor(name),
   ];
   await approve(first, doctor, 1);
-  claimEqual((await doctor.call('myself', {})).status, 'pending', `${name} after one approval`);
+  assertEqual((await doctor.call('myself', {})).status, 'pending', `${name} after one approval`);
   const again = { person: doctor.person };
-  await claimRefused(
+  await assertRefused(
     first,
     'approve',
     again,
@@ -110,10 +110,10 @@ async function approveDoctor(world: World, name: string, home: string): Promise<
 
 async function approve(administrator: ActorProcess, person: ActorProcess, remaining: number): Promise<void> {
   const answer = await administrator.call('approve', { person: person.person });
-  claimEqual(answer.remaining, remaining, `approvals that ${person.name} still needs`);
+  assertEqual(answer.remaining, remaining, `approvals that ${person.name} still needs`);
 }
 
-async function claimRefusedStaysOut(world: World): Promise<void> {
+async function assertRejectedHasNoAccess(world: DemoContext): Promise<void> {
   const [mallory, first, second] = [
     world.actor('mallory'),
     world.actor('north-admin-1'),
@@ -121,13 +121,13 @@ async function claimRefusedStaysOut(world: World): Promise<void> {
   ];
   const person = mallory.person;
   await first.call('refuse', { person, reason: 'not employed here' });
-  claimEqual((await first.call('statusOf', { person })).status, 'refused', 'mallory');
-  await claimRefused(mallory, 'myself', {}, NOT_ACTIVE, 'reading the ledger as a refused applicant');
+  assertEqual((await first.call('statusOf', { person })).status, 'refused', 'mallory');
+  await assertRefused(mallory, 'myself', {}, NOT_ACTIVE, 'reading the ledger as a refused applicant');
   const late = {
     patient: world.actor('maria').person,
     to: world.actor('alice').person,
     message: 'let me in',
   };
-  await claimRefused(mallory, 'requestAccess', late, NOT_ACTIVE, 'a request by a refused applicant');
-  await claimRefused(second, 'approve', { person }, ['wrong-status'], 'approval after a refusal');
+  await assertRefused(mallory, 'requestAccess', late, NOT_ACTIVE, 'a request by a refused applicant');
+  await assertRefused(second, 'approve', { person }, ['wrong-status'], 'approval after a refusal');
 }

@@ -1,6 +1,6 @@
-import { claim, claimEqual } from './step.ts';
+import { assertThat, assertEqual } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { claimRefused } from './context.ts';
+import { assertRefused } from './context.ts';
 
 /** Assignment takes effect when the patient's side has sealed her seeds to the doctor. */
 export const assignmentStep: DemoStep = {
@@ -13,14 +13,14 @@ export const assignmentStep: DemoStep = {
     const { height: assigned } = await world
       .actor('north-admin-1')
       .call('assign', { patient, doctor: alice.person });
-    claimEqual(
+    assertEqual(
       (await alice.call('fetchKeys', { patient })).categories,
       0,
       'categories whose seeds Alice holds before acceptance',
     );
     const early = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
-    await claimRefused(alice, 'search', early, ['no-access'], 'a search by Alice before acceptance');
-    await claimRefused(
+    await assertRefused(alice, 'search', early, ['no-access'], 'a search by Alice before acceptance');
+    await assertRefused(
       bob,
       'acceptAssignment',
       { doctor: bob.person },
@@ -28,10 +28,10 @@ export const assignmentStep: DemoStep = {
       'Bob appointing himself',
     );
     const { height: accepted } = await maria.call('acceptAssignment', { doctor: alice.person });
-    claim(accepted > assigned, `acceptance after block ${assigned}`, accepted);
+    assertThat(accepted > assigned, `acceptance after block ${assigned}`, accepted);
     const { categories } = await alice.call('fetchKeys', { patient });
-    claim(categories > 0, 'seeds that Alice can open', categories);
-    claimEqual((await bob.call('fetchKeys', { patient })).categories, 0, 'categories whose seeds Bob holds');
+    assertThat(categories > 0, 'seeds that Alice can open', categories);
+    assertEqual((await bob.call('fetchKeys', { patient })).categories, 0, 'categories whose seeds Bob holds');
     return `assigned in block ${assigned}, accepted by ${accepted}; the seeds of ${categories} categories are sealed to Alice and to nobody else`;
   },
 };

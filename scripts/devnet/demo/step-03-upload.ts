@@ -1,9 +1,9 @@
-import { claim, claimEqual, claimSame } from './step.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { agreement } from './network-state.ts';
+import { waitForAgreement } from './network-state.ts';
 import { digestsOfBundle } from './expected-digests.ts';
 import { MARIA_BUNDLE, TOM_BUNDLE } from './context.ts';
-import type { World } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 /** A day and a bit over the turn of a month: half the readings are in October, half in November. */
 export const WEARABLE_START_MS = Date.UTC(2026, 9, 31, 12);
@@ -24,7 +24,7 @@ export const uploadStep: DemoStep = {
     const months = [...new Set([...WEARABLE_MONTHS, '2026-12', nextMonth])];
     const { device } = await maria.call('enrolDevice', { ...answer, categories: ['vital-signs'], months });
     world.notes.device = device;
-    claimEqual(device, gateway.person, 'the enrolled device');
+    assertEqual(device, gateway.person, 'the enrolled device');
 
     const wearable = {
       patient: maria.person,
@@ -40,14 +40,14 @@ export const uploadStep: DemoStep = {
       maria.call(
         'uploadBundle',
         { patient: maria.person, file: MARIA_BUNDLE, via: 'north' },
-        progressOf(world, 'Maria'),
+        progressReporter(world, 'Maria'),
       ),
       tom.call(
         'uploadBundle',
         { patient: tom.person, file: TOM_BUNDLE, via: 'east' },
-        progressOf(world, 'Tom'),
+        progressReporter(world, 'Tom'),
       ),
-      gateway.call('uploadWearable', wearable, progressOf(world, 'the gateway')),
+      gateway.call('uploadWearable', wearable, progressReporter(world, 'the gateway')),
     ]);
     const planted = await gateway.call('uploadNote', {
       patient: maria.person,
@@ -61,25 +61,25 @@ export const uploadStep: DemoStep = {
     world.notes.toms.push(...fromTom.records);
     world.notes.noteRecord = planted.records[0]?.record ?? '';
 
-    claimSame(
+    assertSameItems(
       fromMaria.records.map(({ digest }) => digest),
       digestsOfBundle(MARIA_BUNDLE),
       "Maria's entries",
     );
-    claimSame(
+    assertSameItems(
       fromTom.records.map(({ digest }) => digest),
       digestsOfBundle(TOM_BUNDLE),
       "Tom's entries",
     );
-    claimEqual(
+    assertEqual(
       fromGateway.records.length,
       (WEARABLE_END_MS - WEARABLE_START_MS) / WEARABLE_INTERVAL_MS,
       'wearable readings',
     );
     const uploads = [fromMaria, fromTom, fromGateway, planted];
     const holders = Math.min(...uploads.map(({ holdersMin }) => holdersMin));
-    claim(holders >= 2, 'at least f+1 = 2 institutions that signed for every record', holders);
-    const { height } = await agreement(world);
+    assertThat(holders >= 2, 'at least f+1 = 2 institutions that signed for every record', holders);
+    const { height } = await waitForAgreement(world);
     const records = uploads.reduce((sum, upload) => sum + upload.records.length, 0);
     const anchors = uploads.reduce((sum, upload) => sum + upload.heights.length, 0);
     const seconds = Math.max(fromMaria.ms, fromTom.ms, fromGateway.ms) / 1000;
@@ -87,7 +87,7 @@ export const uploadStep: DemoStep = {
   },
 };
 
-export function progressOf(world: World, who: string) {
+export function progressReporter(world: DemoContext, who: string) {
   return {
     timeoutMs: 120_000,
     onProgress: (what: string, done: number, total: number) =>

@@ -1,9 +1,9 @@
 import { monthsBetween } from '#client/clinical';
-import { claim, claimEqual, claimSame } from './step.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
 import { digestsOfLoinc } from './expected-digests.ts';
-import { claimRefused, MARIA_BUNDLE, noted } from './context.ts';
-import type { World } from './context.ts';
+import { assertRefused, MARIA_BUNDLE, requireResult } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 /** Body weight (LOINC), of which Maria's bundle has one a visit. */
 const BODY_WEIGHT = '29463-7';
@@ -28,36 +28,36 @@ export const searchStep: DemoStep = {
       via: FOREIGN_NODE,
     };
     const found = await alice.call('search', weight);
-    claim(found.complete, 'an answer proven to be complete', 'one with open lanes');
+    assertThat(found.complete, 'an answer proven to be complete', 'one with open lanes');
     const records = found.hits.map(({ record }) => record);
     const { opened } = await alice.call('open', { records, via: FOREIGN_NODE }, { timeoutMs: 90_000 });
-    claimSame(
+    assertSameItems(
       opened.map(({ digest }) => digest),
       digestsOfLoinc(MARIA_BUNDLE, BODY_WEIGHT),
       'body weights, byte for byte',
     );
 
-    await claimWearable(world);
+    await assertWearableSearch(world);
     const byCanary = await alice.call('search', {
       ...weight,
       months: ['2026-11'],
       keywords: world.canaries.word('keyword'),
     });
-    claimSame(
+    assertSameItems(
       byCanary.hits.map(({ record }) => record),
-      [noted(world.notes.noteRecord, 'the note')],
+      [requireResult(world.notes.noteRecord, 'the note')],
       'hits of the planted keyword',
     );
     const nothing = await alice.call('search', { ...weight, months: ['2026-11'], keywords: 'no-such-word' });
-    claimEqual(nothing.hits.length, 0, 'hits of a word that nowhere stands');
-    claim(nothing.complete, 'a proven absence', 'an unproven one');
-    await claimRefused(alice, 'searchTampered', weight, ['proof-invalid'], 'an answer with one flipped bit');
+    assertEqual(nothing.hits.length, 0, 'hits of a word that nowhere stands');
+    assertThat(nothing.complete, 'a proven absence', 'an unproven one');
+    await assertRefused(alice, 'searchTampered', weight, ['proof-invalid'], 'an answer with one flipped bit');
     return `${found.hits.length} hits for one code in ${found.ms.toFixed(0)} ms through ${FOREIGN_NODE}, complete up to block ${found.height} (${found.lanes} lanes, ${found.proofs} proofs); ${opened.length} opened, byte for byte as put in; one flipped bit in an answer is noticed`;
   },
 };
 
 /** Everything of November is found and nothing else. */
-async function claimWearable(world: World): Promise<void> {
+async function assertWearableSearch(world: DemoContext): Promise<void> {
   const alice = world.actor('alice');
   const patient = world.actor('maria').person;
   const expected = world.notes.marias.filter(
@@ -70,7 +70,7 @@ async function claimWearable(world: World): Promise<void> {
     keywords: '*',
     via: FOREIGN_NODE,
   });
-  claimSame(
+  assertSameItems(
     listing.hits.map(({ record }) => record),
     expected.map(({ record }) => record),
     'vital signs of November',
@@ -80,7 +80,7 @@ async function claimWearable(world: World): Promise<void> {
     via: FOREIGN_NODE,
   });
   for (const { record, digest } of opened) {
-    claimEqual(
+    assertEqual(
       digest,
       expected.find((one) => one.record === record)?.digest ?? 'none',
       `content of ${record.slice(0, 8)}`,

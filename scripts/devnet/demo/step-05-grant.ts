@@ -1,15 +1,15 @@
 import { monthsUntil } from '#client/sdk';
 import { identifyProcess, processState } from '../processes/process-table.ts';
-import { claim, claimEqual, claimSame } from './step.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { claimRefused, noted } from './context.ts';
+import { assertRefused, requireResult } from './context.ts';
 
 /** Long enough to reach the next month from any date. */
 const DAYS = 45;
 const DAY_MS = 24 * 3_600_000;
 export const GRANTED_CATEGORY = 'vital-signs';
 export const GRANTED_MONTH = '2026-11';
-export const THRESHOLD = 3;
+export const GRANT_THRESHOLD = 3;
 
 /** One category of one month and its new records, three of four proxies; then the doctor goes away. */
 export const grantStep: DemoStep = {
@@ -34,35 +34,35 @@ export const grantStep: DemoStep = {
       expiresAtMs: nowMs + DAYS * DAY_MS,
       includeNew: true,
     };
-    await claimRefused(
+    await assertRefused(
       bob,
       'grant',
-      { ...terms, threshold: THRESHOLD, request: null },
+      { ...terms, threshold: GRANT_THRESHOLD, request: null },
       ['no-access', 'not-permitted'],
       'Bob granting to himself',
     );
-    await claimRefused(
+    await assertRefused(
       alice,
       'grant',
-      { ...terms, threshold: THRESHOLD - 1, request },
+      { ...terms, threshold: GRANT_THRESHOLD - 1, request },
       ['threshold-wrong'],
       'a grant with fewer proxies than the quorum',
     );
-    const { grant, height } = await alice.call('grant', { ...terms, threshold: THRESHOLD, request });
-    world.notes.grant = noted(grant, 'a grant');
+    const { grant, height } = await alice.call('grant', { ...terms, threshold: GRANT_THRESHOLD, request });
+    world.notes.grant = requireResult(grant, 'a grant');
     const pid = alice.pid ?? 0;
     const id = identifyProcess(pid);
     const { vaultBytes } = await alice.leave();
-    claim(processState(id) === 'gone', `the process of Alice (pid ${pid}) gone`, processState(id));
+    assertThat(processState(id) === 'gone', `the process of Alice (pid ${pid}) gone`, processState(id));
 
     const opened = await bob.call('readGrant', { grant });
-    claimSame(opened.categories, [GRANTED_CATEGORY], 'categories that Bob was given');
+    assertSameItems(opened.categories, [GRANTED_CATEGORY], 'categories that Bob was given');
     const months = [...new Set([GRANTED_MONTH, ...monthsUntil(nowMs, terms.expiresAtMs)])];
-    claimSame(opened.months, months, 'months that Bob was given');
+    assertSameItems(opened.months, months, 'months that Bob was given');
     world.notes.granted = world.notes.marias.filter(
       ({ category, month }) => category === GRANTED_CATEGORY && months.includes(month),
     );
-    claimEqual(opened.purpose, 'TREAT', 'purpose');
-    return `Bob asks and Alice grants in block ${height}: ${GRANTED_CATEGORY} of ${GRANTED_MONTH} and of every month from now until the share ends in ${DAYS} days, through ${THRESHOLD} of ${world.plan.nodes.length} proxies; Alice's process (pid ${pid}) has ended, her vault of ${vaultBytes} bytes is sealed`;
+    assertEqual(opened.purpose, 'TREAT', 'purpose');
+    return `Bob asks and Alice grants in block ${height}: ${GRANTED_CATEGORY} of ${GRANTED_MONTH} and of every month from now until the share ends in ${DAYS} days, through ${GRANT_THRESHOLD} of ${world.plan.nodes.length} proxies; Alice's process (pid ${pid}) has ended, her vault of ${vaultBytes} bytes is sealed`;
   },
 };

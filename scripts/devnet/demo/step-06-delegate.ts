@@ -1,8 +1,8 @@
-import { claim, claimEqual, claimSame } from './step.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { GRANTED_CATEGORY, THRESHOLD } from './step-05-grant.ts';
-import { claimRefused, noted } from './context.ts';
-import type { World } from './context.ts';
+import { GRANTED_CATEGORY, GRANT_THRESHOLD } from './step-05-grant.ts';
+import { assertRefused, requireResult } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 /** Bob reads what was granted through proxies elsewhere, and tries what was not. */
 export const delegateStep: DemoStep = {
@@ -11,10 +11,10 @@ export const delegateStep: DemoStep = {
   needs: [5],
   async run(world) {
     const bob = world.actor('bob');
-    const grant = noted(world.notes.grant, 'the grant');
+    const grant = requireResult(world.notes.grant, 'the grant');
     const { granted } = world.notes;
     const found = await bob.call('searchShared', { grant, keywords: '*' });
-    claimSame(
+    assertSameItems(
       found.hits.map(({ record }) => record),
       granted.map(({ record }) => record),
       'records in the grant',
@@ -25,43 +25,43 @@ export const delegateStep: DemoStep = {
       { timeoutMs: 90_000 },
     );
     for (const { record, digest } of opening.opened) {
-      claimEqual(
+      assertEqual(
         digest,
         granted.find((one) => one.record === record)?.digest ?? 'none',
         `content of ${record.slice(0, 8)}`,
       );
     }
-    claimEqual(opening.opened.length, granted.length, 'records that Bob opened');
+    assertEqual(opening.opened.length, granted.length, 'records that Bob opened');
     world.notes.accesses.push(...opening.accesses);
     world.notes.opened.push(...opening.opened.map(({ record }) => record));
     const [access] = opening.accesses;
-    const { answers } = await bob.call('convert', { access: noted(access, 'an access request') });
+    const { answers } = await bob.call('convert', { access: requireResult(access, 'an access request') });
     const elsewhere = answers.filter((name) => name !== 'east');
-    claim(
-      answers.length >= THRESHOLD && elsewhere.length >= THRESHOLD - 1,
-      `${THRESHOLD} proxies, of which ${THRESHOLD - 1} not Bob's`,
+    assertThat(
+      answers.length >= GRANT_THRESHOLD && elsewhere.length >= GRANT_THRESHOLD - 1,
+      `${GRANT_THRESHOLD} proxies, of which ${GRANT_THRESHOLD - 1} not Bob's`,
       answers.join(', '),
     );
-    const shut = await claimShut(world);
+    const shut = await assertOutOfScopeRefused(world);
     return `${opening.opened.length} records opened in ${opening.ms.toFixed(0)} ms through ${answers.toSorted().join(', ')}, byte for byte; ${shut}`;
   },
 };
 
 /** Other category, other month, other patient: tried with everything that Bob has, with ids that he could not even know. */
-async function claimShut(world: World): Promise<string> {
+async function assertOutOfScopeRefused(world: DemoContext): Promise<string> {
   const bob = world.actor('bob');
-  const grant = noted(world.notes.grant, 'the grant');
+  const grant = requireResult(world.notes.grant, 'the grant');
   const maria = world.actor('maria').person;
   const { marias, toms, granted } = world.notes;
-  const otherCategory = noted(
+  const otherCategory = requireResult(
     marias.find(({ category }) => category === 'laboratory'),
     'a laboratory record',
   );
-  const otherMonth = noted(
+  const otherMonth = requireResult(
     marias.findLast((one) => one.category === GRANTED_CATEGORY && !granted.includes(one)),
     'a reading of another month',
   );
-  const otherPatient = noted(
+  const otherPatient = requireResult(
     toms.find(({ category }) => category === GRANTED_CATEGORY),
     "a reading of Tom's",
   );
@@ -69,31 +69,31 @@ async function claimShut(world: World): Promise<string> {
   // The same tools do open what is granted: a try that could never succeed would show nothing.
   const inside = await bob.call('forceOpen', {
     grant,
-    record: noted(world.notes.opened[0], 'an opened record'),
+    record: requireResult(world.notes.opened[0], 'an opened record'),
   });
   world.notes.accesses.push(inside.access);
-  claim(inside.opened, 'the attack tools to open a granted record', 'it stayed shut');
+  assertThat(inside.opened, 'the attack tools to open a granted record', 'it stayed shut');
   for (const [what, { record, category, month }] of [
     ['category', otherCategory],
     ['month', otherMonth],
   ] as const) {
     const select = { patient: maria, categories: [category], months: [month], keywords: '*' };
-    await claimRefused(bob, 'search', select, ['no-access'], `a search in another ${what}`);
+    await assertRefused(bob, 'search', select, ['no-access'], `a search in another ${what}`);
     const forced = await bob.call('forceOpen', { grant, record });
     world.notes.accesses.push(forced.access);
-    claim(
-      forced.conversions >= THRESHOLD,
+    assertThat(
+      forced.conversions >= GRANT_THRESHOLD,
       `conversions of a record of another ${what} (the proxies do not know the condition)`,
       forced.conversions,
     );
-    claim(!forced.opened, `a record of another ${what} shut`, 'it opened');
+    assertThat(!forced.opened, `a record of another ${what} shut`, 'it opened');
   }
-  await claimRefused(
+  await assertRefused(
     bob,
     'forceOpen',
     { grant, record: otherPatient.record },
     ['other-patient'],
     'a record of another patient',
   );
-  return `shut and tried: another category and another month (converted, yet no key of the ${THRESHOLD} proxies and Bob opens them), another patient (the ledger refuses)`;
+  return `shut and tried: another category and another month (converted, yet no key of the ${GRANT_THRESHOLD} proxies and Bob opens them), another patient (the ledger refuses)`;
 }

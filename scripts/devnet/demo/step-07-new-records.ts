@@ -1,8 +1,8 @@
-import { claim, claimEqual, claimSame } from './step.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { GRANTED_CATEGORY, GRANTED_MONTH, THRESHOLD } from './step-05-grant.ts';
-import { noted } from './context.ts';
-import type { World } from './context.ts';
+import { GRANTED_CATEGORY, GRANTED_MONTH, GRANT_THRESHOLD } from './step-05-grant.ts';
+import { requireResult } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -13,7 +13,7 @@ export const newRecordsStep: DemoStep = {
   needs: [6],
   async run(world) {
     const [maria, bob] = [world.actor('maria'), world.actor('bob')];
-    const grant = noted(world.notes.grant, 'the grant');
+    const grant = requireResult(world.notes.grant, 'the grant');
     const ended = await endAnotherShare(world);
 
     const { records } = await world.actor('gateway').call('uploadWearable', {
@@ -25,37 +25,37 @@ export const newRecordsStep: DemoStep = {
       intervalMs: HOUR_MS,
     });
     world.notes.marias.push(...records);
-    const reading = noted(records[0], 'a new reading');
-    claimEqual(reading.month, new Date(world.nextMonthMs).toISOString().slice(0, 7), 'month of the reading');
+    const reading = requireResult(records[0], 'a new reading');
+    assertEqual(reading.month, new Date(world.nextMonthMs).toISOString().slice(0, 7), 'month of the reading');
 
     const found = await bob.call('searchShared', { grant, keywords: '*' });
-    claim(found.complete, 'a complete answer', 'one that may miss records');
-    claimSame(
+    assertThat(found.complete, 'a complete answer', 'one that may miss records');
+    assertSameItems(
       found.hits.map(({ record }) => record),
       [...world.notes.granted, reading].map(({ record }) => record),
       'records in the grant',
     );
     const generation = found.hits.find(({ record }) => record === reading.record)?.generation ?? 0;
-    claim(generation >= 1, 'a reading under new keys', `generation ${generation}`);
+    assertThat(generation >= 1, 'a reading under new keys', `generation ${generation}`);
     const { opened, accesses } = await bob.call('openShared', { grant, records: [reading.record] });
     world.notes.accesses.push(...accesses);
-    claimEqual(opened[0]?.digest ?? 'none', reading.digest, 'content of the new reading');
+    assertEqual(opened[0]?.digest ?? 'none', reading.digest, 'content of the new reading');
     world.notes.opened.push(reading.record);
     world.notes.newReading = reading.record;
 
     const { lines } = await maria.call('whoHasSeen', { patient: maria.person });
-    claimSame(
+    assertSameItems(
       lines.filter(({ kind }) => kind === 'grant.extend').map(({ actor }) => actor),
       [maria.person],
       'people who extended the share',
     );
-    claim(!world.actor('alice').running, 'no process of Alice', 'a running one');
+    assertThat(!world.actor('alice').running, 'no process of Alice', 'a running one');
     return `Maria stops a share with Carl in block ${ended}, so her software changes her keys and extends Bob's share to them; her device then sends a reading for ${reading.month} (the demo dates it next month instead of waiting; no clock is changed); Bob finds it in key generation ${generation} and opens it, byte for byte; Alice has not signed in again`;
   },
 };
 
 /** Ending any share starts a new key generation. @returns the block of the revocation */
-async function endAnotherShare(world: World): Promise<number> {
+async function endAnotherShare(world: DemoContext): Promise<number> {
   const maria = world.actor('maria');
   const { grant } = await maria.call('grant', {
     patient: maria.person,
@@ -65,7 +65,7 @@ async function endAnotherShare(world: World): Promise<number> {
     purpose: 'TREAT',
     expiresAtMs: Date.now() + HOUR_MS,
     includeNew: false,
-    threshold: THRESHOLD,
+    threshold: GRANT_THRESHOLD,
     request: null,
   });
   return (await maria.call('revoke', { grant })).height;

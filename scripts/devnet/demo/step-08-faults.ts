@@ -1,11 +1,11 @@
-import { signalNode, startNode } from '../processes/lifecycle.ts';
-import { playNight, prepareCard } from './emergency-access.ts';
-import { agreement, statusesOf, statusWhere } from './network-state.ts';
-import { claim, claimEqual, claimSame, Untrue } from './step.ts';
+import { signalNode, startDevnetNode } from '../processes/lifecycle.ts';
+import { playEmergencyAccess, prepareEmergencyCard } from './emergency-access.ts';
+import { waitForAgreement, fetchStatuses, waitForStatus } from './network-state.ts';
+import { assertThat, assertEqual, assertSameItems, DemoAssertionError } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { progressOf } from './step-03-upload.ts';
-import { claimRefused } from './context.ts';
-import type { World } from './context.ts';
+import { progressReporter } from './step-03-upload.ts';
+import { assertRefused } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 const BURST_START_MS = Date.UTC(2026, 11, 1);
 const BURST_RECORDS = 160;
@@ -24,12 +24,12 @@ export const faultsStep: DemoStep = {
   },
 };
 
-async function oneDown(world: World): Promise<string> {
+async function oneDown(world: DemoContext): Promise<string> {
   const maria = world.actor('maria');
-  await prepareCard(world);
-  const before = await agreement(world);
+  await prepareEmergencyCard(world);
+  const before = await waitForAgreement(world);
   let killed: Promise<unknown> | undefined;
-  const progress = progressOf(world, 'Maria');
+  const progress = progressReporter(world, 'Maria');
   const uploaded = await maria.call(
     'uploadWearable',
     {
@@ -50,17 +50,21 @@ async function oneDown(world: World): Promise<string> {
     },
   );
   if (killed === undefined)
-    throw new Untrue('a kill in the middle of an upload', 'the upload was over before');
+    throw new DemoAssertionError('a kill in the middle of an upload', 'the upload was over before');
   await killed;
-  claimEqual(uploaded.records.length, BURST_RECORDS, 'records uploaded over the death of a node');
+  assertEqual(uploaded.records.length, BURST_RECORDS, 'records uploaded over the death of a node');
   world.notes.marias.push(...uploaded.records);
   const rest = world.nodeNames.filter((name) => name !== 'south');
-  const without = await agreement(world, rest);
-  claim(without.height > before.height, `blocks after ${before.height} with three nodes`, without.height);
-  const night = await playNight(world, rest);
+  const without = await waitForAgreement(world, rest);
+  assertThat(
+    without.height > before.height,
+    `blocks after ${before.height} with three nodes`,
+    without.height,
+  );
+  const night = await playEmergencyAccess(world, rest);
   const begun = performance.now();
-  startNode(world.dataDir, 'south');
-  const together = await agreement(world, world.nodeNames, {
+  startDevnetNode(world.dataDir, 'south');
+  const together = await waitForAgreement(world, world.nodeNames, {
     timeoutMs: CATCH_UP_TIMEOUT_MS,
     heightMin: without.height,
   });
@@ -68,11 +72,11 @@ async function oneDown(world: World): Promise<string> {
   return `south killed in the middle of ${BURST_RECORDS} records, three went on from block ${before.height} to ${without.height}, south is back at ${together.height} and state root ${together.stateRoot.slice(0, 8)} after ${seconds} s; ${night}`;
 }
 
-async function twoDown(world: World): Promise<string> {
+async function twoDown(world: DemoContext): Promise<string> {
   const maria = world.actor('maria');
   const patient = maria.person;
   for (const name of ['south', 'west']) await signalNode(world.dataDir, name, 'SIGKILL');
-  const stopped = await statusWhere(
+  const stopped = await waitForStatus(
     world,
     'north',
     ({ condition }) => condition === 'stopped',
@@ -85,16 +89,16 @@ async function twoDown(world: World): Promise<string> {
     text: 'written while two are away',
     keywords: ['away'],
   };
-  const refused = await claimRefused(
+  const refused = await assertRefused(
     maria,
     'uploadNote',
     note,
     ['no-quorum'],
     'an upload with two nodes dead',
   );
-  const still = await statusesOf(world, ['north', 'east']);
+  const still = await fetchStatuses(world, ['north', 'east']);
   for (const { name, height } of still)
-    claimEqual(height, stopped.height, `height of ${name} while two are dead`);
+    assertEqual(height, stopped.height, `height of ${name} while two are dead`);
   // Reading one's own goes on: every record has a holder among the living.
   const select = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
   const found = await maria.call('search', select);
@@ -103,25 +107,28 @@ async function twoDown(world: World): Promise<string> {
     { records: found.hits.map(({ record }) => record) },
     { timeoutMs: 90_000 },
   );
-  claimSame(
+  assertSameItems(
     opened.map(({ digest }) => digest),
     digestsOf(world, '2026-11'),
     'records that Maria reads while two are dead',
   );
 
-  for (const name of ['south', 'west']) startNode(world.dataDir, name);
-  await agreement(world, world.nodeNames, { timeoutMs: CATCH_UP_TIMEOUT_MS, heightMin: stopped.height });
+  for (const name of ['south', 'west']) startDevnetNode(world.dataDir, name);
+  await waitForAgreement(world, world.nodeNames, {
+    timeoutMs: CATCH_UP_TIMEOUT_MS,
+    heightMin: stopped.height,
+  });
   const again = await maria.call('uploadNote', note);
   world.notes.marias.push(...again.records);
   const months = [...new Set(vitalSigns(world).map(({ month }) => month))];
   const all = await maria.call('search', { ...select, months });
-  claim(all.complete, 'a complete answer', 'an open lane');
+  assertThat(all.complete, 'a complete answer', 'an open lane');
   const everything = await maria.call(
     'open',
     { records: all.hits.map(({ record }) => record) },
     { timeoutMs: 120_000 },
   );
-  claimSame(
+  assertSameItems(
     everything.opened.map(({ digest }) => digest),
     vitalSigns(world).map(({ digest }) => digest),
     'vital signs after all faults',
@@ -129,11 +136,11 @@ async function twoDown(world: World): Promise<string> {
   return `with south and west dead nothing commits (${refused.code}: "${refused.refusal.message}"), height stays ${stopped.height}, own records stay readable; back with four, all ${everything.opened.length} vital signs are there, byte for byte`;
 }
 
-function vitalSigns(world: World) {
+function vitalSigns(world: DemoContext) {
   return world.notes.marias.filter(({ category }) => category === 'vital-signs');
 }
 
-function digestsOf(world: World, month: string): string[] {
+function digestsOf(world: DemoContext, month: string): string[] {
   return vitalSigns(world)
     .filter((record) => record.month === month)
     .map(({ digest }) => digest);

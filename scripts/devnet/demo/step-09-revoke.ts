@@ -1,8 +1,8 @@
-import { claim, claimEqual, claimSame } from './step.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { GRANTED_CATEGORY, GRANTED_MONTH, THRESHOLD } from './step-05-grant.ts';
-import { claimRefused, noted } from './context.ts';
-import type { World } from './context.ts';
+import { GRANTED_CATEGORY, GRANTED_MONTH, GRANT_THRESHOLD } from './step-05-grant.ts';
+import { assertRefused, requireResult } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 /** From the block of the revocation on every single proxy refuses, even what was requested before. */
 export const revokeStep: DemoStep = {
@@ -11,22 +11,22 @@ export const revokeStep: DemoStep = {
   needs: [7],
   async run(world) {
     const [maria, bob, gateway] = [world.actor('maria'), world.actor('bob'), world.actor('gateway')];
-    const grant = noted(world.notes.grant, 'the grant');
-    const old = await bankRequest(world, noted(world.notes.opened[0], 'a record that Bob opened'));
-    const recent = await bankRequest(world, noted(world.notes.newReading, 'the new reading'));
+    const grant = requireResult(world.notes.grant, 'the grant');
+    const old = await bankRequest(world, requireResult(world.notes.opened[0], 'a record that Bob opened'));
+    const recent = await bankRequest(world, requireResult(world.notes.newReading, 'the new reading'));
 
     const { height } = await maria.call('revoke', { grant });
     world.notes.revokedHeight = height;
     for (const { access, records } of [old, recent]) {
       const after = await bob.call('convert', { access });
-      claimEqual(after.answers.length, 0, 'proxies that convert a banked request after the revocation');
-      claimSame(
+      assertEqual(after.answers.length, 0, 'proxies that convert a banked request after the revocation');
+      assertSameItems(
         after.refusals.map(({ node }) => node),
         world.nodeNames,
         'proxies that refuse',
       );
-      for (const { node, code } of after.refusals) claimEqual(code, 'grant-revoked', `reason of ${node}`);
-      await claimRefused(bob, 'bankAccess', { grant, records }, ['grant-revoked'], 'a new access request');
+      for (const { node, code } of after.refusals) assertEqual(code, 'grant-revoked', `reason of ${node}`);
+      await assertRefused(bob, 'bankAccess', { grant, records }, ['grant-revoked'], 'a new access request');
     }
 
     const kept = await bob.call('searchShared', { grant, keywords: '*' });
@@ -39,7 +39,7 @@ export const revokeStep: DemoStep = {
     });
     world.notes.marias.push(...newer.records);
     const seen = await bob.call('searchShared', { grant, keywords: '*' });
-    claimSame(
+    assertSameItems(
       seen.hits.map((hit) => hit.record),
       kept.hits.map((hit) => hit.record),
       'what Bob can list',
@@ -50,26 +50,29 @@ export const revokeStep: DemoStep = {
       months: [GRANTED_MONTH],
       keywords: 'later',
     });
-    claimSame(
+    assertSameItems(
       own.hits.map((hit) => hit.record),
       newer.records.map((one) => one.record),
       'what Maria finds',
     );
     const generation = own.hits[0]?.generation ?? 0;
     const reached = Math.max(...seen.hits.map((hit) => hit.generation));
-    claim(generation > reached, `a generation after ${reached}`, generation);
+    assertThat(generation > reached, `a generation after ${reached}`, generation);
     return `Maria revokes once, in block ${height}; for an old record and for the new reading alike, a request committed before that is refused by ${world.nodeNames.join(', ')}, and a new one by the ledger; what was written since is in key generation ${generation}, which Bob cannot even list`;
   },
 };
 
 /** Commits two requests for a record: one shows that they work, and the other is kept for after the revocation. */
-async function bankRequest(world: World, record: string): Promise<{ access: string; records: string[] }> {
+async function bankRequest(
+  world: DemoContext,
+  record: string,
+): Promise<{ access: string; records: string[] }> {
   const bob = world.actor('bob');
-  const request = { grant: noted(world.notes.grant, 'the grant'), records: [record] };
+  const request = { grant: requireResult(world.notes.grant, 'the grant'), records: [record] };
   const used = await bob.call('bankAccess', request);
   const banked = await bob.call('bankAccess', request);
   world.notes.accesses.push(used.access, banked.access);
   const { answers } = await bob.call('convert', { access: used.access });
-  claim(answers.length >= THRESHOLD, 'proxies that convert before the revocation', answers.length);
+  assertThat(answers.length >= GRANT_THRESHOLD, 'proxies that convert before the revocation', answers.length);
   return { access: banked.access, records: request.records };
 }

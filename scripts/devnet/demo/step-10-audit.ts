@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { genesisFile } from '../prepare.ts';
 import { verifyOffline } from './offline-verification.ts';
-import { claim, claimEqual, claimSame } from './step.ts';
+import { assertThat, assertEqual, assertSameItems } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { noted } from './context.ts';
+import { requireResult } from './context.ts';
 
 /** How many single-bit forgeries of the export are tried. */
 const FORGERIES = 6;
@@ -16,30 +16,30 @@ export const auditStep: DemoStep = {
   needs: [6, 9],
   async run(world) {
     const [maria, bob, alice] = [world.actor('maria'), world.actor('bob'), world.actor('alice')];
-    const grant = noted(world.notes.grant, 'the grant');
+    const grant = requireResult(world.notes.grant, 'the grant');
     const seen = await maria.call('whoHasSeen', { patient: maria.person });
     const bobs = seen.lines.filter(({ kind, actor }) => kind === 'access.request' && actor === bob.person);
-    claimSame(
+    assertSameItems(
       bobs.map(({ transaction }) => transaction),
       world.notes.accesses,
       "Bob's accesses, the forced ones included",
     );
-    claim(
+    assertThat(
       bobs.every((line) => line.grant === grant && line.records.length > 0),
       'grant and records in each line',
       'a line without',
     );
     const named = new Set(bobs.flatMap(({ records }) => records));
-    claimEqual(
+    assertEqual(
       world.notes.opened.filter((record) => !named.has(record)).length,
       0,
       'opened records that no line names',
     );
     const kinds = (kind: string, actor: string) =>
       seen.lines.filter((line) => line.kind === kind && line.actor === actor).length;
-    claimEqual(kinds('grant.create', alice.person), 1, 'grants by Alice');
-    claimEqual(kinds('grant.revoke', maria.person), 2, "revocations by Maria, of Carl's share and of Bob's");
-    claim(kinds('access.report', alice.person) > 0, "reports of Alice's openings", 0);
+    assertEqual(kinds('grant.create', alice.person), 1, 'grants by Alice');
+    assertEqual(kinds('grant.revoke', maria.person), 2, "revocations by Maria, of Carl's share and of Bob's");
+    assertThat(kinds('access.report', alice.person) > 0, "reports of Alice's openings", 0);
 
     const file = join(world.peopleDir, 'audit.export');
     const { bytes } = await maria.call('exportAudit', { patient: maria.person, file });
@@ -49,19 +49,19 @@ export const auditStep: DemoStep = {
       exports: [file, ...forged],
       probeUrl: world.plan.nodes[0]?.apiUrl ?? '',
     });
-    claim(!answer.reachedNetwork, 'a verifier that reaches no network', 'it reached a node');
+    assertThat(!answer.reachedNetwork, 'a verifier that reaches no network', 'it reached a node');
     const [verified, ...refused] = answer.verdicts;
-    claim(
+    assertThat(
       verified?.ok === true,
       'an export that verifies',
       verified?.ok === false ? verified.reason : 'no verdict',
     );
-    claimSame(
+    assertSameItems(
       verified.transactions,
       seen.lines.map(({ transaction }) => transaction),
       'verified lines',
     );
-    claimEqual(refused.filter(({ ok }) => !ok).length, FORGERIES, 'forged exports refused');
+    assertEqual(refused.filter(({ ok }) => !ok).length, FORGERIES, 'forged exports refused');
     return `${seen.lines.length} lines up to block ${seen.height}: ${bobs.length} accesses by Bob naming ${named.size} records under one grant, ${kinds('access.report', alice.person)} reports by Alice; export of ${bytes} bytes verifies in a process ${answer.isolation}; ${FORGERIES} forgeries are refused`;
   },
 };

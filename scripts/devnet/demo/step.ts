@@ -1,4 +1,4 @@
-import type { World } from './context.ts';
+import type { DemoContext } from './context.ts';
 
 /** One claim of the mission, played and asserted. */
 export interface DemoStep {
@@ -7,12 +7,12 @@ export interface DemoStep {
   title: string;
   /** Steps whose results this one uses. */
   needs: readonly number[];
-  /** Plays the step. @returns one readable line with what was measured; @throws Untrue when a claim does not hold */
-  run(world: World): Promise<string>;
+  /** Plays the step. @returns one readable line with what was measured; @throws DemoAssertionError when a claim does not hold */
+  run(world: DemoContext): Promise<string>;
 }
 
 /** A claim that did not hold: what was expected, and what came. */
-export class Untrue extends Error {
+export class DemoAssertionError extends Error {
   override readonly name = 'Untrue';
   readonly expected: string;
   readonly came: string;
@@ -23,22 +23,22 @@ export class Untrue extends Error {
   }
 }
 
-/** @throws Untrue unless the claim holds */
-export function claim(holds: boolean, expected: string, came: string | number): asserts holds {
-  if (!holds) throw new Untrue(expected, String(came));
+/** @throws DemoAssertionError unless the claim holds */
+export function assertThat(holds: boolean, expected: string, came: string | number): asserts holds {
+  if (!holds) throw new DemoAssertionError(expected, String(came));
 }
 
-/** @throws Untrue unless both texts or numbers are the same */
-export function claimEqual<T extends string | number>(came: T, expected: T, what: string): void {
-  if (came !== expected) throw new Untrue(`${what}: ${expected}`, String(came));
+/** @throws DemoAssertionError unless both texts or numbers are the same */
+export function assertEqual<T extends string | number>(came: T, expected: T, what: string): void {
+  if (came !== expected) throw new DemoAssertionError(`${what}: ${expected}`, String(came));
 }
 
-/** @throws Untrue unless both lists hold the same texts, whatever their order */
-export function claimSame(came: readonly string[], expected: readonly string[], what: string): void {
+/** @throws DemoAssertionError unless both lists hold the same texts, whatever their order */
+export function assertSameItems(came: readonly string[], expected: readonly string[], what: string): void {
   const missing = expected.filter((text) => !came.includes(text));
   const extra = came.filter((text) => !expected.includes(text));
   if (missing.length === 0 && extra.length === 0 && came.length === expected.length) return;
-  throw new Untrue(
+  throw new DemoAssertionError(
     `${what}: exactly ${expected.length}`,
     `${came.length}, of which ${extra.length} unexpected and ${missing.length} missing`,
   );

@@ -2,14 +2,14 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DevnetError } from '../devnet-error.ts';
 import type { CliIo } from '../node-cli.ts';
-import { lastWords, nodeFiles, spawnPhr } from './spawn.ts';
+import { lastLogLines, nodeFiles, spawnPhr } from './spawn.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { poll } from '../poll.ts';
 import { genesisFile } from '../prepare.ts';
 import { processState } from './process-table.ts';
 import { READY_TIMEOUT_MS } from './readiness.ts';
-import { passphraseOf } from '../seeded-keys.ts';
-import { noteProcess } from '../state-file.ts';
+import { seededPassphrase } from '../seeded-keys.ts';
+import { recordProcess } from '../state-file.ts';
 
 /** The doctor of the clinic whose hospital runs a FHIR server for her, beside its own node, and who registers patients there. */
 const DOCTOR = 'alice-berg';
@@ -52,8 +52,8 @@ export async function startFhir(
 ): Promise<void> {
   const { port, url, nodeUrl, token, passphrase, registrarPassphrase, codes } = placeOf(dataDir, plan);
   mkdirSync(nodeFiles(dataDir, NAME).directory, { recursive: true });
-  writeFileSync(passphrase, `${passphraseOf(plan.seed, DOCTOR)}\n`, { mode: 0o600 });
-  writeFileSync(registrarPassphrase, `${passphraseOf(plan.seed, REGISTRAR)}\n`, { mode: 0o600 });
+  writeFileSync(passphrase, `${seededPassphrase(plan.seed, DOCTOR)}\n`, { mode: 0o600 });
+  writeFileSync(registrarPassphrase, `${seededPassphrase(plan.seed, REGISTRAR)}\n`, { mode: 0o600 });
   const person = ['--account', DOCTOR, '--passphrase-file', passphrase, '--genesis', genesisFile(dataDir)];
   const door = ['--port', String(port), '--token-file', token];
   const office = [
@@ -65,11 +65,11 @@ export async function startFhir(
     codes,
   ];
   const id = spawnPhr(dataDir, NAME, ['fhir', '--node', nodeUrl, ...person, ...door, ...office]);
-  noteProcess(dataDir, NAME, id);
+  recordProcess(dataDir, NAME, id);
   const isReady = await poll(
     async () => {
       if (processState(id) === 'gone')
-        throw new DevnetError('node-ended', ['the FHIR server has ended', ...lastWords(dataDir, NAME)]);
+        throw new DevnetError('node-ended', ['the FHIR server has ended', ...lastLogLines(dataDir, NAME)]);
       const answer = await fetch(`${url}/metadata`, { signal: io.signal }).catch(() => undefined);
       return answer?.ok === true ? true : undefined;
     },

@@ -2,17 +2,17 @@ import { DevnetError } from '../devnet-error.ts';
 import { spawnNode } from './spawn.ts';
 import { NODE_ENTRY } from '../entry-points.ts';
 import type { NodePlan } from '../plan.ts';
-import { endProcesses, processState, signalProcess, waitGone } from './process-table.ts';
+import { terminateProcesses, processState, signalProcess, waitForExit } from './process-table.ts';
 import type { ProcessId } from './process-table.ts';
-import { aliveProcesses, noteProcess, requireState } from '../state-file.ts';
+import { aliveProcesses, recordProcess, requireDevnetState } from '../state-file.ts';
 
 /** How long nodes may take to end by themselves. Each gives up waiting after half of it, if the machine lets it run. */
-export const END_GRACE_MS = 5_000;
+export const STOP_GRACE_MS = 5_000;
 const SIGNAL_TIMEOUT_MS = 5_000;
 
 /** The plan of one node. @throws DevnetError `node-unknown` */
 export function requireNode(dataDir: string, name: string): NodePlan {
-  const { nodes } = requireState(dataDir).plan;
+  const { nodes } = requireDevnetState(dataDir).plan;
   const node = nodes.find((candidate) => candidate.name === name);
   if (node === undefined) {
     throw new DevnetError('node-unknown', [
@@ -23,14 +23,14 @@ export function requireNode(dataDir: string, name: string): NodePlan {
 }
 
 /** Starts one node that does not run. @throws DevnetError `already-running` */
-export function startNode(dataDir: string, name: string, entry: string = NODE_ENTRY): ProcessId {
+export function startDevnetNode(dataDir: string, name: string, entry: string = NODE_ENTRY): ProcessId {
   const node = requireNode(dataDir, name);
-  const known = requireState(dataDir).processes.get(name);
+  const known = requireDevnetState(dataDir).processes.get(name);
   if (known !== undefined && processState(known) !== 'gone') {
     throw new DevnetError('already-running', [`${name} runs as pid ${known.pid}`]);
   }
   const id = spawnNode(dataDir, node, entry);
-  noteProcess(dataDir, name, id);
+  recordProcess(dataDir, name, id);
   return id;
 }
 
@@ -41,21 +41,21 @@ export async function signalNode(
   signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT',
 ): Promise<ProcessId> {
   requireNode(dataDir, name);
-  const id = requireState(dataDir).processes.get(name);
+  const id = requireDevnetState(dataDir).processes.get(name);
   if (id === undefined || !signalProcess(id, signal))
     throw new DevnetError('not-running', [`${name} does not run`]);
-  if (signal === 'SIGKILL' && !(await waitGone(id, SIGNAL_TIMEOUT_MS))) {
+  if (signal === 'SIGKILL' && !(await waitForExit(id, SIGNAL_TIMEOUT_MS))) {
     throw new DevnetError('node-ended', [`${name} (pid ${id.pid}) did not go`]);
   }
   return id;
 }
 
 /** Ends every node of the devnet, by asking and then by force. @returns names of those that had to be forced */
-export async function endNodes(dataDir: string): Promise<{ ended: string[]; forced: string[] }> {
-  const alive = aliveProcesses(requireState(dataDir));
-  const stubborn = await endProcesses(
+export async function stopNodes(dataDir: string): Promise<{ ended: string[]; forced: string[] }> {
+  const alive = aliveProcesses(requireDevnetState(dataDir));
+  const stubborn = await terminateProcesses(
     alive.map(({ id }) => id),
-    END_GRACE_MS,
+    STOP_GRACE_MS,
   );
   return {
     ended: alive.map(({ name }) => name),

@@ -41,7 +41,7 @@ export function signalProcess(id: ProcessId, signal: NodeJS.Signals): boolean {
 }
 
 /** Waits until the process is gone. @returns false when the deadline came first */
-export async function waitGone(id: ProcessId, timeoutMs: number): Promise<boolean> {
+export async function waitForExit(id: ProcessId, timeoutMs: number): Promise<boolean> {
   const deadline = performance.now() + timeoutMs;
   while (processState(id) !== 'gone') {
     if (performance.now() > deadline) return false;
@@ -51,21 +51,21 @@ export async function waitGone(id: ProcessId, timeoutMs: number): Promise<boolea
 }
 
 /** Asks processes to end and, after `graceMs`, makes them. @returns those that had to be made to */
-export async function endProcesses(ids: readonly ProcessId[], graceMs: number): Promise<ProcessId[]> {
+export async function terminateProcesses(ids: readonly ProcessId[], graceMs: number): Promise<ProcessId[]> {
   for (const id of ids) {
     signalProcess(id, 'SIGTERM');
     // A paused process takes the signal only when it goes on.
     if (processState(id) === 'stopped') signalProcess(id, 'SIGCONT');
   }
-  const ended = await Promise.all(ids.map((id) => waitGone(id, graceMs)));
+  const ended = await Promise.all(ids.map((id) => waitForExit(id, graceMs)));
   const stubborn = ids.filter((_, index) => ended[index] !== true);
   for (const id of stubborn) signalProcess(id, 'SIGKILL');
-  await Promise.all(stubborn.map((id) => waitGone(id, graceMs)));
+  await Promise.all(stubborn.map((id) => waitForExit(id, graceMs)));
   return stubborn;
 }
 
 /** The process that listens on a TCP port of this machine, where the system tells (Linux, own processes). */
-export function listenerOf(port: number): number | undefined {
+export function pidListeningOn(port: number): number | undefined {
   const inodes = new Set<string>();
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
     if (!existsSync(table)) continue;

@@ -1,32 +1,35 @@
-import { readStatus } from '../node-cli.ts';
+import { fetchNodeStatus } from '../node-cli.ts';
 import type { NodeStatus } from '#client/sdk';
 import { DevnetError } from '../devnet-error.ts';
-import { lastWords } from './spawn.ts';
+import { lastLogLines } from './spawn.ts';
 import type { NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';
 import { processState } from './process-table.ts';
-import { requireState } from '../state-file.ts';
+import { requireDevnetState } from '../state-file.ts';
 
 /** On a busy machine a start takes a minute and more; a node that ends is told at once. */
 export const READY_TIMEOUT_MS = 180_000;
 const STATUS_TIMEOUT_MS = 2_000;
 
-export type NodeView = {
+export type DevnetNodeState = {
   node: NodePlan;
   pid: number | undefined;
   process: 'running' | 'stopped' | 'gone';
 } & ({ answers: true; status: NodeStatus } | { answers: false; reason: string });
 
 /** Every node's process and status, asked at once. */
-export async function viewNodes(dataDir: string, timeoutMs: number = STATUS_TIMEOUT_MS): Promise<NodeView[]> {
-  const state = requireState(dataDir);
+export async function inspectNodes(
+  dataDir: string,
+  timeoutMs: number = STATUS_TIMEOUT_MS,
+): Promise<DevnetNodeState[]> {
+  const state = requireDevnetState(dataDir);
   return Promise.all(
-    state.plan.nodes.map(async (node): Promise<NodeView> => {
+    state.plan.nodes.map(async (node): Promise<DevnetNodeState> => {
       const id = state.processes.get(node.name);
       const alive = id === undefined ? 'gone' : processState(id);
       const base = { node, pid: alive === 'gone' ? undefined : id?.pid, process: alive };
       if (alive === 'gone') return { ...base, answers: false, reason: 'no process' };
-      const answer = await readStatus(node.apiUrl, timeoutMs);
+      const answer = await fetchNodeStatus(node.apiUrl, timeoutMs);
       return answer.ok
         ? { ...base, answers: true, status: answer.status }
         : { ...base, answers: false, reason: answer.reason };
@@ -35,11 +38,11 @@ export async function viewNodes(dataDir: string, timeoutMs: number = STATUS_TIME
 }
 
 /** For a node that is waited for. @throws DevnetError `node-ended` with its last words */
-export function requireAlive(dataDir: string, { node, process }: NodeView): void {
+export function requireAlive(dataDir: string, { node, process }: DevnetNodeState): void {
   if (process !== 'gone') return;
   throw new DevnetError('node-ended', [
     `${node.name} ended before it was ready; its last words:`,
-    ...lastWords(dataDir, node.name),
+    ...lastLogLines(dataDir, node.name),
   ]);
 }
 
@@ -60,10 +63,10 @@ export async function waitReady(
 ): Promise<NodeStatus[]> {
   const { timeoutMs = READY_TIMEOUT_MS, signal, onReady } = options;
   const told = new Set<string>();
-  let newest: NodeView[] = [];
+  let newest: DevnetNodeState[] = [];
   const ready = await poll(
     async () => {
-      newest = (await viewNodes(dataDir)).filter((view) => names.includes(view.node.name));
+      newest = (await inspectNodes(dataDir)).filter((view) => names.includes(view.node.name));
       const statuses: NodeStatus[] = [];
       for (const view of newest) {
         requireAlive(dataDir, view);

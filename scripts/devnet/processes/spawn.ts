@@ -8,7 +8,7 @@ import { identifyProcess } from './process-table.ts';
 import type { ProcessId } from './process-table.ts';
 import { NODE_ENTRY, ROOT } from '../entry-points.ts';
 
-const LAST_WORDS_LINES = 8;
+const LAST_LOG_LINES = 8;
 
 export interface NodeFiles {
   directory: string;
@@ -75,11 +75,11 @@ export function spawnPhr(
 }
 
 /** The last lines a node wrote, for the person who asks why it ended. */
-export function lastWords(dataDir: string, name: string): string[] {
+export function lastLogLines(dataDir: string, name: string): string[] {
   const files = nodeFiles(dataDir, name);
   return [files.stderr, files.log].flatMap((file) => {
     if (!existsSync(file)) return [];
     const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
-    return lines.filter((line) => line !== '').slice(-LAST_WORDS_LINES);
+    return lines.filter((line) => line !== '').slice(-LAST_LOG_LINES);
   });
 }

@@ -1,8 +1,8 @@
 import { nobleBackend, toHex } from '#crypto';
 import type { DevnetPlan } from '../plan.ts';
-import { passphraseOf, personKeysOf } from '../seeded-keys.ts';
-import { administratorsOf, CLINIC_PEOPLE, nameOf } from './clinic-people.ts';
-import type { Cast } from './cast.ts';
+import { seededPassphrase, seededPersonKeys } from '../seeded-keys.ts';
+import { clinicAdministrators, CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
+import type { ScenarioPeople } from './cast.ts';
 import type { Scenario } from './scenario-names.ts';
 
 /** Somebody who can sign in: DEV ONLY. */
@@ -21,16 +21,16 @@ export interface SeededAccount {
 }
 
 /** Everybody of a devnet, administrators last. */
-export function accountsOf(plan: DevnetPlan, scenario: Scenario): SeededAccount[] {
+export function seededAccounts(plan: DevnetPlan, scenario: Scenario): SeededAccount[] {
   const people = scenario === 'clinic' ? CLINIC_PEOPLE : [];
-  return [...people, ...administratorsOf(plan.nodes)].map((one) => ({
+  return [...people, ...clinicAdministrators(plan.nodes)].map((one) => ({
     name: one.account,
-    person: nameOf(one),
+    person: clinicDisplayName(one),
     role: one.role,
     institution: one.home,
     state: one.fate === 'half' ? 'pending' : one.fate,
-    id: toHex(personKeysOf(nobleBackend, plan.seed, one.account).id),
-    passphrase: passphraseOf(plan.seed, one.account),
+    id: toHex(seededPersonKeys(nobleBackend, plan.seed, one.account).id),
+    passphrase: seededPassphrase(plan.seed, one.account),
     url: plan.nodes.find(({ name }) => name === one.home)?.dashboardUrl ?? '',
   }));
 }
@@ -50,7 +50,7 @@ export function accountTable(accounts: readonly SeededAccount[]): string {
 
 /** Lets people sign in at their own node with account name and passphrase; they must have begun and registered. */
 export async function openAccounts(
-  cast: Cast,
+  cast: ScenarioPeople,
   people: readonly { account: string }[],
   signal: AbortSignal,
 ): Promise<void> {

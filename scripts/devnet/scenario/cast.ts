@@ -8,13 +8,13 @@ import { DevnetError } from '../devnet-error.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { poll } from '../poll.ts';
 import { genesisFile } from '../prepare.ts';
-import { passphraseOf, personRootOf } from '../seeded-keys.ts';
+import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
 
 /** A node on a machine that is busy with other things. */
 const CATCH_UP_TIMEOUT_MS = 30_000;
 
 /** The people of a scenario with their keys, in this process: a scenario is no proof, so none needs one of her own. */
-export class Cast {
+export class ScenarioPeople {
   readonly #dataDir: string;
   readonly #plan: DevnetPlan;
   readonly #nodes: { name: string; id: string; url: string }[];
@@ -36,8 +36,8 @@ export class Cast {
     mkdirSync(people, { recursive: true, mode: 0o700 });
     const session = await PersonSession.begin({
       name: account,
-      passphrase: passphraseOf(this.#plan.seed, account),
-      root: toHex(personRootOf(this.#plan.seed, account)),
+      passphrase: seededPassphrase(this.#plan.seed, account),
+      root: toHex(seededPersonRoot(this.#plan.seed, account)),
       genesisFile: genesisFile(this.#dataDir),
       vaultFile: join(people, `${account}.scenario.json`),
       home,
@@ -48,7 +48,7 @@ export class Cast {
   }
 
   passphrase(account: string): string {
-    return passphraseOf(this.#plan.seed, account);
+    return seededPassphrase(this.#plan.seed, account);
   }
 
   client(account: string): PhrClient {

@@ -18,13 +18,13 @@ import {
 } from '#client/clinical';
 import type { Authored } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
-import { FIXTURES } from '../entry-points.ts';
-import { numberOf } from './clinic-people.ts';
+import { FHIR_FIXTURES } from '../entry-points.ts';
+import { clinicIdentifier } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';
-import { LABORATORY, PROFILES } from './clinic-profiles.ts';
+import { LABORATORY_TESTS, CHART_PROFILES } from './clinic-profiles.ts';
 import type { ChartProfile, LaboratoryTest } from './clinic-profiles.ts';
-import { drawFrom } from './seeded-random.ts';
-import type { Draw } from './seeded-random.ts';
+import { seededDraws } from './seeded-random.ts';
+import type { SeededDraws } from './seeded-random.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const SNOMED = 'http://snomed.info/sct';
@@ -46,10 +46,10 @@ export function recordOfResource(resource: unknown, bytes: Uint8Array): UploadRe
 }
 
 /** A patient's chart up to today: of Synthea where there is one, else drawn around the person's profile. */
-export function chartOf(person: ClinicPerson, init: { seed: string; endMs: number }): UploadRecord[] {
+export function generateChart(person: ClinicPerson, init: { seed: string; endMs: number }): UploadRecord[] {
   const file = SYNTHEA[person.account];
   if (file !== undefined) return syntheaChart(file);
-  const profile = PROFILES[person.account];
+  const profile = CHART_PROFILES[person.account];
   return [patientOf(person), ...(profile === undefined ? [] : [...authored(person, profile, init)])].map(
     (resource) => recordOfResource(resource, encodeResource(resource)),
   );
@@ -57,7 +57,7 @@ export function chartOf(person: ClinicPerson, init: { seed: string; endMs: numbe
 
 /** Bytes as they are, but for the name: Synthea marks the names of people who do not exist with digits. */
 function syntheaChart(file: string): UploadRecord[] {
-  const { entries } = parseBundle(new Uint8Array(readFileSync(join(FIXTURES, file))));
+  const { entries } = parseBundle(new Uint8Array(readFileSync(join(FHIR_FIXTURES, file))));
   return entries
     .filter(({ resource }) => !LEFT_OUT.has(resource.resourceType))
     .map(({ bytes, resource }) => {
@@ -76,7 +76,7 @@ function patientOf(person: ClinicPerson): Authored<'Patient'> {
   return {
     resourceType: 'Patient',
     id: account,
-    identifier: [{ system: 'urn:phr-mesh:clinic', value: numberOf(person) }],
+    identifier: [{ system: 'urn:phr-mesh:clinic', value: clinicIdentifier(person) }],
     name: [{ use: 'official', family, given: [given] }],
     ...(gender === undefined ? {} : { gender }),
     ...(birthDate === undefined ? {} : { birthDate }),
@@ -141,7 +141,7 @@ function* visitsOf(
   profile: ChartProfile,
   { seed, endMs }: { seed: string; endMs: number },
 ): Generator<Authored<'Observation'>> {
-  const draw = drawFrom(`${seed}/chart/${person.account}`);
+  const draw = seededDraws(`${seed}/chart/${person.account}`);
   const subject = subjectOf(person);
   for (const [visit, daysAgo] of VISITS.entries()) {
     // Between eight in the morning and four in the afternoon.
@@ -168,10 +168,10 @@ function* visitsOf(
 function laboratoryOf(
   test: LaboratoryTest,
   around: number,
-  draw: Draw,
+  draw: SeededDraws,
   context: { subject: string; effective: string; id: string },
 ): Authored<'Observation'> {
-  const [code, display, unit, digits, low, high] = LABORATORY[test];
+  const [code, display, unit, digits, low, high] = LABORATORY_TESTS[test];
   const quantity = (value: number) => ({ value, unit, system: UCUM, code: unit });
   return {
     resourceType: 'Observation',

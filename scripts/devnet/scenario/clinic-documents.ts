@@ -2,15 +2,15 @@ import { crc32, deflateSync } from 'node:zlib';
 import { attach, encodeResource } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
 import { recordOfResource } from './clinic-chart.ts';
-import { CLINIC_PEOPLE, nameOf } from './clinic-people.ts';
+import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';
-import { drawFrom } from './seeded-random.ts';
-import { PROFILES } from './clinic-profiles.ts';
+import { seededDraws } from './seeded-random.ts';
+import { CHART_PROFILES } from './clinic-profiles.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
 /** A doctor's letter (PDF) or an ECG strip (PNG): DocumentReference and Binary, as FHIR wants them. */
-export function documentsOf(init: {
+export function generateDocuments(init: {
   patient: string;
   doctor: string;
   kind: 'letter' | 'ecg';
@@ -43,13 +43,13 @@ export function documentsOf(init: {
 
 function letterOf({ doctor, person }: { doctor: string; person: ClinicPerson }, day: string): Uint8Array {
   const author = CLINIC_PEOPLE.find(({ account }) => account === doctor);
-  const profile = PROFILES[person.account];
+  const profile = CHART_PROFILES[person.account];
   const named = (list: readonly (readonly [string, string, ...unknown[]])[] | undefined): string =>
     list === undefined || list.length === 0 ? 'none known' : list.map(([, display]) => display).join('; ');
   return letterPdf('Letter after visit', [
     `Date: ${day}`,
     `Patient: ${person.family.toUpperCase()}, ${person.given}   born ${person.birthDate ?? 'not known'}`,
-    `From: ${author === undefined ? doctor : nameOf(author)}, ${author?.field ?? ''}`,
+    `From: ${author === undefined ? doctor : clinicDisplayName(author)}, ${author?.field ?? ''}`,
     '',
     `Diagnoses: ${named(profile?.conditions)}`,
     `Medication: ${named(profile?.medications)}`,
@@ -118,7 +118,7 @@ function ecgPng(seed: string): Uint8Array {
 
 /** Height of the trace for every column, in pixels from above. */
 function rhythm(seed: string): number[] {
-  const draw = drawFrom(`${seed}/ecg`);
+  const draw = seededDraws(`${seed}/ecg`);
   const trace: number[] = [];
   while (trace.length < STRIP_WIDTH) {
     const beat = draw.between(70, 125);

@@ -1,11 +1,11 @@
 import { emptyProfile } from '#client/sdk';
 import type { Profile } from '#client/sdk';
-import { drawFrom } from './seeded-random.ts';
+import { seededDraws } from './seeded-random.ts';
 
 /** Who lives in the scenario `clinic`. Invented people; two of the charts are of Synthea. */
 export type ClinicRole = 'patient' | 'doctor' | 'researcher' | 'auditor' | 'administrator';
 /** What becomes of the application: `half` is approved by the first of two administrators. */
-export type Fate = 'active' | 'pending' | 'half' | 'refused' | 'suspended';
+export type ApplicationOutcome = 'active' | 'pending' | 'half' | 'refused' | 'suspended';
 
 export interface ClinicPerson {
   /** Account name; with the seed it names the keys. */
@@ -15,7 +15,7 @@ export interface ClinicPerson {
   role: ClinicRole;
   /** Name of the institution. */
   home: string;
-  fate: Fate;
+  fate: ApplicationOutcome;
   /** What a doctor or researcher does. */
   field?: string;
   /** Of patients. */
@@ -99,7 +99,7 @@ const ADMINISTRATOR_NAMES: Readonly<Record<string, readonly [string, string][]>>
 };
 
 /** Administrators stand in the genesis; here they get names. */
-export function administratorsOf(nodes: readonly { name: string; administrators: readonly string[] }[]) {
+export function clinicAdministrators(nodes: readonly { name: string; administrators: readonly string[] }[]) {
   return nodes.flatMap(({ name: home, administrators }) =>
     administrators.map((account, i): ClinicPerson => {
       const [given, family] = ADMINISTRATOR_NAMES[home]?.[i] ?? ['Administrator', `${home} ${i + 1}`];
@@ -111,17 +111,17 @@ export function administratorsOf(nodes: readonly { name: string; administrators:
 /** Everybody who registers, in the order in which lists show them. */
 export const CLINIC_PEOPLE: readonly ClinicPerson[] = [...PATIENTS, ...DOCTORS, ...OTHERS, ...APPLICANTS];
 
-export const nameOf = ({ given, family, role }: ClinicPerson): string =>
+export const clinicDisplayName = ({ given, family, role }: ClinicPerson): string =>
   `${role === 'doctor' ? 'Dr ' : ''}${given} ${family}`;
 
 /** A patient as the pages name her to a doctor. */
-export function listed(account: string): { name: string; born: string } {
+export function listedPatient(account: string): { name: string; born: string } {
   const one = CLINIC_PEOPLE.find((each) => each.account === account);
   return { name: `${one?.family.toUpperCase()}, ${one?.given}`, born: one?.birthDate ?? '' };
 }
 
 /** What she says of herself when she applies: sealed to the administrators, but for professionals' names. */
-export function profileOf(one: ClinicPerson): Profile {
+export function clinicProfile(one: ClinicPerson): Profile {
   const { given, family, field, birthDate, gender, account, role, fate } = one;
   return {
     ...emptyProfile,
@@ -129,7 +129,7 @@ export function profileOf(one: ClinicPerson): Profile {
     family,
     birthDate: birthDate ?? '',
     sex: gender ?? '',
-    number: numberOf(one),
+    number: clinicIdentifier(one),
     speciality: field ?? '',
     contact: `${account.replace('-', '.')}@example.org`,
     message: fate === 'active' || role === 'patient' ? '' : 'I start on the first of December.',
@@ -137,5 +137,5 @@ export function profileOf(one: ClinicPerson): Profile {
 }
 
 /** A record number for patients, a licence for those who practise; the same whenever it is computed. */
-export const numberOf = ({ account, role }: ClinicPerson): string =>
-  `${role === 'patient' ? 'MRN' : 'LIC'}-${drawFrom(account).between(100_000, 999_999)}`;
+export const clinicIdentifier = ({ account, role }: ClinicPerson): string =>
+  `${role === 'patient' ? 'MRN' : 'LIC'}-${seededDraws(account).between(100_000, 999_999)}`;

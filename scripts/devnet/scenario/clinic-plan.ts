@@ -2,7 +2,7 @@ import type { DevnetPlan } from '../plan.ts';
 import { studyPurpose } from '#client/clinical';
 import type { Study } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';
-import { administratorsOf, CLINIC_PEOPLE } from './clinic-people.ts';
+import { clinicAdministrators, CLINIC_PEOPLE } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -119,7 +119,7 @@ export function planClinic(plan: DevnetPlan, nowMs: number): ClinicPlan {
     endMs,
     months,
     people: CLINIC_PEOPLE,
-    administrators: administratorsOf(plan.nodes),
+    administrators: clinicAdministrators(plan.nodes),
     assignments: ASSIGNMENTS.map(([patient, doctor, state]) => ({ patient, doctor, state })),
     wearables: ['ove-lindqvist', 'grace-okafor', 'tomasz-nowak', 'carlos-ferreira'].map((patient) => ({
       patient,

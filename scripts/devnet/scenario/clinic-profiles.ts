@@ -15,7 +15,7 @@ export interface ChartProfile {
 }
 
 /** LOINC code, display, UCUM unit, digits, usual low and high. */
-export const LABORATORY = {
+export const LABORATORY_TESTS = {
   haemoglobin: ['718-7', 'Hemoglobin [Mass/volume] in Blood', 'g/dL', 1, 12, 17],
   hba1c: ['4548-4', 'Hemoglobin A1c/Hemoglobin.total in Blood', '%', 1, 4, 5.6],
   creatinine: ['2160-0', 'Creatinine [Mass/volume] in Serum or Plasma', 'mg/dL', 2, 0.6, 1.3],
@@ -23,9 +23,9 @@ export const LABORATORY = {
   cholesterol: ['13457-7', 'Cholesterol in LDL [Mass/volume] in Serum or Plasma', 'mg/dL', 0, 0, 130],
   natriuretic: ['30934-4', 'Natriuretic peptide B [Mass/volume] in Serum or Plasma', 'pg/mL', 0, 0, 100],
 } as const;
-export type LaboratoryTest = keyof typeof LABORATORY;
+export type LaboratoryTest = keyof typeof LABORATORY_TESTS;
 
-export const PROFILES: Readonly<Record<string, ChartProfile>> = {
+export const CHART_PROFILES: Readonly<Record<string, ChartProfile>> = {
   'ove-lindqvist': {
     heightCm: 178,
     weightKg: 84,

@@ -1,5 +1,5 @@
 import { DOMAIN, hash, utf8 } from '#crypto';
-import { recordOf } from '#client/gateway';
+import { streamUploadRecord } from '#client/gateway';
 import type { UploadRecord } from '#client/sdk';
 import { simulateWearable } from '#client/clinical';
 import { seedNumber } from './seeded-random.ts';
@@ -37,7 +37,9 @@ export function wearableMonth(init: {
     for (const { code, samples } of daySamples(`${seed}/${device}/${day}`, dayMs)) {
       const nonce = hash(DOMAIN.devnet, utf8('record'), utf8(`${seed}/${device}/${day}/${code}`));
       const stream = { source, code, day, flags: [] };
-      records.push(recordOf({ kind: 'day', stream, samples, covers: [], amends: null }, nonce, init));
+      records.push(
+        streamUploadRecord({ kind: 'day', stream, samples, covers: [], amends: null }, nonce, init),
+      );
     }
   }
   return records;

@@ -2,13 +2,13 @@ import { deviceAnswer } from '#client/sdk';
 import type { CliIo } from '../node-cli.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from './accounts.ts';
-import { Cast } from './cast.ts';
-import { chartOf } from './clinic-chart.ts';
-import { nameOf, profileOf } from './clinic-people.ts';
+import { ScenarioPeople } from './cast.ts';
+import { generateChart } from './clinic-chart.ts';
+import { clinicDisplayName, clinicProfile } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';
 import { WEARABLE_DAYS } from './clinic-plan.ts';
 import type { ClinicPlan } from './clinic-plan.ts';
-import { documentsOf } from './clinic-documents.ts';
+import { generateDocuments } from './clinic-documents.ts';
 import { playEmergencies } from './play-emergencies.ts';
 import { playGuardians } from './play-guardians.ts';
 import { playMessages } from './play-messages.ts';
@@ -17,8 +17,8 @@ import { playGrants, playRequests } from './play-sharing.ts';
 import { wearableMonth } from './clinic-wearables.ts';
 
 /** What every part of the scenario is given. */
-export interface Stage {
-  readonly cast: Cast;
+export interface ScenarioContext {
+  readonly cast: ScenarioPeople;
   readonly plan: ClinicPlan;
   readonly signal: AbortSignal;
   /** One sentence about what was done. */
@@ -26,7 +26,7 @@ export interface Stage {
 }
 
 /** What costs most, for who needs less of it. */
-export interface Savings {
+export interface ClinicSizeOptions {
   /** Accounts that get a passphrase; all unless said. */
   signingIn?: readonly string[];
   /** The last days alone of the month of the wearables. */
@@ -39,11 +39,11 @@ export async function playClinic(
   devnet: DevnetPlan,
   plan: ClinicPlan,
   io: Pick<CliIo, 'out' | 'signal'>,
-  { signingIn, wearableDays }: Savings,
+  { signingIn, wearableDays }: ClinicSizeOptions,
 ): Promise<void> {
   const begun = performance.now();
-  const stage: Stage = {
-    cast: new Cast(dataDir, devnet),
+  const stage: ScenarioContext = {
+    cast: new ScenarioPeople(dataDir, devnet),
     plan,
     signal: io.signal,
     tell: (sentence) =>
@@ -61,7 +61,7 @@ export async function playClinic(
 }
 
 /** Everything between the applications and the last decisions. */
-async function playCare(stage: Stage, wearableDays = WEARABLE_DAYS): Promise<void> {
+async function playCare(stage: ScenarioContext, wearableDays = WEARABLE_DAYS): Promise<void> {
   await playGuardians(stage);
   await playAssignments(stage);
   await playCharts(stage);
@@ -78,7 +78,7 @@ const isOf =
   ({ fate }: ClinicPerson): boolean =>
     fates.includes(fate);
 
-async function playPeople({ cast, plan, tell, signal }: Stage): Promise<void> {
+async function playPeople({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
   const everybody = [...plan.administrators, ...plan.people];
   await Promise.all(everybody.map(({ account, home }) => cast.begin(account, home)));
   await Promise.all(
@@ -86,7 +86,7 @@ async function playPeople({ cast, plan, tell, signal }: Stage): Promise<void> {
       const { account, role, home } = person;
       await cast
         .client(account)
-        .people.register({ role, home: cast.nodeId(home), profile: profileOf(person) }, { signal });
+        .people.register({ role, home: cast.nodeId(home), profile: clinicProfile(person) }, { signal });
     }),
   );
   tell(
@@ -112,25 +112,25 @@ async function playPeople({ cast, plan, tell, signal }: Stage): Promise<void> {
         await cast.client(second.account).people.approve(id, { signal });
     }),
   );
-  const waiting = plan.people.filter(isOf('pending', 'half')).map(nameOf);
+  const waiting = plan.people.filter(isOf('pending', 'half')).map(clinicDisplayName);
   tell(`administrators have decided; ${waiting.join(', ')} wait for approval`);
 }
 
 /** By which doctors find a patient by name. */
 async function identifiersOf(
-  cast: Cast,
+  cast: ScenarioPeople,
   administrator: string,
   person: ClinicPerson,
   signal: AbortSignal,
 ): Promise<Uint8Array[]> {
-  const { family: familyName, given: givenNames, birthDate } = profileOf(person);
+  const { family: familyName, given: givenNames, birthDate } = clinicProfile(person);
   const identity = { familyName, givenNames, birthDate };
   const { identities } = cast.client(administrator);
   return (await identities.check(cast.id(person.account), identity, { signal })).identifiers;
 }
 
 /** Refusals and suspensions come last: until then the person could open a session and keep her passphrase. */
-async function playLastDecisions({ cast, plan, tell, signal }: Stage): Promise<void> {
+async function playLastDecisions({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
   await Promise.all(
     plan.people.filter(isOf('refused')).map(async ({ account, home }) => {
       const administrator = `${home}-admin-1`;
@@ -144,13 +144,13 @@ async function playLastDecisions({ cast, plan, tell, signal }: Stage): Promise<v
     await cast.client(`${person.home}-admin-1`).people.suspend(cast.id(person.account), reason, { signal });
   }
   const [refused, suspended] = (['refused', 'suspended'] as const).map((fate) =>
-    plan.people.filter(isOf(fate)).map(nameOf).join(', '),
+    plan.people.filter(isOf(fate)).map(clinicDisplayName).join(', '),
   );
   tell(`${refused} is refused, ${suspended} is suspended`);
 }
 
 /** Those of one patient one after the other, patients side by side. */
-async function playAssignments({ cast, plan, tell, signal }: Stage): Promise<void> {
+async function playAssignments({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
   const byPatient = Map.groupBy(plan.assignments, ({ patient }) => patient);
   await Promise.all(
     [...byPatient].map(async ([patient, assignments]) => {
@@ -168,11 +168,11 @@ async function playAssignments({ cast, plan, tell, signal }: Stage): Promise<voi
   tell(`${active} patients have a doctor in charge; one assignment waits, one has ended`);
 }
 
-async function playCharts({ cast, plan, tell, signal }: Stage): Promise<void> {
+async function playCharts({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
   const counts = await Promise.all(
     plan.people.filter(isOf('active')).map(async (person) => {
       if (person.role !== 'patient') return 0;
-      const records = chartOf(person, plan);
+      const records = generateChart(person, plan);
       await cast
         .client(person.account)
         .records.upload({ patient: cast.id(person.account), records }, { signal });
@@ -185,7 +185,7 @@ async function playCharts({ cast, plan, tell, signal }: Stage): Promise<void> {
   );
 }
 
-async function playWearables({ cast, plan, tell, signal }: Stage, days: number): Promise<void> {
+async function playWearables({ cast, plan, tell, signal }: ScenarioContext, days: number): Promise<void> {
   const startMs = plan.endMs - days * 24 * 3_600_000;
   const counts = await Promise.all(
     plan.wearables.map(async ({ patient: account, device: name }) => {
@@ -205,14 +205,14 @@ async function playWearables({ cast, plan, tell, signal }: Stage, days: number):
   tell(`${days} days of ${plan.wearables.length} wearables: ${objects} objects of a day and sign each`);
 }
 
-async function playDocuments({ cast, plan, tell, signal }: Stage): Promise<void> {
+async function playDocuments({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
   const byDoctor = Map.groupBy(plan.documents, ({ doctor }) => doctor);
   await Promise.all(
     [...byDoctor].map(async ([doctor, documents]) => {
       for (const document of documents) {
         const person = plan.people.find(({ account }) => account === document.patient);
         if (person === undefined) continue;
-        const records = documentsOf({ ...document, person, plan });
+        const records = generateDocuments({ ...document, person, plan });
         await cast.client(doctor).records.upload({ patient: cast.id(document.patient), records }, { signal });
       }
     }),

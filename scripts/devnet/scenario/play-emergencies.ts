@@ -2,17 +2,17 @@ import { randomUUID } from 'node:crypto';
 import type { UploadRecord } from '#client/sdk';
 import { encodeSummary, parseResource } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';
-import { chartOf } from './clinic-chart.ts';
+import { generateChart } from './clinic-chart.ts';
 import type { ClinicPlan, PlannedEmergency } from './clinic-plan.ts';
-import type { Stage } from './play-clinic.ts';
-import { listed } from './clinic-people.ts';
+import type { ScenarioContext } from './play-clinic.ts';
+import { listedPatient } from './clinic-people.ts';
 
 /** The auditor, who vouched for nobody. */
 const REVIEWER = 'ada-nilsen';
 const LIFETIME_MS = 4 * 3_600_000;
 
 /** Two patients opt in; emergencies wait for a second voice, for a review, and were reviewed. */
-export async function playEmergencies(stage: Stage): Promise<void> {
+export async function playEmergencies(stage: ScenarioContext): Promise<void> {
   const { plan, tell } = stage;
   const heights = await Promise.all(plan.optedIn.map((patient) => optIn(stage, patient)));
   const doctors = [...new Set(plan.emergencies.map(({ doctor }) => doctor))];
@@ -23,7 +23,7 @@ export async function playEmergencies(stage: Stage): Promise<void> {
   );
 }
 
-async function optIn({ cast, plan, signal }: Stage, account: string): Promise<number> {
+async function optIn({ cast, plan, signal }: ScenarioContext, account: string): Promise<number> {
   const [client, patient] = [cast.client(account), cast.id(account)];
   await client.records.upload({ patient, records: [summaryOf(account, plan)] }, { signal });
   return (await client.emergencies.optIn({ patient }, { signal })).height;
@@ -34,7 +34,7 @@ function summaryOf(account: string, plan: ClinicPlan): UploadRecord {
   const urn = (): string => `urn:uuid:${randomUUID()}`;
   const [patient, ...entries] = plan.people
     .filter((person) => person.account === account)
-    .flatMap((person) => chartOf(person, plan))
+    .flatMap((person) => generateChart(person, plan))
     .map(({ resource }) => ({ fullUrl: urn(), resource: parseResource(resource) }))
     // The key information alone: a doctor's page does not renew a summary that has more than it would write.
     .filter(
@@ -46,10 +46,10 @@ function summaryOf(account: string, plan: ClinicPlan): UploadRecord {
   return { resource, category: 'emergency', month: 'all', keywords: ['type:bundle', 'summary:emergency'] };
 }
 
-async function playEmergency({ cast, signal }: Stage, planned: PlannedEmergency): Promise<void> {
+async function playEmergency({ cast, signal }: ScenarioContext, planned: PlannedEmergency): Promise<void> {
   const { reason, state } = planned;
   // As the page does: with whom it is about in front, and for the auditor to read too.
-  const { name, born } = listed(planned.patient);
+  const { name, born } = listedPatient(planned.patient);
   const text = `${name} (${born}): ${planned.text}`;
   const readers = [cast.id(REVIEWER)];
   const doctor = cast.client(planned.doctor);

@@ -3,13 +3,13 @@ import type { UploadRecord } from '#client/sdk';
 import { encodeResource, messageKeyword, messageResource, wordsOf } from '#client/clinical';
 import type { MessageParty } from '#client/clinical';
 import { recordOfResource } from './clinic-chart.ts';
-import { CLINIC_PEOPLE, nameOf } from './clinic-people.ts';
-import type { Stage } from './play-clinic.ts';
+import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
+import type { ScenarioContext } from './play-clinic.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
 /** Appointments of her doctor's practice, then what the two write to each other: the last word waits to be read. */
-export async function playMessages({ cast, plan, tell, signal }: Stage): Promise<void> {
+export async function playMessages({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
   for (const { patient, doctor, texts } of plan.messages) {
     const [patientId, doctorId] = [cast.id(patient), cast.id(doctor)];
     const upload = async (by: string, records: UploadRecord[]): Promise<void> => {
@@ -46,7 +46,7 @@ export async function playMessages({ cast, plan, tell, signal }: Stage): Promise
 
 const displayOf = (account: string): string => {
   const person = CLINIC_PEOPLE.find((one) => one.account === account);
-  return person === undefined ? '' : nameOf(person);
+  return person === undefined ? '' : clinicDisplayName(person);
 };
 
 /** As the system of a practice exports them. */

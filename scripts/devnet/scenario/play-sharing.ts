@@ -2,14 +2,14 @@ import { toHex, utf8 } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { consentRecord, purposeOf } from '#client/clinical';
 import { sharingHandlers } from '../actor/sharing-handlers.ts';
-import type { Stage } from './play-clinic.ts';
-import { listed } from './clinic-people.ts';
+import type { ScenarioContext } from './play-clinic.ts';
+import { listedPatient } from './clinic-people.ts';
 import type { PlannedGrant } from './clinic-plan.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
 /** Grants under conditions, answers to requests among them; delegates open some of it, and one grant is taken back. */
-export async function playGrants(stage: Stage): Promise<void> {
+export async function playGrants(stage: ScenarioContext): Promise<void> {
   const { plan, tell } = stage;
   const opened = await Promise.all(plan.grants.map((grant) => playGrant(stage, grant)));
   const accesses = opened.reduce((sum, count) => sum + count, 0);
@@ -19,7 +19,7 @@ export async function playGrants(stage: Stage): Promise<void> {
   );
 }
 
-async function playGrant(stage: Stage, planned: PlannedGrant): Promise<number> {
+async function playGrant(stage: ScenarioContext, planned: PlannedGrant): Promise<number> {
   const { cast, plan, signal } = stage;
   const [patient, delegate] = [cast.id(planned.patient), cast.id(planned.delegate)];
   const issuer = cast.client(planned.issuer);
@@ -34,7 +34,7 @@ async function playGrant(stage: Stage, planned: PlannedGrant): Promise<number> {
   // Counted from the day of the plan, so that two people who look see the same date.
   const expiresAtMs = plan.endMs + days * DAY_MS;
   const terms = { patient, delegate, categories, months, purpose, expiresAtMs, ...answering };
-  const { name, born } = listed(planned.patient);
+  const { name, born } = listedPatient(planned.patient);
   // A study never learns who takes part.
   const letter = purpose === 'TREAT' ? { patient: name, born } : {};
   const { grant, height } = await issuer.sharing.grant({ ...terms, letter }, { signal });
@@ -64,7 +64,11 @@ async function playGrant(stage: Stage, planned: PlannedGrant): Promise<number> {
  * Takes a grant back while the delegate has asked and not yet been answered: from that block on every proxy refuses, and
  * tells the auditor so.
  */
-async function tryTooLate({ cast, signal }: Stage, planned: PlannedGrant, grant: Uint8Array): Promise<void> {
+async function tryTooLate(
+  { cast, signal }: ScenarioContext,
+  planned: PlannedGrant,
+  grant: Uint8Array,
+): Promise<void> {
   const delegate = cast.session(planned.delegate);
   const name = toHex(grant);
   const found = await sharingHandlers.searchShared(delegate, { grant: name, keywords: '*' }, () => undefined);
@@ -82,7 +86,7 @@ async function tryTooLate({ cast, signal }: Stage, planned: PlannedGrant, grant:
 }
 
 /** Requests that wait, and one that was refused. */
-export async function playRequests(stage: Stage): Promise<void> {
+export async function playRequests(stage: ScenarioContext): Promise<void> {
   const { cast, plan, tell, signal } = stage;
   // One after the other for each asker: she has one open request a patient.
   const byAsker = Map.groupBy(plan.requests, ({ from }) => from);
@@ -107,13 +111,13 @@ export async function playRequests(stage: Stage): Promise<void> {
 }
 
 /** A request does not say whom it is about: as the page does, a doctor keeps the names, sealed to herself. */
-async function noteNames({ cast, plan, signal }: Stage): Promise<void> {
+async function noteNames({ cast, plan, signal }: ScenarioContext): Promise<void> {
   const doctors = plan.people.filter(({ role }) => role === 'doctor');
   await Promise.all(
     doctors.map(async ({ account }) => {
       const asked = plan.requests.filter(({ from }) => from === account);
       if (asked.length === 0) return;
-      const view = asked.map(({ patient }) => [toHex(cast.id(patient)), listed(patient)]);
+      const view = asked.map(({ patient }) => [toHex(cast.id(patient)), listedPatient(patient)]);
       const kept = utf8(JSON.stringify({ view, keptAtMs: Date.now() }));
       await cast.client(account).account.keepView('asked 1', kept, { signal });
     }),

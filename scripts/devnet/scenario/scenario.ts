@@ -3,14 +3,14 @@ import { UsageError } from '../node-cli.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { DEVNET_COMMAND } from '../entry-points.ts';
-import { requireState, writeState } from '../state-file.ts';
+import { requireDevnetState, writeDevnetState } from '../state-file.ts';
 import { ledgerRefusalOf } from '#client/sdk';
 import { openAccounts } from './accounts.ts';
-import { Cast } from './cast.ts';
-import { administratorsOf } from './clinic-people.ts';
+import { ScenarioPeople } from './cast.ts';
+import { clinicAdministrators } from './clinic-people.ts';
 import { planClinic, requireClinicHomes } from './clinic-plan.ts';
 import { playClinic } from './play-clinic.ts';
-import type { Savings } from './play-clinic.ts';
+import type { ClinicSizeOptions } from './play-clinic.ts';
 import { SCENARIOS } from './scenario-names.ts';
 import type { Scenario } from './scenario-names.ts';
 
@@ -27,8 +27,8 @@ async function playEmpty(
   plan: DevnetPlan,
   io: Pick<CliIo, 'out' | 'signal'>,
 ): Promise<void> {
-  const cast = new Cast(dataDir, plan);
-  const administrators = administratorsOf(plan.nodes);
+  const cast = new ScenarioPeople(dataDir, plan);
+  const administrators = clinicAdministrators(plan.nodes);
   await Promise.all(administrators.map(({ account, home }) => cast.begin(account, home)));
   await openAccounts(cast, administrators, io.signal);
   io.out(`  ${administrators.length} administrators can sign in with name and passphrase\n`);
@@ -51,10 +51,10 @@ export async function playScenario(
     plan: DevnetPlan;
     io: Pick<CliIo, 'out' | 'signal'>;
     nowMs: number;
-  } & Savings,
+  } & ClinicSizeOptions,
 ): Promise<void> {
   const { dataDir, plan, io, nowMs } = init;
-  const played = requireState(dataDir).scenario;
+  const played = requireDevnetState(dataDir).scenario;
   if (played === scenario || played === 'clinic') return;
   io.out(`scenario ${scenario}:\n`);
   const begun = performance.now();
@@ -70,7 +70,7 @@ export async function playScenario(
       { cause },
     );
   }
-  writeState(dataDir, { ...requireState(dataDir), scenario });
+  writeDevnetState(dataDir, { ...requireDevnetState(dataDir), scenario });
   io.out(
     `played in ${((performance.now() - begun) / 1000).toFixed(0)} s; "${DEVNET_COMMAND} accounts" has names and passphrases\n`,
   );

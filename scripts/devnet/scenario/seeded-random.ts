@@ -1,7 +1,7 @@
 import { DOMAIN, hash, utf8 } from '#crypto';
 
 /** Plausible chance from a text: the same text, the same draws. For what people are shown; never for keys. */
-export interface Draw {
+export interface SeededDraws {
   /** 0 <= x < 1 */
   next(): number;
   /** A value between both, with so many decimals. */
@@ -10,7 +10,7 @@ export interface Draw {
 }
 
 /** mulberry32 over the first four bytes of a hash of the text. */
-export function drawFrom(text: string): Draw {
+export function seededDraws(text: string): SeededDraws {
   const bytes = hash(DOMAIN.devnet, utf8('draw'), utf8(text));
   let state = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
   const next = (): number => {
@@ -27,4 +27,4 @@ export function drawFrom(text: string): Draw {
 }
 
 /** A whole number of 31 bits from a text, for generators that want a seed of their own. */
-export const seedNumber = (text: string): number => Math.floor(drawFrom(text).next() * 0x7fff_ffff);
+export const seedNumber = (text: string): number => Math.floor(seededDraws(text).next() * 0x7fff_ffff);

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import type * as Medplum from '@medplum/core';
 import { toHex } from '#crypto';
 import type { UploadRecord } from '#client/sdk';
-import { callerOf, recordOf, routerOf } from '../../unit/fhir/router-fixture.ts';
+import { createRouterCaller, fhirUploadRecord, createTestRouter } from '../../unit/fhir/router-fixture.ts';
 import { openClinic } from '../../unit/sdk/support/clinic.ts';
 
 /**
@@ -31,7 +31,7 @@ const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 function records(subject: string): UploadRecord[] {
   return Array.from({ length: RESOURCES }, (_, i) =>
-    recordOf({
+    fhirUploadRecord({
       resourceType: 'Observation',
       id: `r-${i}`,
       status: 'final',
@@ -62,7 +62,7 @@ const clinic = await openClinic();
 const patient = toHex(clinic.maria.keys.id);
 print(`Node ${process.version}, load ${loadavg()[0]?.toFixed(1)}; ${RESOURCES} resources are written`);
 await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: records(`Patient/${patient}`) });
-const call = callerOf(routerOf(clinic.alice));
+const call = createRouterCaller(createTestRouter(clinic.alice));
 
 const begun = process.cpuUsage();
 const first = await call('GET', `Observation?patient=${patient}&_summary=count`);

@@ -3,10 +3,10 @@ import { parseArgs } from 'node:util';
 import { setTimeout as delay } from 'node:timers/promises';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { Gateway, openGatewayHome, runLoad, SourceSecrets } from '#client/gateway';
-import type { LoadReport } from '#client/gateway';
+import { Gateway, openGatewayEnrolment, runGatewayLoad, SourceSecrets } from '#client/gateway';
+import type { GatewayLoadReport } from '#client/gateway';
 import { seriesOf } from '#client/clinical';
-import { GatewayDevnet, PASSPHRASE } from '../../e2e/support/gateway-devnet.ts';
+import { GatewayDevnet, DEVNET_GATEWAY_PASSPHRASE } from '../../e2e/support/gateway-devnet.ts';
 
 /**
  * Readings a second through gateway, node and four institutions on this machine, and how long a reading takes from
@@ -35,7 +35,7 @@ const WATCHED = 'wearable-001';
 
 interface Row {
   wearables: number;
-  load: LoadReport;
+  load: GatewayLoadReport;
   committed: number;
   committedPerSecond: number;
   delayMs: { p50: number; p95: number };
@@ -83,8 +83,8 @@ class Screen {
 const devnet = await GatewayDevnet.open('bench-gateway', 27_000);
 try {
   await devnet.enrolGateway();
-  const init = { backend: devnet.backend, directory: devnet.home, passphrase: PASSPHRASE };
-  const home = await openGatewayHome(init);
+  const init = { backend: devnet.backend, directory: devnet.home, passphrase: DEVNET_GATEWAY_PASSPHRASE };
+  const home = await openGatewayEnrolment(init);
   const secrets = new SourceSecrets(home.keys.root);
   const screen = new Screen(await devnet.admitDoctor(), devnet.maria.keys.id);
   const watched = new Set<string>();
@@ -118,7 +118,7 @@ try {
     })();
     const cpu = process.cpuUsage();
     const begun = performance.now();
-    const load = await runLoad({
+    const load = await runGatewayLoad({
       wearables,
       hz,
       seconds,

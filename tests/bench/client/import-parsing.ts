@@ -22,8 +22,8 @@ import {
   simulateWearable,
 } from '#client/clinical';
 import type { ImportItem } from '#client/clinical';
-import { memoryPeakBytes } from '../../../cli/terminal/peak-memory.ts';
-import { appleHealth } from '../../unit/clinical/import/apple-health-generator.ts';
+import { peakMemoryBytes } from '../../../cli/terminal/peak-memory.ts';
+import { generateAppleHealthExport } from '../../unit/clinical/import/apple-health-generator.ts';
 
 const RSS_BYTES_MAX = 200 * 1024 * 1024;
 const megabytes = Number(process.argv[2] ?? 64);
@@ -56,7 +56,7 @@ async function measured(items: AsyncIterable<ImportItem>): Promise<Measured> {
 const show = (name: string, { bytes, records, others, seconds }: Measured): void => {
   const rate = (bytes / 1e6 / seconds).toFixed(1);
   process.stdout.write(
-    `${name.padEnd(22)} ${(bytes / 1e6).toFixed(0).padStart(5)} MB ${rate.padStart(7)} MB/s ${(records / seconds).toFixed(0).padStart(8)} records/s  ${records} records, ${others} others, memory at most ${(memoryPeakBytes() / 1048576).toFixed(0)} MiB\n`,
+    `${name.padEnd(22)} ${(bytes / 1e6).toFixed(0).padStart(5)} MB ${rate.padStart(7)} MB/s ${(records / seconds).toFixed(0).padStart(8)} records/s  ${records} records, ${others} others, memory at most ${(peakMemoryBytes() / 1048576).toFixed(0)} MiB\n`,
   );
 };
 
@@ -65,7 +65,7 @@ function* apple(bytesWanted: number): Generator<Uint8Array> {
   yield encoder.encode('<?xml version="1.0" encoding="UTF-8"?>\n<HealthData locale="en_GB">\n');
   let made = 0;
   for (let seed = 0; made < bytesWanted; seed += 1) {
-    const piece = encoder.encode(appleHealth(100, { seed, isFragment: true }));
+    const piece = encoder.encode(generateAppleHealthExport(100, { seed, isFragment: true }));
     made += piece.length;
     yield piece;
   }
@@ -112,7 +112,7 @@ const [, , , format = ''] = process.argv;
 const items = FORMATS[format];
 if (items) {
   show(format, await measured(items()));
-  process.exit(memoryPeakBytes() > RSS_BYTES_MAX ? 1 : 0);
+  process.exit(peakMemoryBytes() > RSS_BYTES_MAX ? 1 : 0);
 }
 process.stdout.write(
   `Node ${process.version}, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)} at the start\n`,

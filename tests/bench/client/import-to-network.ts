@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { categoryOf, clinicalMonthOf, keywordsOf, parseBundle } from '#client/clinical';
 import { GatewayDevnet } from '../../e2e/support/gateway-devnet.ts';
-import { BUNDLES } from '../../unit/clinical/synthea.ts';
-import { processorTimeOf } from '../network/cpu-time.ts';
+import { SYNTHEA_BUNDLES } from '../../unit/clinical/synthea.ts';
+import { devnetCpuSeconds } from '../network/cpu-time.ts';
 
 /**
  * How long a whole record of a life takes from the file to the network: both Synthea bundles are parsed, sealed,
@@ -21,11 +21,11 @@ try {
   const { maria } = devnet;
   const patient = maria.keys.id;
   const author = Buffer.from(patient).toString('hex');
-  for (const [i, bundle] of BUNDLES.entries()) {
+  for (const [i, bundle] of SYNTHEA_BUNDLES.entries()) {
     const source = readFileSync(bundle.url);
     const load = loadavg()[0]?.toFixed(1);
     const cpu = process.cpuUsage();
-    const before = processorTimeOf(devnet.dataDir);
+    const before = devnetCpuSeconds(devnet.dataDir);
     const begun = performance.now();
     const marks = new Map<string, number>();
     const records = parseBundle(source).entries.map(({ resource, bytes }) => {
@@ -48,7 +48,7 @@ try {
     const { hits, complete } = await maria.records.search({ patient, categories, months, keywords: '*' });
     mark('searched');
     const { user, system } = process.cpuUsage(cpu);
-    const nodes = processorTimeOf(devnet.dataDir) - before;
+    const nodes = devnetCpuSeconds(devnet.dataDir) - before;
     if (hits.length < uploaded.length || !complete) throw new Error('not everything is found');
     const seconds = (performance.now() - begun) / 1000;
     const phases = [...marks].map(([what, ms]) => `${what} ${(ms / 1000).toFixed(2)}`).join(', ');

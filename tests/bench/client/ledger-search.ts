@@ -7,9 +7,9 @@ import type { LedgerState } from '#consensus/ledger';
 import { deviceAnswer, purposeCommitment, STATE_KEYS_MAX, verifyReceipt } from '#client/sdk';
 import type { Hit, SearchResult, UploadRecord } from '#client/sdk';
 import type { Connection } from '../../../client/sdk/connection.ts';
-import { searchByQuestions } from '../../../client/sdk/search/remote-search.ts';
+import { searchRemotely } from '../../../client/sdk/search/remote-search.ts';
 import type { SearchTask } from '../../../client/sdk/search/search.ts';
-import { NOVEMBER, openClinic, readings } from '../../unit/sdk/support/clinic.ts';
+import { NOVEMBER, openClinic, wearableReadings } from '../../unit/sdk/support/clinic.ts';
 import type { Clinic } from '../../unit/sdk/support/clinic.ts';
 import { logAnswer } from '../../unit/sdk/support/fake-record-log.ts';
 
@@ -54,7 +54,7 @@ const load = (): string =>
 
 /** Readings of which each carries the words `hits1`, `hits10`, `hits300` as often as they say. */
 function marked(): UploadRecord[] {
-  return readings(RECORDS).map((record, i) => ({
+  return wearableReadings(RECORDS).map((record, i) => ({
     ...record,
     keywords: [...record.keywords, ...HITS.filter((count) => i < count).map((count) => `hits${count}`)],
   }));
@@ -81,8 +81,7 @@ const ask = (
   connection: Connection,
   where: Pick<SearchTask, 'patient' | 'compartments'>,
   keyword: string,
-): Promise<SearchResult> =>
-  searchByQuestions(connection, { ...where, terms: [[keyword]], limit: 10_000 }, {});
+): Promise<SearchResult> => searchRemotely(connection, { ...where, terms: [[keyword]], limit: 10_000 }, {});
 
 /** A connection that reads one state without a network: with the proofs that a client demands, or without. */
 function reader(clinic: Clinic, proven: boolean) {
@@ -176,7 +175,7 @@ async function moreWriters({ network, maria }: Clinic): Promise<void> {
     await maria.care.enrolDevice(init);
     const device = network.client(keys);
     await device.care.fetchKeys(maria.keys.id);
-    await device.records.upload({ patient: maria.keys.id, records: readings(1) });
+    await device.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
   }
 }
 
@@ -192,7 +191,7 @@ async function growth(clinic: Clinic): Promise<void> {
   };
   const before = bytesOf(network.state);
   const blocks = network.chain.length;
-  const records = readings(GROWTH_RECORDS, Date.UTC(2026, 10, 25), 9);
+  const records = wearableReadings(GROWTH_RECORDS, Date.UTC(2026, 10, 25), 9);
   await maria.records.upload({ patient: maria.keys.id, records });
   const after = bytesOf(network.state);
   const chain = network.chain.slice(blocks).reduce((sum, { block }) => sum + block.length, 0);

@@ -3,9 +3,9 @@ import { utf8 } from '#crypto';
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
-import { admit, NOVEMBER, openClinic } from '../../unit/sdk/support/clinic.ts';
+import { registerAndApprove, NOVEMBER, openClinic } from '../../unit/sdk/support/clinic.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
-import { browser, contextOf } from '../dashboard/worker-context.ts';
+import { browserLikeClient, benchWorkerContext } from '../dashboard/worker-context.ts';
 
 /**
  * A search on the device over a long life, in one process without a network:
@@ -76,7 +76,7 @@ async function longLife(
 ): Promise<void> {
   for (const [i, writer] of writers.entries())
     await writer.records.upload({ patient, records: records(RECORDS / writers.length, YEARS, i + 1) });
-  const { client, spent } = browser(network, 'maria');
+  const { client, spent } = browserLikeClient(network, 'maria');
   await client.signIn();
   const everything = { patient, categories: CATEGORIES };
   const first = await timed(() => client.records.search({ ...everything, keywords: '*' }));
@@ -101,14 +101,14 @@ async function longLife(
 async function morning(network: FakeNetwork, administrator: PhrClient, doctor: PhrClient): Promise<void> {
   const patients: Uint8Array[] = [];
   for (let i = 0; i < PATIENTS; i += 1) {
-    const client = await admit(network, `patient ${i}`, 'patient');
+    const client = await registerAndApprove(network, `patient ${i}`, 'patient');
     const patient = client.keys.id;
     await client.records.upload({ patient, records: records(NEW_RECORDS, 0, 1000 + i) });
     await administrator.care.assign(patient, doctor.keys.id);
     await client.care.acceptAssignment(doctor.keys.id);
     patients.push(patient);
   }
-  const { client, spent } = browser(network, 'alice');
+  const { client, spent } = browserLikeClient(network, 'alice');
   await client.signIn();
   // As the doctor's work list does: what is new of everybody, and the lines in their lists afterwards.
   const init = { categories: CATEGORIES, sinceMs: network.timeMs - 62 * DAY_MS };
@@ -128,7 +128,7 @@ async function morning(network: FakeNetwork, administrator: PhrClient, doctor: P
 
 /** A life in the network itself: time goes on, access ends again and again, and records are of their time. */
 async function ofAge(network: FakeNetwork): Promise<void> {
-  const { keys, records: own, care } = await admit(network, 'olga', 'patient');
+  const { keys, records: own, care } = await registerAndApprove(network, 'olga', 'patient');
   const patient = keys.id;
   for (let i = 0; i < GENERATIONS; i += 1) {
     network.timeMs += (YEARS * 365.25 * DAY_MS) / GENERATIONS;
@@ -137,13 +137,13 @@ async function ofAge(network: FakeNetwork): Promise<void> {
     const fresh = records(RECORDS / GENERATIONS, 0, 5000 + i).map((record) => ({ ...record, month }));
     await own.upload({ patient, records: fresh });
   }
-  const { client, spent } = browser(network, 'olga');
+  const { client, spent } = browserLikeClient(network, 'olga');
   const init = { patient, categories: CATEGORIES };
   await client.signIn();
   // The pages ask the machine what day it is.
   Date.now = () => network.timeMs;
   const first = await timed(() =>
-    recordCalls['record.newest'](contextOf(client, 'patient'), { patient: '', count: LISTED }),
+    recordCalls['record.newest'](benchWorkerContext(client, 'patient'), { patient: '', count: LISTED }),
   );
   const bytes = spent.bytes;
   const all = await timed(() => client.records.search({ ...init, keywords: '*' }));

@@ -1,8 +1,13 @@
 import { loadavg } from 'node:os';
 import { ClinicDays, DIABETES, HIV } from '../../unit/sdk/privacy/clinic-day.ts';
 import type { DayOptions } from '../../unit/sdk/privacy/clinic-day.ts';
-import { chanceIn, guessedRight, isTime, trialsOf } from '../../unit/sdk/privacy/distinguisher.ts';
-import type { Trial } from '../../unit/sdk/privacy/distinguisher.ts';
+import {
+  chanceBound,
+  guessAccuracy,
+  isTimingFeature,
+  runTrials,
+} from '../../unit/sdk/privacy/distinguisher.ts';
+import type { DistinguisherTrial } from '../../unit/sdk/privacy/distinguisher.ts';
 
 /**
  * What a node can tell of a search that sees every request of a clinic's day, with sizes and times:
@@ -17,24 +22,28 @@ const CONTROLS = Math.min(TRIALS, 100);
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const load = (): string => (loadavg()[0] ?? 0).toFixed(1);
 
-async function daysOf(count: number, options: DayOptions, forHiv: DayOptions = {}): Promise<Trial[]> {
+async function daysOf(
+  count: number,
+  options: DayOptions,
+  forHiv: DayOptions = {},
+): Promise<DistinguisherTrial[]> {
   const days = await ClinicDays.open();
-  return await trialsOf(count, (secret) =>
+  return await runTrials(count, (secret) =>
     secret ? days.searching(HIV, { ...options, ...forHiv }) : days.searching(DIABETES, options),
   );
 }
 
-function tell(what: string, trials: readonly Trial[]): void {
+function tell(what: string, trials: readonly DistinguisherTrial[]): void {
   const percent = (part: number): string => `${(100 * part).toFixed(1)} %`;
-  const [right, chance] = [guessedRight(trials), chanceIn(trials.length)];
+  const [right, chance] = [guessAccuracy(trials), chanceBound(trials.length)];
   print(
     `${what}: ${percent(right)} of ${trials.length} guessed right; chance stays below ${percent(chance)}`,
   );
 }
 
-const withoutTimes = ({ secret, traits }: Trial): Trial => ({
+const withoutTimes = ({ secret, traits }: DistinguisherTrial): DistinguisherTrial => ({
   secret,
-  traits: traits.filter((trait) => !isTime(trait)),
+  traits: traits.filter((trait) => !isTimingFeature(trait)),
 });
 
 print(`Node ${process.version}, load ${load()}`);

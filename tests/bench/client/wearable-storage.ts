@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { decodeBlock } from '#consensus';
 import type { Gateway } from '#client/gateway';
-import { Ward } from '../../unit/gateway/gateway-fixture.ts';
+import { GatewayFixture } from '../../unit/gateway/gateway-fixture.ts';
 
 /**
  * What a day of one patient's wearable, a heart rate each second, leaves in the ledger for good: through a gateway, the real
@@ -15,7 +15,7 @@ interface Size {
   bytes: number;
 }
 
-const ward = await Ward.open();
+const ward = await GatewayFixture.open();
 /** Whether somebody looks at the patient; once the gateway has heard of it, it asks again after a minute of real time. */
 let watched = false;
 ward.wire = (path, send) =>

@@ -11,7 +11,7 @@ import {
   SEALED_CHUNK_BYTES,
 } from '../../../crypto/record/body-layout.ts';
 import { clientBody } from './client-body.ts';
-import { compared, printTable } from './measure.ts';
+import { compareOperations, printTable } from './measure.ts';
 
 /** With the end mark exactly a padded length, so that padding costs nothing. */
 const LENGTH = 32 * 1024 * 1024 - 1;
@@ -175,7 +175,7 @@ async function rowsOf(backend: Backend, name: string, bodies: Bodies, raw: Raw):
   };
   // Two at a time: who of many leaves garbage and who is stopped for it is a matter of chance.
   const pair = async (base: () => unknown, ours: () => unknown) => {
-    const { spent, ratio } = await compared({ base, ours }, ROUNDS);
+    const { spent, ratio } = await compareOperations({ base, ours }, ROUNDS);
     const share = `${(100 / ratio('ours', 'base')).toFixed(0)} %`;
     return { base: spent['base'], ours: spent['ours'], share };
   };

@@ -8,7 +8,7 @@ import {
 } from '#crypto';
 import type { Backend, CID } from '#crypto';
 import type { Bodies } from '../../../crypto/backend/backend.ts';
-import { contentPieces, decodeContent } from '../../../client/sdk/records/content.ts';
+import { encodeContentPieces, decodeContent } from '../../../client/sdk/records/content.ts';
 
 /** One record as the client seals and opens it, envelope, header and proof included; blocks go to and come from memory. */
 export interface ClientBody {
@@ -24,7 +24,7 @@ export async function clientBody(backend: Backend, resource: Uint8Array): Promis
   const compartment = deriveCompartment(backend, backend.random(32), name);
   const blocks = new Map<string, Uint8Array>();
   const sealWith = async (bodies: Bodies, keep: boolean) => {
-    const pieces = contentPieces({ mediaType: 'application/dicom', resource, keywords: [] });
+    const pieces = encodeContentPieces({ mediaType: 'application/dicom', resource, keywords: [] });
     return await sealRecordStream(
       { ...backend, bodies },
       {

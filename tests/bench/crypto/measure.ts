@@ -33,7 +33,7 @@ export async function medians(operations: Operations, rounds: number): Promise<R
 }
 
 /** `medians`, and the median over the rounds of how many times longer one operation took than another beside it. */
-export async function compared(
+export async function compareOperations(
   operations: Operations,
   rounds: number,
 ): Promise<{ spent: Record<string, number>; ratio: (name: string, base: string) => number }> {
@@ -59,5 +59,6 @@ export function printTable(
   for (const row of rows) console.log(line(row));
 }
 
-export const ms = (value: number | undefined): string => (value ?? Number.NaN).toFixed(3);
-export const times = (value: number): string => `${value >= 100 ? value.toFixed(0) : value.toFixed(2)}x`;
+export const formatMillis = (value: number | undefined): string => (value ?? Number.NaN).toFixed(3);
+export const formatRatio = (value: number): string =>
+  `${value >= 100 ? value.toFixed(0) : value.toFixed(2)}x`;

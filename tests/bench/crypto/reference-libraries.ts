@@ -9,7 +9,7 @@ import type { Operations } from './measure.ts';
  * The two well-known libraries for proxy re-encryption, installed into a temporary folder: they are GPL and AGPL and
  * never become dependencies. Only what is measured is typed here.
  */
-const PEERS = ['@nucypher/umbral-pre@0.10.0', '@ironcorelabs/recrypt-wasm-binding@0.7.1'];
+const REFERENCE_LIBRARIES = ['@nucypher/umbral-pre@0.10.0', '@ironcorelabs/recrypt-wasm-binding@0.7.1'];
 
 interface UmbralKey {
   publicKey(): object;
@@ -64,11 +64,13 @@ interface Recrypt {
 }
 
 /** Runs `use` with what could be installed; `undefined` says that the registry did not answer. */
-export async function withPeers(use: (peers: Operations | undefined) => Promise<void>): Promise<void> {
+export async function withReferenceLibraries(
+  use: (peers: Operations | undefined) => Promise<void>,
+): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'phr-peers-'));
   try {
     await writeFile(join(folder, 'package.json'), '{"private":true}');
-    const install = ['install', '--no-audit', '--no-fund', '--ignore-scripts', ...PEERS];
+    const install = ['install', '--no-audit', '--no-fund', '--ignore-scripts', ...REFERENCE_LIBRARIES];
     const { status } = spawnSync('npm', install, { cwd: folder, stdio: 'ignore' });
     await use(status === 0 ? { ...(await umbral(folder)), ...(await recrypt(folder)) } : undefined);
   } finally {

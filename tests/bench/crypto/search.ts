@@ -1,6 +1,6 @@
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { keywordKey, searchTag, toHex, utf8, type Backend } from '#crypto';
-import { ms, printTable, times } from './measure.ts';
+import { formatMillis, printTable, formatRatio } from './measure.ts';
 
 const { G1, G2 } = bls12_381;
 
@@ -49,10 +49,10 @@ export function benchSearch(backend: Backend): void {
   const perRecord = peksMsPerRecord(60);
   const rows = [1000, 10_000].map((records) => {
     const [peks, own] = [perRecord * records, oursMs(backend, records, 10)];
-    return [String(records), ms(peks), ms(own), times(peks / own)];
+    return [String(records), formatMillis(peks), formatMillis(own), formatRatio(peks / own)];
   });
   printTable(
-    `Search for one keyword with 10 hits, without proofs (PEKS: ${ms(perRecord)} ms a record over 60, multiplied)`,
+    `Search for one keyword with 10 hits, without proofs (PEKS: ${formatMillis(perRecord)} ms a record over 60, multiplied)`,
     ['records', 'PEKS ms', 'ours ms', 'faster by'],
     rows,
   );

@@ -1,13 +1,13 @@
 import { loadavg } from 'node:os';
 import { toHex, utf8 } from '#crypto';
-import type { KeptKeyrings, PhrClient, UploadRecord } from '#client/sdk';
+import type { KeyringCache, PhrClient, UploadRecord } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
 import type { DoctorHome } from '../../../dashboard/app/worker/doctor/home.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { openClinic } from '../../unit/sdk/support/clinic.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
-import { browser, contextOf } from './worker-context.ts';
+import { browserLikeClient, benchWorkerContext } from './worker-context.ts';
 
 /**
  * The first page of a doctor's day on a device that has kept nothing, and on one that keeps her keyrings, in one process
@@ -58,7 +58,10 @@ async function settle(network: FakeNetwork, administrators: readonly PhrClient[]
       const record = { resource: bytes, category: 'demographics', month: 'all', keywords: ['type:Patient'] };
       await client.records.upload({ patient, records: [record] });
       await client.care.acceptAssignment(doctor.keys.id);
-    } else await patientCalls['patient.accept-doctor'](contextOf(client), { doctor: toHex(doctor.keys.id) });
+    } else
+      await patientCalls['patient.accept-doctor'](benchWorkerContext(client), {
+        doctor: toHex(doctor.keys.id),
+      });
     patients.push(client);
   }
   return patients;
@@ -75,13 +78,15 @@ for (const [i, { records: own, keys }] of patients.entries())
 
 /** What a browser keeps, with the cost of sealing it left out. */
 const kept = new Map<string, Uint8Array>();
-const keptKeyrings: KeptKeyrings = {
+const keptKeyrings: KeyringCache = {
   get: (name) => Promise.resolve(kept.get(name)),
   keep: (name, contents) => Promise.resolve(void kept.set(name, contents)),
 };
 
 async function visit(what: string): Promise<void> {
-  const { client, spent } = browser(network, 'alice', { keptKeyrings: () => Promise.resolve(keptKeyrings) });
+  const { client, spent } = browserLikeClient(network, 'alice', {
+    keptKeyrings: () => Promise.resolve(keptKeyrings),
+  });
   await client.signIn();
   const [startMs, start] = [performance.now(), process.cpuUsage()];
   const figures = (): string => {
@@ -90,7 +95,7 @@ async function visit(what: string): Promise<void> {
   };
   const parts: string[] = [];
   const context = {
-    ...contextOf(client),
+    ...benchWorkerContext(client),
     part: (view: unknown): void => {
       const isLater = (view as DoctorHome).work !== null;
       if (parts.length === Number(isLater)) parts.push(figures());

@@ -4,12 +4,12 @@ import type { Browser } from 'playwright-core';
 import { utf8 } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { UploadRecord } from '#client/sdk';
-import { accountsOf } from '../../../scripts/devnet/scenario/accounts.ts';
-import { Cast } from '../../../scripts/devnet/scenario/cast.ts';
-import { chartOf, recordOfResource } from '../../../scripts/devnet/scenario/clinic-chart.ts';
-import { CLINIC_PEOPLE, profileOf } from '../../../scripts/devnet/scenario/clinic-people.ts';
+import { seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
+import { ScenarioPeople } from '../../../scripts/devnet/scenario/cast.ts';
+import { generateChart, recordOfResource } from '../../../scripts/devnet/scenario/clinic-chart.ts';
+import { CLINIC_PEOPLE, clinicProfile } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import type { ClinicPerson } from '../../../scripts/devnet/scenario/clinic-people.ts';
-import { requireState } from '../../../scripts/devnet/state-file.ts';
+import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { launchChromium } from '../../e2e/dashboard/support/chromium.ts';
 
 /**
@@ -31,8 +31,8 @@ const DOCTOR = 'alice-berg';
 const PATIENT = 'luna-mccullough';
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
-const { plan } = requireState(DATA);
-const cast = new Cast(DATA, plan);
+const { plan } = requireDevnetState(DATA);
+const cast = new ScenarioPeople(DATA, plan);
 
 /** A node takes only so many applications from one address at a time. */
 async function inTurn(ask: () => Promise<unknown>): Promise<void> {
@@ -57,17 +57,24 @@ async function admit(number: number): Promise<void> {
   await cast.begin(account, 'north');
   const [client, office] = [cast.client(account), cast.client('north-admin-1')];
   const [patient, doctor] = [client.keys.id, cast.id(DOCTOR)];
-  const application = { role: 'patient', home: cast.nodeId('north'), profile: profileOf(person) } as const;
+  const application = {
+    role: 'patient',
+    home: cast.nodeId('north'),
+    profile: clinicProfile(person),
+  } as const;
   await inTurn(() => client.people.register(application));
   await office.people.approve(patient);
   await office.care.assign(patient, doctor);
   await client.care.acceptAssignment(doctor);
-  await client.records.upload({ patient, records: chartOf(person, { seed: plan.seed, endMs: Date.now() }) });
+  await client.records.upload({
+    patient,
+    records: generateChart(person, { seed: plan.seed, endMs: Date.now() }),
+  });
 }
 
 /** Her chart again and again, each time some days earlier. */
 function longRecord(person: ClinicPerson, count: number): UploadRecord[] {
-  const results = chartOf(person, { seed: plan.seed, endMs: Date.now() })
+  const results = generateChart(person, { seed: plan.seed, endMs: Date.now() })
     .map(({ resource }) => JSON.parse(new TextDecoder().decode(resource)) as Record<string, unknown>)
     .filter((one) => one['resourceType'] === 'Observation' && typeof one['effectiveDateTime'] === 'string');
   return Array.from({ length: count }, (_, i) => {
@@ -110,7 +117,7 @@ async function visit(
   { account, title, shows, until }: Visitor,
   device: number,
 ): Promise<void> {
-  const one = accountsOf(plan, 'clinic').find(({ name }) => name === account);
+  const one = seededAccounts(plan, 'clinic').find(({ name }) => name === account);
   if (one === undefined) throw new Error(`no ${account} on this network`);
   const context = await browser.newContext({ baseURL: one.url, locale: 'en-GB' });
   for (const time of ['first', 'second']) {

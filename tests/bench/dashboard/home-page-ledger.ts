@@ -1,7 +1,7 @@
 import { CHAIN_BLOCKS_MAX } from '#client/sdk';
-import { admit, openClinic } from '../../unit/sdk/support/clinic.ts';
-import { FIRST_PAGES } from './home-page-calls.ts';
-import { browser, contextOf } from './worker-context.ts';
+import { registerAndApprove, openClinic } from '../../unit/sdk/support/clinic.ts';
+import { HOME_PAGE_CALLS } from './home-page-calls.ts';
+import { browserLikeClient, benchWorkerContext } from './worker-context.ts';
 
 /**
  * What first pages cost on a ledger of some length, as a browser computes, in one process without a network:
@@ -14,19 +14,19 @@ import { browser, contextOf } from './worker-context.ts';
 const BLOCKS = Number(process.argv[2] ?? 20_000);
 
 const { network } = await openClinic();
-await admit(network, 'ada', 'auditor');
+await registerAndApprove(network, 'ada', 'auditor');
 while (network.height < BLOCKS) network.commit([]);
 while (network.directory.lists.newest() === undefined);
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 print(`${network.height} blocks`);
 for (const isWithoutDirectory of [false, true]) {
-  for (const [title, name, open] of FIRST_PAGES) {
+  for (const [title, name, open] of HOME_PAGE_CALLS) {
     network.tampering = { isWithoutDirectory, chainBlocksMax: CHAIN_BLOCKS_MAX };
-    const { client, spent } = browser(network, name, { clock: { now: () => network.timeMs } });
+    const { client, spent } = browserLikeClient(network, name, { clock: { now: () => network.timeMs } });
     await client.signIn();
     const start = process.cpuUsage();
-    await open(contextOf(client));
+    await open(benchWorkerContext(client));
     const { user, system } = process.cpuUsage(start);
     const way = isWithoutDirectory ? 'without lists' : 'with lists';
     const megabytes = (spent.bytes / 1e6).toFixed(2);

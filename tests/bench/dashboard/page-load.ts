@@ -8,10 +8,10 @@ import { parseArgs } from 'node:util';
 import type { Browser, Page } from 'playwright-core';
 import { build } from 'vite';
 import { launchChromium } from '../../e2e/dashboard/support/chromium.ts';
-import { openPatientWorld, PASSPHRASE } from '../../e2e/dashboard/support/patient-fixture.ts';
-import type { PatientWorld } from '../../e2e/dashboard/support/patient-fixture.ts';
-import { say } from '../../e2e/dashboard/support/ui-text.ts';
-import { DashboardWorld } from '../../e2e/dashboard/support/dashboard-fixture.ts';
+import { openPatientFixture, PATIENT_PASSPHRASE } from '../../e2e/dashboard/support/patient-fixture.ts';
+import type { PatientFixture } from '../../e2e/dashboard/support/patient-fixture.ts';
+import { uiText } from '../../e2e/dashboard/support/ui-text.ts';
+import { DashboardFixture } from '../../e2e/dashboard/support/dashboard-fixture.ts';
 
 /**
  * How long a person waits, in Chromium on this machine: `node tests/bench/dashboard/page-load.ts [--rounds 5]`.
@@ -35,7 +35,7 @@ const row = (what: string, list: readonly number[]) => ({
   'worst ms': Math.round(Math.max(...list)),
 });
 
-async function measureViews({ world }: PatientWorld): Promise<{ start: number[]; home: number[] }> {
+async function measureViews({ world }: PatientFixture): Promise<{ start: number[]; home: number[] }> {
   const [start, home]: [number[], number[]] = [[], []];
   for (let i = 0; i < rounds; i++) {
     const { page, context } = await world.window();
@@ -44,10 +44,10 @@ async function measureViews({ world }: PatientWorld): Promise<{ start: number[];
     await page.getByRole('button', { name: 'Sign in', exact: true }).waitFor();
     start.push(performance.now() - sinceMs);
     await page.getByLabel('Account name').fill('maria');
-    await page.getByLabel('Passphrase').fill(PASSPHRASE);
+    await page.getByLabel('Passphrase').fill(PATIENT_PASSPHRASE);
     sinceMs = performance.now();
     await page.getByRole('button', { name: 'Sign in', exact: true }).click();
-    await page.getByText(say('clinical.ahead.none')).waitFor();
+    await page.getByText(uiText('clinical.ahead.none')).waitFor();
     home.push(performance.now() - sinceMs);
     await context.close();
   }
@@ -95,7 +95,7 @@ const [load = 0] = loadavg();
 const browser = await launchChromium();
 const plot = await measurePlot(browser);
 await browser.close();
-const all = await openPatientWorld(await DashboardWorld.open('bench-dashboard', 27_500));
+const all = await openPatientFixture(await DashboardFixture.open('bench-dashboard', 27_500));
 try {
   const views = await measureViews(all);
   console.table([

@@ -3,10 +3,10 @@ import { createClient } from '#client/sdk';
 import type { ConnectionInit, PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
-import { urlOf } from '../../unit/sdk/support/fake-responses.ts';
+import { fetchUrl } from '../../unit/sdk/support/fake-responses.ts';
 
 /** What the calls of the pages are given in a browser, for a person who is signed in. */
-export const contextOf = (client: PhrClient, role = 'doctor'): WorkerContext =>
+export const benchWorkerContext = (client: PhrClient, role = 'doctor'): WorkerContext =>
   ({
     signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
     signal: new AbortController().signal,
@@ -15,17 +15,17 @@ export const contextOf = (client: PhrClient, role = 'doctor'): WorkerContext =>
   }) as unknown as WorkerContext;
 
 /** What a client was sent. */
-export interface Spent {
+export interface TrafficCounts {
   bytes: number;
   requests: number;
 }
 
 /** A client that computes as a browser does, and counts what it is sent. */
-export function browser(
+export function browserLikeClient(
   network: FakeNetwork,
   name: string,
   options: Partial<ConnectionInit> = {},
-): { client: PhrClient; spent: Spent } {
+): { client: PhrClient; spent: TrafficCounts } {
   const spent = { bytes: 0, requests: 0 };
   const wire = network.fetchOf();
   const client = createClient({
@@ -35,7 +35,7 @@ export function browser(
     backend: nobleBackend,
     keys: network.person(name),
     fetch: async (input, init) => {
-      const response = await wire(urlOf(input), init);
+      const response = await wire(fetchUrl(input), init);
       const bytes = await response.arrayBuffer();
       spent.bytes += bytes.byteLength;
       spent.requests += 1;

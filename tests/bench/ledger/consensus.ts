@@ -12,7 +12,7 @@ import { signTransaction } from '#consensus/ledger';
 import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
 import { createConsensusDriver, LedgerApplication, systemClock } from '#node/runtime';
 import { openJournal, openLedgerStore } from '#storage';
-import { rememberingSignatures } from '../../../node/consensus/signature-cache.ts';
+import { withSignatureCache } from '../../../node/consensus/signature-cache.ts';
 import { backend, Consortium, INSTITUTIONS, node as keysOf, person } from '../../unit/ledger/consortium.ts';
 
 const TRANSACTIONS = Number(process.argv[2] ?? 3000);
@@ -29,7 +29,7 @@ const links = new Map<string, Hear>();
 
 const nodes = INSTITUTIONS.map((name) => {
   const { id, validator } = keysOf(name);
-  const parts = { backend: rememberingSignatures(backend), chainId, logger };
+  const parts = { backend: withSignatureCache(backend), chainId, logger };
   const application = new LedgerApplication({
     ...parts,
     genesis,

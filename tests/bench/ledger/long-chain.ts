@@ -22,7 +22,7 @@ import { openLedgerStore } from '#storage';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
-import { nodeRootOf, personKeysOf } from '../../../scripts/devnet/seeded-keys.ts';
+import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 
 const PATIENTS = 64;
 /** What a vital sign has, padded. */
@@ -90,7 +90,7 @@ async function makeChain(init: ChainInit): Promise<number> {
   const { backend, plan, together } = init;
   const genesis = decodeGenesis(init.genesis);
   const chainId = chainIdOf(genesis);
-  const nodes = plan.nodes.map(({ name }) => deriveNodeKeys(backend, nodeRootOf(plan.seed, name)));
+  const nodes = plan.nodes.map(({ name }) => deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)));
   const store = openLedgerStore(init.directory);
   let nowMs = genesis.timeMs;
   const application = new LedgerApplication({
@@ -174,7 +174,7 @@ async function makeChain(init: ChainInit): Promise<number> {
   const [home] = nodes;
   const [administrator] = plan.nodes[0]?.administrators ?? [];
   if (home === undefined || administrator === undefined) throw new Error('no institution');
-  const keys = personKeysOf(backend, plan.seed, administrator);
+  const keys = seededPersonKeys(backend, plan.seed, administrator);
   nonces.set(keys, 1);
   for (const patient of patients)
     submit(patient, 'person.register', {

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { statusSchema } from '#client/sdk';
 import type { NodeStatus } from '#client/sdk';
-import { endNodes, signalNode, startNode } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
-import { requireState } from '../../../scripts/devnet/state-file.ts';
+import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { prepareJoin } from './long-chain.ts';
 
 /**
@@ -44,7 +44,7 @@ async function until(name: string, isThere: (status: NodeStatus) => boolean): Pr
 }
 
 function processorSeconds(name: string): number {
-  const pid = requireState(dataDir).processes.get(name)?.pid ?? 0;
+  const pid = requireDevnetState(dataDir).processes.get(name)?.pid ?? 0;
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
   return (Number(fields[11]) + Number(fields[12])) / TICKS_A_SECOND;
 }
@@ -67,7 +67,7 @@ async function measure(name: string): Promise<void> {
     const [seconds, ofProcessor] = [(performance.now() - startMs) / 1000, before + processorSeconds(name)];
     console.log(`  ${what} after ${seconds.toFixed(1)} s, ${ofProcessor.toFixed(1)} s of its processor time`);
   };
-  startNode(dataDir, name);
+  startDevnetNode(dataDir, name);
   // Each piece counts twice.
   await until(
     name,
@@ -76,7 +76,7 @@ async function measure(name: string): Promise<void> {
   say('half of the state');
   const before = processorSeconds(name);
   await signalNode(dataDir, name, 'SIGKILL');
-  startNode(dataDir, name);
+  startDevnetNode(dataDir, name);
   await until(name, (status) => status.height >= height && status.phase !== 'not-voting');
   say('killed there, it votes', before);
   await until(name, (status) => status.joining === undefined);
@@ -85,10 +85,10 @@ async function measure(name: string): Promise<void> {
   say('all of them gone through', before);
 }
 
-startNode(dataDir, absent);
+startDevnetNode(dataDir, absent);
 await untilIdle(absent);
-await endNodes(dataDir);
-for (const name of others) startNode(dataDir, name);
+await stopNodes(dataDir);
+for (const name of others) startDevnetNode(dataDir, name);
 for (const name of others) await untilIdle(name);
 console.log(
   `${RECORDS} records in ${height} blocks; away for ${absence.records} and ${IDLE_BLOCKS} idle blocks:`,
@@ -96,6 +96,6 @@ console.log(
 await measure(absent);
 console.log('without a ledger:');
 await measure(joining);
-await endNodes(dataDir);
+await stopNodes(dataDir);
 rmSync(scratch, { recursive: true, force: true });
 process.exit(0);

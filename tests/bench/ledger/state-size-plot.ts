@@ -1,5 +1,5 @@
 /** What `state.ts` measures of a state of so many keys. */
-export interface StateFigures {
+export interface StateMeasurements {
   readonly keys: number;
   /** Of the processor, as all times. The first start makes the pages. */
   readonly startMs: number;
@@ -14,7 +14,7 @@ export interface StateFigures {
 }
 
 const [WIDTH, HEIGHT, MARGIN] = [260, 150, 34];
-const CHARTS: [title: string, of: (figures: StateFigures) => number][] = [
+const CHARTS: [title: string, of: (figures: StateMeasurements) => number][] = [
   ['start, ms', ({ startMs }) => startMs],
   ['memory of the ledger, MiB', ({ memoryMiB }) => memoryMiB],
   ['a changed key, µs', ({ changedKeyUs }) => changedKeyUs],
@@ -22,7 +22,7 @@ const CHARTS: [title: string, of: (figures: StateFigures) => number][] = [
 ];
 
 /** Costs against the number of keys, as an SVG: the number of keys grows tenfold with each step, costs from zero. */
-export function statePlot(figures: readonly StateFigures[]): string {
+export function statePlot(figures: readonly StateMeasurements[]): string {
   const charts = CHARTS.map(([title, of], i) => {
     const x = (i % 2) * WIDTH;
     const y = Math.floor(i / 2) * HEIGHT;
@@ -33,7 +33,11 @@ export function statePlot(figures: readonly StateFigures[]): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${2 * WIDTH} ${2 * HEIGHT}"><style>${style}</style><rect width="100%" height="100%" fill="#fff"/>${charts.join('')}</svg>\n`;
 }
 
-function chart(title: string, figures: readonly StateFigures[], of: (each: StateFigures) => number): string {
+function chart(
+  title: string,
+  figures: readonly StateMeasurements[],
+  of: (each: StateMeasurements) => number,
+): string {
   const decades = figures.map(({ keys }) => Math.log10(keys));
   const [first, last] = [Math.min(...decades), Math.max(...decades)];
   const highest = Math.max(...figures.map(of));

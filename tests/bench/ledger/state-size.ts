@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { getHeapSpaceStatistics } from 'node:v8';
 import type { StateChange } from '#consensus/ledger';
-import { StateKeeper } from '#node/runtime';
+import { StateStore } from '#node/runtime';
 import { openLedgerStore } from '#storage';
 import { statePlot } from './state-size-plot.ts';
-import type { StateFigures } from './state-size-plot.ts';
+import type { StateMeasurements } from './state-size-plot.ts';
 
 /**
  * What the state of a ledger costs by its size: start, memory, blocks and proofs, for 10^5 keys and each number that is given.
@@ -88,7 +88,7 @@ const median = (list: number[]): number => list.toSorted((a, b) => a - b)[list.l
 function fill(directory: string, keys: number): void {
   const store = openLedgerStore(directory);
   const begun = processorMs();
-  const keeper = new StateKeeper({ store, pages: store.coming.newPages() });
+  const keeper = new StateStore({ store, pages: store.coming.newPages() });
   for (const _step of keeper.storeRows(rowsOf(keys), 1));
   console.log(processorMs() - begun);
   writeFileSync(join(directory, 'root'), keeper.stored.root);
@@ -101,16 +101,16 @@ function fill(directory: string, keys: number): void {
 function startMsOf(directory: string, root: Uint8Array): number {
   const store = openLedgerStore(directory);
   const begun = processorMs();
-  new StateKeeper({ store }).open(root);
+  new StateStore({ store }).open(root);
   const startMs = processorMs() - begun;
   store.close();
   return startMs;
 }
 
-async function measure(directory: string, keys: number): Promise<Omit<StateFigures, 'firstStartMs'>> {
+async function measure(directory: string, keys: number): Promise<Omit<StateMeasurements, 'firstStartMs'>> {
   const [heldBefore, memoryBefore] = [heldMiB(), memoryMiB()];
   const store = openLedgerStore(directory);
-  const keeper = new StateKeeper({ store });
+  const keeper = new StateStore({ store });
   let state = keeper.open(readFileSync(join(directory, 'root')));
   const blocksMs: number[] = [];
   let changingMs = 0;
@@ -166,11 +166,11 @@ function runPart(run: string, directory: string, keys: number): string {
   return spawnSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' }).stdout;
 }
 
-function figuresOf(keys: number): StateFigures {
+function figuresOf(keys: number): StateMeasurements {
   const directory = mkdtempSync(join(tmpdir(), 'phr-state-'));
   try {
     const firstStartMs = Number(runPart('fill', directory, keys));
-    return { ...(JSON.parse(runPart('measure', directory, keys)) as StateFigures), firstStartMs };
+    return { ...(JSON.parse(runPart('measure', directory, keys)) as StateMeasurements), firstStartMs };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

@@ -3,11 +3,11 @@ import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { listCountKey, readCount } from '#consensus/ledger';
 import { verifyReceipt } from '#client/sdk';
-import { endNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
-import { bringUp } from '../../../scripts/devnet/commands/up.ts';
-import { openRaceWorld } from '../../e2e/support/revocation-race-fixture.ts';
+import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
+import { openRaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
 
 /**
  * A delegate end to end over four node processes on loopback, through HTTP, consensus and three or more proxies:
@@ -42,8 +42,8 @@ function figures(samples: readonly number[]): string {
 
 async function run(): Promise<void> {
   const signal = new AbortController().signal;
-  await bringUp(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
-  const { bob, grant, hits, rekey, genesis, backend, maria } = await openRaceWorld(dataDir, plan, RECORDS);
+  await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
+  const { bob, grant, hits, rekey, genesis, backend, maria } = await openRaceFixture(dataDir, plan, RECORDS);
   const client = bob.at(HOME);
   say(`four node processes, ${hits.length} records, Node ${process.version}, load ${load()}`);
   for (const count of [1, 10, 100]) {
@@ -93,6 +93,6 @@ async function run(): Promise<void> {
 try {
   await run();
 } finally {
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   rmSync(dataDir, { recursive: true, force: true });
 }

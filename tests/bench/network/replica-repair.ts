@@ -9,13 +9,13 @@ import { createNativeBackend } from '#crypto/native';
 import { createClient, statusSchema } from '#client/sdk';
 import type { NodeStatus, PhrClient } from '#client/sdk';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
-import { endNodes, signalNode, startNode } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
-import { nodeRootOf, personKeysOf } from '../../../scripts/devnet/seeded-keys.ts';
-import { requireState } from '../../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../../scripts/devnet/commands/up.ts';
+import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
+import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 
 /**
  * What nodes write to their disks for what they keep, and how a lost disk is filled again:
@@ -40,10 +40,10 @@ for (const name of apart) {
   mkdirSync(join(memory, name));
   symlinkSync(join(memory, name), join(data, 'blocks'));
 }
-await bringUp(dataDir, plan, { fresh: false, io: { out: () => undefined, signal } });
+await startDevnet(dataDir, plan, { fresh: false, io: { out: () => undefined, signal } });
 const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
 
-const idOf = (name: string): Uint8Array => deriveNodeKeys(backend, nodeRootOf(plan.seed, name)).id;
+const idOf = (name: string): Uint8Array => deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id;
 const mb = (bytes: number): string => (bytes / 1e6).toFixed(1);
 
 function clientAt({ name, apiUrl }: (typeof plan.nodes)[number], keys: PersonKeys): PhrClient {
@@ -54,7 +54,7 @@ async function admitted(node: (typeof plan.nodes)[number]): Promise<PhrClient> {
   const patient = clientAt(node, derivePersonKeys(backend, sha256(utf8(node.name))));
   await patient.people.register({ role: 'patient', home: idOf(node.name) });
   for (const name of node.administrators) {
-    const administrator = clientAt(node, personKeysOf(backend, plan.seed, name));
+    const administrator = clientAt(node, seededPersonKeys(backend, plan.seed, name));
     if ((await administrator.people.approve(patient.keys.id)).remaining === 0) break;
   }
   return patient;
@@ -79,7 +79,7 @@ function bytesIn(directory: string): number {
 }
 
 function diskOf(name: string): { written: number; ledger: number; blocks: number } {
-  const pid = requireState(dataDir).processes.get(name)?.pid ?? 0;
+  const pid = requireDevnetState(dataDir).processes.get(name)?.pid ?? 0;
   const written = /^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1];
   const data = join(nodeFiles(dataDir, name).directory, 'data');
   return {
@@ -129,7 +129,7 @@ for (const [i, { name }] of plan.nodes.entries()) {
 const headHeight = (await statusOf(first.apiUrl))?.height ?? 0;
 await signalNode(dataDir, first.name, 'SIGKILL');
 rmSync(join(nodeFiles(dataDir, first.name).directory, 'data'), { recursive: true });
-startNode(dataDir, first.name);
+startDevnetNode(dataDir, first.name);
 const startMs = performance.now();
 const answers: number[] = [];
 let ledgerMs: number | undefined;
@@ -151,6 +151,6 @@ console.log(`an empty disk is whole after ${((performance.now() - startMs) / 100
 console.log(
   `meanwhile ${answers.length} answers: median ${at(0.5)} ms, 99 % ${at(0.99)} ms, longest ${at(1)} ms`,
 );
-await endNodes(dataDir);
+await stopNodes(dataDir);
 for (const directory of [scratch, memory]) rmSync(directory, { recursive: true, force: true });
 process.exit(0);

@@ -16,16 +16,16 @@ import type { TransactionKind } from '#consensus/ledger';
 import { createClient } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { openLedgerStore } from '#storage';
-import { addNode, decide } from '../../../scripts/devnet/commands/add-node.ts';
+import { addNode, voteUntilDecided } from '../../../scripts/devnet/commands/add-node.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
-import { endNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
-import { viewNodes } from '../../../scripts/devnet/processes/readiness.ts';
-import { personRootOf } from '../../../scripts/devnet/seeded-keys.ts';
-import { bringUp } from '../../../scripts/devnet/commands/up.ts';
-import { openRaceWorld } from '../../e2e/support/revocation-race-fixture.ts';
-import type { RaceWorld } from '../../e2e/support/revocation-race-fixture.ts';
+import { inspectNodes } from '../../../scripts/devnet/processes/readiness.ts';
+import { seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
+import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
+import { openRaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
+import type { RaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
 
 /**
  * How long a network takes to share grants and deposits again, over node processes on loopback:
@@ -61,8 +61,8 @@ function p50(samples: readonly number[]): number {
 }
 
 /** A client at a node for keys of the plan or of a name; nothing of the members is left to confirm in a benchmark. */
-async function clientAt(world: RaceWorld, name: string, keys: PersonKeys): Promise<PhrClient> {
-  const view = (await viewNodes(dataDir)).find(({ node }) => node.name === name);
+async function clientAt(world: RaceFixture, name: string, keys: PersonKeys): Promise<PhrClient> {
+  const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === name);
   if (view?.answers !== true) throw new Error(`${name} does not answer`);
   return createClient({
     baseUrl: view.node.apiUrl,
@@ -74,10 +74,10 @@ async function clientAt(world: RaceWorld, name: string, keys: PersonKeys): Promi
   });
 }
 
-const administrator = (world: RaceWorld, name: string): PersonKeys =>
-  derivePersonKeys(world.backend, personRootOf(plan.seed, name));
+const administrator = (world: RaceFixture, name: string): PersonKeys =>
+  derivePersonKeys(world.backend, seededPersonRoot(plan.seed, name));
 
-async function makeGrants({ maria, bob }: RaceWorld): Promise<void> {
+async function makeGrants({ maria, bob }: RaceFixture): Promise<void> {
   for (let i = 0; i < GRANTS; i++) {
     await maria.at(HOME).sharing.grant({
       patient: maria.keys.id,
@@ -91,7 +91,7 @@ async function makeGrants({ maria, bob }: RaceWorld): Promise<void> {
 }
 
 /** Half of them for emergencies, half for recoveries. */
-async function makeDeposits(world: RaceWorld): Promise<Uint8Array[]> {
+async function makeDeposits(world: RaceFixture): Promise<Uint8Array[]> {
   const patients: Uint8Array[] = [];
   for (let i = 0; i < DEPOSITS / 2; i++) {
     const keys = derivePersonKeys(world.backend, sha256(utf8(`depositor ${i}`)));
@@ -109,7 +109,11 @@ async function makeDeposits(world: RaceWorld): Promise<Uint8Array[]> {
 }
 
 /** Heights of the blocks since which the present shares count, of all grants and deposits, once all are of this epoch. */
-async function settled(world: RaceWorld, patients: readonly Uint8Array[], epoch: number): Promise<number[]> {
+async function settled(
+  world: RaceFixture,
+  patients: readonly Uint8Array[],
+  epoch: number,
+): Promise<number[]> {
   const { maria } = world;
   const keys = patients.flatMap((id) => [stateKeys.sharing(id), stateKeys.recoverySharing(id)]);
   const endMs = performance.now() + WITHIN_MS;
@@ -132,7 +136,7 @@ interface Change {
   readonly load: string;
 }
 
-async function firstLeaves(world: RaceWorld): Promise<number> {
+async function firstLeaves(world: RaceFixture): Promise<number> {
   const voices: PhrClient[] = [];
   for (const home of ['east', 'south', 'west', 'n5'])
     for (const which of [1, 2])
@@ -143,7 +147,7 @@ async function firstLeaves(world: RaceWorld): Promise<number> {
   const institution = members.find(({ name }) => name === HOME)?.id ?? new Uint8Array();
   const { height } = await first.head();
   const { hash } = await first.consortium.remove({ institution, fromHeight: height + 10 });
-  return await decide(voices, hash, signal);
+  return await voteUntilDecided(voices, hash, signal);
 }
 
 /** Time of each block, and the bytes of each transaction by kind, from the ledger of a node that has ended. */
@@ -167,8 +171,8 @@ function readLedger(): {
 }
 
 async function run(): Promise<void> {
-  await bringUp(dataDir, plan, { fresh: true, io });
-  const world = await openRaceWorld(dataDir, plan);
+  await startDevnet(dataDir, plan, { fresh: true, io });
+  const world = await openRaceFixture(dataDir, plan);
   say(
     `four node processes, ${GRANTS} grants and ${DEPOSITS} deposits, Node ${process.version}, load ${load()}`,
   );
@@ -193,7 +197,7 @@ async function run(): Promise<void> {
     heights: await settled(world, patients, 2),
     load: `${loadBetween} before, ${load()} after`,
   });
-  await endNodes(dataDir);
+  await stopNodes(dataDir);
   report(changes);
 }
 
@@ -233,6 +237,6 @@ function report(changes: readonly Change[]): void {
 try {
   await run();
 } finally {
-  await endNodes(dataDir).catch(() => undefined);
+  await stopNodes(dataDir).catch(() => undefined);
   rmSync(dataDir, { recursive: true, force: true });
 }

@@ -25,18 +25,18 @@ import {
 import { faultBound } from '#consensus';
 import { stateKeys, storedHashOf } from '#consensus/ledger';
 import { statusSchema } from '#client/sdk';
-import { endNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
-import { nodeRootOf } from '../../../scripts/devnet/seeded-keys.ts';
-import { readState } from '../../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../../scripts/devnet/commands/up.ts';
+import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
+import { readDevnetState } from '../../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 import { admitPatients, backend } from '../../e2e/support/transaction-sender.ts';
 import { EtcdCluster, etcdVersion } from './etcd.ts';
 import { leanFetch } from './lean-fetch.ts';
-import { processorTimeOf } from './cpu-time.ts';
-import type { Sender } from '../../e2e/support/transaction-sender.ts';
+import { devnetCpuSeconds } from './cpu-time.ts';
+import type { TransactionSender } from '../../e2e/support/transaction-sender.ts';
 
 const SECONDS = Number(process.argv[2] ?? 15);
 const NODES = Number(process.argv[3] ?? 4);
@@ -108,9 +108,9 @@ function closedLoop<T>(senders: readonly T[], work: (sender: T) => Promise<unkno
 /** What is answered in `turns` is in a block. The little that nodes use between their turns counts too. */
 async function withCosts(turns: () => Promise<Measured>): Promise<string> {
   const heightBefore = await height();
-  const secondsBefore = processorTimeOf(dataDir);
+  const secondsBefore = devnetCpuSeconds(dataDir);
   const measured = await turns();
-  const milliseconds = (processorTimeOf(dataDir) - secondsBefore) * 1000;
+  const milliseconds = (devnetCpuSeconds(dataDir) - secondsBefore) * 1000;
   const blocks = (await height()) - heightBefore;
   const count = measured.latencies.length;
   return `${told(measured)}, ${(milliseconds / count).toFixed(2)} ms of the processor each (${count} requests in ${blocks} blocks)`;
@@ -145,7 +145,7 @@ function putsTo(cluster: EtcdCluster, outstanding: number, bytes: number): Load 
 }
 
 function memory(): string {
-  const state = readState(dataDir);
+  const state = readDevnetState(dataDir);
   const sizes = [...(state?.processes.values() ?? [])].map(({ pid }) => {
     const text = readFileSync(`/proc/${pid}/status`, 'utf8');
     return Math.round(Number(/VmRSS:\s+(\d+)/.exec(text)?.[1] ?? 0) / 1024);
@@ -157,13 +157,13 @@ const posted: { patient: Uint8Array; tag: Uint8Array }[] = [];
 let serial = 0;
 const holders = plan.nodes
   .slice(0, faultBound(NODES) + 1)
-  .map(({ name }) => deriveNodeKeys(backend, nodeRootOf(SEED, name)));
+  .map(({ name }) => deriveNodeKeys(backend, seededNodeRoot(SEED, name)));
 
 /**
  * A batch of records of which only the anchors exist: the cost of consensus, ledger, index and disk. Tags are as clients show
- * them: the one that lists a record is whole and has an entry in the state, its words are short (`tagsShown`).
+ * them: the one that lists a record is whole and has an entry in the state, its words are short (`padAndSortTags`).
  */
-async function anchor(sender: Sender, sequence: { next: number }): Promise<unknown> {
+async function anchor(sender: TransactionSender, sequence: { next: number }): Promise<unknown> {
   const patient = sender.keys.id;
   const records = Array.from({ length: RECORDS }, () => {
     const nonce = hash(DOMAIN.devnet, utf8(`record ${serial++}`));
@@ -192,7 +192,7 @@ async function anchor(sender: Sender, sequence: { next: number }): Promise<unkno
   return sender.send('record.anchor', { patient, records, receipts, kitSerial: 0 });
 }
 
-async function provenReads(sender: Sender, count: number): Promise<string> {
+async function provenReads(sender: TransactionSender, count: number): Promise<string> {
   const times: number[] = [];
   for (let round = 0; round < 40; round++) {
     const keys = Array.from({ length: count }, (_, i) => {
@@ -213,7 +213,7 @@ async function provenReads(sender: Sender, count: number): Promise<string> {
 try {
   say(`load average before: ${loadavg()[0]?.toFixed(2)}`);
   const begun = performance.now();
-  await bringUp(dataDir, plan, {
+  await startDevnet(dataDir, plan, {
     fresh: true,
     io: { out: () => undefined, signal: new AbortController().signal },
   });
@@ -223,7 +223,7 @@ try {
   const patients = await admitPatients(plan, genesis, SENDERS, { fetch: leanFetch });
   const [first] = patients;
   if (first === undefined) throw new Error('no senders');
-  const report = (sender: Sender): Promise<unknown> => sender.submit(sender.report());
+  const report = (sender: TransactionSender): Promise<unknown> => sender.submit(sender.report());
   const size = first.report().length;
   first.nonce -= 1;
   say(`transactions of ${size} bytes, ${plan.nodes.length} nodes`);
@@ -261,7 +261,7 @@ try {
   }
   say(`memory of a node, after the load: ${memory()}`);
 } finally {
-  if (readState(dataDir) !== undefined) await endNodes(dataDir);
+  if (readDevnetState(dataDir) !== undefined) await stopNodes(dataDir);
   rmSync(dataDir, { recursive: true, force: true });
 }
 process.exit();

@@ -5,20 +5,20 @@ import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '#node/runtime';
 import { FakeServices } from '../../unit/dashboard/fake-services.ts';
-import { serveFake } from '../../unit/dashboard/harness.ts';
-import type { Served } from '../../unit/dashboard/harness.ts';
+import { startTestDashboard } from '../../unit/dashboard/harness.ts';
+import type { TestDashboard } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { launchChromium } from './support/chromium.ts';
 
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 let browser: Browser;
-let served: Served;
+let served: TestDashboard;
 
 beforeAll(async () => {
   await ensureBuilt();
   browser = await launchChromium();
-  served = await serveFake({ services: new FakeServices(), options: { clock: systemClock } });
+  served = await startTestDashboard({ services: new FakeServices(), options: { clock: systemClock } });
   for (let height = 110; height <= 128; height++) {
     served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
   }

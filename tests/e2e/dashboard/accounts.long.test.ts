@@ -3,22 +3,28 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, fromBase64Url, fromHex, nobleBackend, rootFromRecoveryCode } from '#crypto';
 import { eventually } from '../../unit/dashboard/harness.ts';
-import { DashboardWorld, go, objections, openDoor, signIn } from './support/dashboard-fixture.ts';
-import { replaceKeys } from './support/journey-steps.ts';
-import { say } from './support/ui-text.ts';
+import {
+  DashboardFixture,
+  navigateInApp,
+  axeViolations,
+  openStartPage,
+  signInWithForm,
+} from './support/dashboard-fixture.ts';
+import { replaceKeysInBrowser } from './support/journey-steps.ts';
+import { uiText } from './support/ui-text.ts';
 
 const NAME = 'maria';
 const FIRST = 'seven storks over the mill';
 const BETWEEN = 'eight otters beside the lock';
 const SECOND = 'nine geese under the bridge';
 
-let world: DashboardWorld;
+let world: DashboardFixture;
 /** What Maria wrote down at her registration. */
 let code: string;
 let person: string;
 
 beforeAll(async () => {
-  world = await DashboardWorld.shared('accounts');
+  world = await DashboardFixture.shared('accounts');
 });
 afterAll(async () => world.close());
 
@@ -30,35 +36,35 @@ const keptOf = (page: Page) =>
 
 async function register(page: Page): Promise<void> {
   await page.goto('/register/patient');
-  const next = () => page.getByRole('button', { name: say('design.continue') }).click();
-  await page.getByLabel(say('public.register.family')).fill('Keller');
-  await page.getByLabel(say('public.register.given')).fill('Maria');
+  const next = () => page.getByRole('button', { name: uiText('design.continue') }).click();
+  await page.getByLabel(uiText('public.register.family')).fill('Keller');
+  await page.getByLabel(uiText('public.register.given')).fill('Maria');
   await next();
-  await page.getByLabel(say('public.register.birth-date'), { exact: true }).fill('1971-03-09');
-  await page.getByLabel(say('public.register.sex.female')).check();
+  await page.getByLabel(uiText('public.register.birth-date'), { exact: true }).fill('1971-03-09');
+  await page.getByLabel(uiText('public.register.sex.female')).check();
   // Loaded anew in the middle, nothing is lost, and the browser's Back leads to the question before.
   await eventually(() => keptOf(page)).toMatch(/^.{200,}phr-application-key=/);
   expect(await keptOf(page)).not.toMatch(/Keller|Maria|1971/);
   await page.reload();
-  await page.getByLabel(say('public.register.sex.female')).waitFor();
-  expect(await page.getByLabel(say('public.register.birth-date'), { exact: true }).inputValue()).toBe(
+  await page.getByLabel(uiText('public.register.sex.female')).waitFor();
+  expect(await page.getByLabel(uiText('public.register.birth-date'), { exact: true }).inputValue()).toBe(
     '1971-03-09',
   );
   await page.goBack();
-  await eventually(() => page.getByLabel(say('public.register.family')).inputValue()).toBe('Keller');
+  await eventually(() => page.getByLabel(uiText('public.register.family')).inputValue()).toBe('Keller');
   // Another tab is somebody else's.
   const other = await page.context().newPage();
   await other.goto('/register/patient');
-  await eventually(() => other.getByLabel(say('public.register.family')).inputValue()).toBe('');
+  await eventually(() => other.getByLabel(uiText('public.register.family')).inputValue()).toBe('');
   await other.close();
   await next();
   await next();
   await next();
-  await page.getByLabel(say('account.name.label')).fill(NAME);
-  await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(FIRST);
-  await page.getByLabel(say('public.passphrase.again')).fill(FIRST);
+  await page.getByLabel(uiText('account.name.label')).fill(NAME);
+  await page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(FIRST);
+  await page.getByLabel(uiText('public.passphrase.again')).fill(FIRST);
   await next();
-  await page.getByRole('button', { name: say('public.register.action') }).click();
+  await page.getByRole('button', { name: uiText('public.register.action') }).click();
   await heading(page, 'You have applied').waitFor();
   await eventually(() => keptOf(page)).toBe('');
 }
@@ -69,17 +75,17 @@ describe('an account', () => {
     await register(page);
     code = (await page.locator('#recovery-code span').allTextContents()).join('-');
     expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(code)).id).toHaveLength(32);
-    await page.getByLabel(say('public.sheet.kept')).check();
-    await page.getByRole('button', { name: say('design.continue') }).click();
+    await page.getByLabel(uiText('public.sheet.kept')).check();
+    await page.getByRole('button', { name: uiText('design.continue') }).click();
     await heading(page, 'My application').waitFor();
     // Nobody applies twice by going back.
     await page.goBack();
     await heading(page, 'My application').waitFor();
-    await page.getByText(say('account.state.pending')).waitFor();
+    await page.getByText(uiText('account.state.pending')).waitFor();
     person = (await page.locator('.copy-code code').innerText()).trim();
     await world.approve(person);
     // The page hears of the block by itself.
-    await page.getByRole('button', { name: say('account.application.go') }).click();
+    await page.getByRole('button', { name: uiText('account.application.go') }).click();
     await page.waitForURL((url) => url.pathname === '/patient');
     await page.getByText('Maria Keller').first().waitFor();
     await context.close();
@@ -87,17 +93,17 @@ describe('an account', () => {
 
   it('opens with the passphrase alone', async () => {
     const { page, context } = await world.window();
-    await signIn(page, NAME, FIRST);
+    await signInWithForm(page, NAME, FIRST);
     await page.waitForURL((url) => url.pathname === '/patient');
     await context.close();
   });
 
   it('does not open with another passphrase, and says what is safe', async () => {
     const { page, context } = await world.window();
-    await signIn(page, NAME, `${FIRST}.`);
-    await page.getByText(say('error.open-failed.message')).waitFor();
+    await signInWithForm(page, NAME, `${FIRST}.`);
+    await page.getByText(uiText('error.open-failed.message')).waitFor();
     expect(new URL(page.url()).pathname).toBe('/');
-    expect(await page.getByLabel(say('public.sign-in.passphrase')).inputValue()).toBe('');
+    expect(await page.getByLabel(uiText('public.sign-in.passphrase')).inputValue()).toBe('');
     await context.close();
   });
 
@@ -117,33 +123,33 @@ describe('an account', () => {
         automaticPresenceSimulation: true,
       },
     });
-    await signIn(page, NAME, FIRST);
+    await signInWithForm(page, NAME, FIRST);
     await page.waitForURL((url) => url.pathname === '/patient');
-    await go(page, '/account/passkeys');
-    await page.getByRole('button', { name: say('account.passkeys.add') }).click();
+    await navigateInApp(page, '/account/passkeys');
+    await page.getByRole('button', { name: uiText('account.passkeys.add') }).click();
     // The window is hers, but whoever sits before it must show that he is she.
-    await page.getByLabel(say('account.confirm.passphrase')).fill(SECOND);
-    await page.getByRole('button', { name: say('account.mail.confirm'), exact: true }).click();
+    await page.getByLabel(uiText('account.confirm.passphrase')).fill(SECOND);
+    await page.getByRole('button', { name: uiText('account.mail.confirm'), exact: true }).click();
     await page.locator('.failure').waitFor();
-    expect(await page.getByLabel(say('account.passkeys.label'), { exact: true }).count()).toBe(0);
-    await page.getByLabel(say('account.confirm.passphrase')).fill(FIRST);
-    await page.getByRole('button', { name: say('account.mail.confirm'), exact: true }).click();
-    await page.getByLabel(say('account.passkeys.label'), { exact: true }).fill('My phone');
-    await page.getByRole('button', { name: say('account.passkeys.add') }).click();
-    await page.getByText(say('account.passkeys.added')).waitFor();
+    expect(await page.getByLabel(uiText('account.passkeys.label'), { exact: true }).count()).toBe(0);
+    await page.getByLabel(uiText('account.confirm.passphrase')).fill(FIRST);
+    await page.getByRole('button', { name: uiText('account.mail.confirm'), exact: true }).click();
+    await page.getByLabel(uiText('account.passkeys.label'), { exact: true }).fill('My phone');
+    await page.getByRole('button', { name: uiText('account.passkeys.add') }).click();
+    await page.getByText(uiText('account.passkeys.added')).waitFor();
     await page.getByRole('rowheader', { name: 'My phone' }).waitFor();
-    await openDoor(page);
-    await page.getByRole('button', { name: say('public.sign-in.passkey') }).click();
+    await openStartPage(page);
+    await page.getByRole('button', { name: uiText('public.sign-in.passkey') }).click();
     await page.waitForURL((url) => url.pathname === '/patient');
     await page.getByText('Maria Keller').first().waitFor();
 
-    await go(page, '/account/passkeys');
+    await navigateInApp(page, '/account/passkeys');
     await page.getByRole('button', { name: 'Remove: My phone' }).click();
-    await page.getByRole('button', { name: say('account.confirm.passkey') }).click();
-    await page.getByText(say('account.passkeys.none')).waitFor();
-    await openDoor(page);
-    await page.getByRole('button', { name: say('public.sign-in.passkey') }).click();
-    await page.getByText(say('error.open-failed.message')).waitFor();
+    await page.getByRole('button', { name: uiText('account.confirm.passkey') }).click();
+    await page.getByText(uiText('account.passkeys.none')).waitFor();
+    await openStartPage(page);
+    await page.getByRole('button', { name: uiText('public.sign-in.passkey') }).click();
+    await page.getByText(uiText('error.open-failed.message')).waitFor();
     await context.close();
   });
 
@@ -151,75 +157,75 @@ describe('an account', () => {
     const { page, context } = await world.window();
     await page.goto('/recover/code');
     await page
-      .getByLabel(say('account.recovery.title'), { exact: true })
+      .getByLabel(uiText('account.recovery.title'), { exact: true })
       .fill(code.toLowerCase().replaceAll('-', ' '));
-    await page.getByRole('button', { name: say('public.recover.action') }).click();
-    await heading(page, say('keys.code.title')).waitFor();
+    await page.getByRole('button', { name: uiText('public.recover.action') }).click();
+    await heading(page, uiText('keys.code.title')).waitFor();
     // The code alone gives a patient no session, so the replacement cannot be skipped.
     expect(await page.evaluate(async () => (await fetch('/api/v1/wraps')).status)).toBe(401);
     const used = code;
-    code = await replaceKeys(page, NAME, BETWEEN);
-    await page.getByText(say('keys.access.mail')).waitFor();
-    expect(await objections(page)).toEqual([]);
-    await page.getByRole('button', { name: say('design.continue') }).click();
+    code = await replaceKeysInBrowser(page, NAME, BETWEEN);
+    await page.getByText(uiText('keys.access.mail')).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+    await page.getByRole('button', { name: uiText('design.continue') }).click();
     await page.waitForURL((url) => url.pathname === '/patient');
     await context.close();
 
     const later = await world.window();
-    await signIn(later.page, NAME, FIRST);
-    await later.page.getByText(say('error.open-failed.message')).waitFor();
+    await signInWithForm(later.page, NAME, FIRST);
+    await later.page.getByText(uiText('error.open-failed.message')).waitFor();
     await later.page.goto('/recover/code');
-    await later.page.getByLabel(say('account.recovery.title'), { exact: true }).fill(used);
-    await later.page.getByRole('button', { name: say('public.recover.action') }).click();
-    await later.page.getByText(say('public.recover.unknown')).waitFor();
-    await signIn(later.page, NAME, BETWEEN);
+    await later.page.getByLabel(uiText('account.recovery.title'), { exact: true }).fill(used);
+    await later.page.getByRole('button', { name: uiText('public.recover.action') }).click();
+    await later.page.getByText(uiText('public.recover.unknown')).waitFor();
+    await signInWithForm(later.page, NAME, BETWEEN);
     await later.page.waitForURL((url) => url.pathname === '/patient');
-    await go(later.page, '/account/recovery');
-    await later.page.getByLabel(say('account.recovery.code')).fill(code);
-    await later.page.getByRole('button', { name: say('account.recovery.practise.action') }).click();
-    await later.page.getByText(say('account.recovery.good')).waitFor();
+    await navigateInApp(later.page, '/account/recovery');
+    await later.page.getByLabel(uiText('account.recovery.code')).fill(code);
+    await later.page.getByRole('button', { name: uiText('account.recovery.practise.action') }).click();
+    await later.page.getByText(uiText('account.recovery.good')).waitFor();
     await later.context.close();
   });
 
   it('replaces its keys from the account page, and the new passphrase finishes that after a closed tab', async () => {
     const { page, context } = await world.window();
-    await signIn(page, NAME, BETWEEN);
+    await signInWithForm(page, NAME, BETWEEN);
     await page.waitForURL((url) => url.pathname === '/patient');
-    await go(page, '/account/keys');
-    await page.getByLabel(say('account.confirm.passphrase')).fill(BETWEEN);
-    await page.getByText(say('keys.access.mail')).waitFor();
-    await page.getByRole('button', { name: say('account.confirm.action'), exact: true }).click();
-    await heading(page, say('keys.code.title')).waitFor();
+    await navigateInApp(page, '/account/keys');
+    await page.getByLabel(uiText('account.confirm.passphrase')).fill(BETWEEN);
+    await page.getByText(uiText('keys.access.mail')).waitFor();
+    await page.getByRole('button', { name: uiText('account.confirm.action'), exact: true }).click();
+    await heading(page, uiText('keys.code.title')).waitFor();
     code = (await page.locator('#recovery-code span').allTextContents()).join('-');
-    await page.getByLabel(say('public.sheet.kept')).check();
-    await page.getByRole('button', { name: say('design.continue') }).click();
+    await page.getByLabel(uiText('public.sheet.kept')).check();
+    await page.getByRole('button', { name: uiText('design.continue') }).click();
     const choose = async (passphrase: string): Promise<void> => {
-      await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(passphrase);
-      await page.getByLabel(say('public.passphrase.again')).fill(passphrase);
-      await page.getByRole('button', { name: say('keys.action') }).click();
+      await page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(passphrase);
+      await page.getByLabel(uiText('public.passphrase.again')).fill(passphrase);
+      await page.getByRole('button', { name: uiText('keys.action') }).click();
     };
     await choose(BETWEEN);
-    await page.getByText(say('keys.passphrase.used')).first().waitFor();
+    await page.getByText(uiText('keys.passphrase.used')).first().waitFor();
     await context.route('**/api/v1/transactions', (route) => route.abort());
     await choose(SECOND);
-    await page.getByText(say('keys.unfinished'), { exact: true }).waitFor();
+    await page.getByText(uiText('keys.unfinished'), { exact: true }).waitFor();
     await context.close();
 
     const later = await world.window();
-    await signIn(later.page, NAME, SECOND);
+    await signInWithForm(later.page, NAME, SECOND);
     await later.page.waitForURL((url) => url.pathname === '/patient');
-    await signIn(later.page, NAME, BETWEEN);
-    await later.page.getByText(say('error.open-failed.message')).waitFor();
+    await signInWithForm(later.page, NAME, BETWEEN);
+    await later.page.getByText(uiText('error.open-failed.message')).waitFor();
     await later.context.close();
   });
 
   it('is given to new keys by the institution when everything is lost, and the owner of the old ones can stop it', async () => {
     const { page, context } = await world.window();
     await page.goto('/recover/clinic');
-    await page.getByLabel(say('public.recover.number')).fill(person);
-    await page.getByRole('button', { name: say('public.recover.clinic.action') }).click();
+    await page.getByLabel(uiText('public.recover.number')).fill(person);
+    await page.getByRole('button', { name: uiText('public.recover.clinic.action') }).click();
     const saving = page.waitForEvent('download');
-    await page.getByRole('button', { name: say('public.recover.clinic.save') }).click();
+    await page.getByRole('button', { name: uiText('public.recover.clinic.save') }).click();
     const file: unknown = JSON.parse(readFileSync(await (await saving).path(), 'utf8'));
     const request = file as { person: string; keys: Record<string, string>; signature: string };
     const written = (await page.locator('#recovery-code span').allTextContents()).join('-');
@@ -247,20 +253,20 @@ describe('an account', () => {
   it('locks in place when nobody is there, and goes on where it was', async () => {
     const { page, context } = await world.window();
     await page.clock.install();
-    await signIn(page, NAME, SECOND);
+    await signInWithForm(page, NAME, SECOND);
     await page.waitForURL((url) => url.pathname === '/patient');
-    await go(page, '/account/recovery');
-    const typed = page.getByLabel(say('account.recovery.code'));
+    await navigateInApp(page, '/account/recovery');
+    const typed = page.getByLabel(uiText('account.recovery.code'));
     await typed.fill('half of it');
     await page.clock.fastForward('11:00');
-    const lock = page.getByRole('dialog', { name: say('shell.locked.title') });
+    const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
     expect(await page.locator('.app').getAttribute('inert')).not.toBeNull();
     // Who comes back and types at once types here, and not onto the button that leaves.
     await eventually(() => page.evaluate(() => document.activeElement?.id)).toBe('account-name');
-    await lock.getByLabel(say('account.name.label')).fill(NAME);
-    await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
-    await lock.getByRole('button', { name: say('shell.locked.action') }).click();
+    await lock.getByLabel(uiText('account.name.label')).fill(NAME);
+    await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
+    await lock.getByRole('button', { name: uiText('shell.locked.action') }).click();
     await lock.waitFor({ state: 'detached' });
     expect(await typed.inputValue()).toBe('half of it');
     await context.close();
@@ -271,14 +277,14 @@ describe('sessions', () => {
   it('are ended from another device: the window there locks at once', async () => {
     const [here, there] = [await world.window(), await world.window()];
     for (const { page } of [here, there]) {
-      await signIn(page, NAME, SECOND);
+      await signInWithForm(page, NAME, SECOND);
       await page.waitForURL((url) => url.pathname === '/patient');
     }
-    await go(here.page, '/account/sessions');
-    await here.page.getByRole('button', { name: say('account.sessions.end-others') }).click();
-    await there.page.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
-    expect(await there.page.getByText(say('shell.locked.ended')).isVisible()).toBe(true);
-    await here.page.getByText(say('account.sessions.only')).waitFor();
+    await navigateInApp(here.page, '/account/sessions');
+    await here.page.getByRole('button', { name: uiText('account.sessions.end-others') }).click();
+    await there.page.getByRole('dialog', { name: uiText('shell.locked.title') }).waitFor();
+    expect(await there.page.getByText(uiText('shell.locked.ended')).isVisible()).toBe(true);
+    await here.page.getByText(uiText('account.sessions.only')).waitFor();
     await here.context.close();
     await there.context.close();
   });
@@ -287,7 +293,7 @@ describe('sessions', () => {
     for (const from of ['page', 'lock'] as const) {
       const { page, context } = await world.window();
       await page.clock.install();
-      await signIn(page, NAME, SECOND);
+      await signInWithForm(page, NAME, SECOND);
       await page.waitForURL((url) => url.pathname === '/patient');
       const sessionCookie = async () => (await context.cookies()).find(({ name }) => name === 'phr-session');
       const cookie = await sessionCookie();
@@ -298,10 +304,10 @@ describe('sessions', () => {
       const left = page.waitForResponse((response) => response.request().method() === 'DELETE');
       if (from === 'lock') {
         await page.clock.fastForward('11:00');
-        await page.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
+        await page.getByRole('dialog', { name: uiText('shell.locked.title') }).waitFor();
       }
       await page
-        .getByRole('button', { name: say('shell.sign-out') })
+        .getByRole('button', { name: uiText('shell.sign-out') })
         .last()
         .click();
       expect((await left).status()).toBe(204);
@@ -313,24 +319,24 @@ describe('sessions', () => {
 
   it('die with a suspension, in the block that says so', async () => {
     const { page, context } = await world.window();
-    await signIn(page, NAME, SECOND);
+    await signInWithForm(page, NAME, SECOND);
     await page.waitForURL((url) => url.pathname === '/patient');
     const administrator = await world.client(world.node().administrators[0]!);
     await page.getByText('Maria Keller').first().waitFor();
     await administrator.people.suspend(fromHex(person), 'Checking a report.');
-    const lock = page.getByRole('dialog', { name: say('shell.locked.title') });
+    const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
     // Blur can be lifted by whoever sits there: what was on the page is not there any more.
-    await lock.getByText(say('shell.locked.closed')).waitFor();
+    await lock.getByText(uiText('shell.locked.closed')).waitFor();
     expect(await page.locator('main').innerHTML()).toBe('');
-    await lock.getByLabel(say('account.name.label')).fill(NAME);
-    await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
-    await lock.getByRole('button', { name: say('shell.locked.action') }).click();
-    await page.getByText(say('alerts.suspended'), { exact: true }).waitFor();
+    await lock.getByLabel(uiText('account.name.label')).fill(NAME);
+    await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
+    await lock.getByRole('button', { name: uiText('shell.locked.action') }).click();
+    await page.getByText(uiText('alerts.suspended'), { exact: true }).waitFor();
     await administrator.people.reinstate(fromHex(person));
-    await lock.getByLabel(say('account.name.label')).fill(NAME);
-    await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
-    await lock.getByRole('button', { name: say('shell.locked.action') }).click();
+    await lock.getByLabel(uiText('account.name.label')).fill(NAME);
+    await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
+    await lock.getByRole('button', { name: uiText('shell.locked.action') }).click();
     await lock.waitFor({ state: 'detached' });
     await context.close();
   });

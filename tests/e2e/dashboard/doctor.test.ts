@@ -5,15 +5,20 @@ import { fromHex, toHex } from '#crypto';
 import { emptyProfile, isLedgerRefusal } from '#client/sdk';
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
-import { readings } from '../../unit/sdk/support/clinic.ts';
-import { DashboardWorld, go, objections, signIn } from './support/dashboard-fixture.ts';
-import { press, type } from './support/keyboard.ts';
-import { say } from './support/ui-text.ts';
+import { wearableReadings } from '../../unit/sdk/support/clinic.ts';
+import {
+  DashboardFixture,
+  navigateInApp,
+  axeViolations,
+  signInWithForm,
+} from './support/dashboard-fixture.ts';
+import { press, typeInto } from './support/keyboard.ts';
+import { uiText } from './support/ui-text.ts';
 
 const [ALICE, BOB] = [{ name: 'Alice Brunner' }, { name: 'Bob Okoye' }];
 const [PASSPHRASE, DAY_MS] = ['a passphrase of this test', 24 * 3_600_000];
 
-let world: DashboardWorld;
+let world: DashboardFixture;
 let maria: PhrClient;
 let patient: string;
 
@@ -75,14 +80,14 @@ const CHART: UploadRecord[] = [
     patient: { reference: 'Patient/maria' },
   }),
   POTASSIUM,
-  ...readings(30, Date.now() - DAY_MS),
+  ...wearableReadings(30, Date.now() - DAY_MS),
   // Both in one bucket of the sealed index.
   temperature('warmer', 37.96),
   temperature('warm', 37.92),
 ];
 
 beforeAll(async () => {
-  world = await DashboardWorld.shared('doctor pages');
+  world = await DashboardFixture.shared('doctor pages');
   maria = await admit('maria', { role: 'patient', family: 'Keller', given: 'Maria' });
   patient = toHex(maria.keys.id);
   const alice = await admit('alice', { role: 'doctor', family: 'Brunner', given: 'Alice' });
@@ -96,7 +101,7 @@ afterAll(async () => world.close());
 
 async function doctorAt(name: string, at: string): Promise<Page> {
   const { page } = await world.window({}, at);
-  await signIn(page, name, PASSPHRASE);
+  await signInWithForm(page, name, PASSPHRASE);
   await page.waitForURL((url) => url.pathname === '/doctor');
   return page;
 }
@@ -105,7 +110,7 @@ async function doctorAt(name: string, at: string): Promise<Page> {
 let herWindow: Promise<Page> | undefined;
 const aliceAtWork = (): Promise<Page> => (herWindow ??= doctorAt('alice', 'north'));
 
-const next = (page: Page) => page.getByRole('button', { name: say('design.continue') }).click();
+const next = (page: Page) => page.getByRole('button', { name: uiText('design.continue') }).click();
 
 describe('a doctor in charge', () => {
   it('sees who has something outside the usual, without opening a finding', async () => {
@@ -138,7 +143,7 @@ describe('a doctor in charge', () => {
 
   it('reads the record under a banner, searches with a proof, and writes a note that is found', async () => {
     const page = await aliceAtWork();
-    await go(page, `/doctor/patients/${patient}`);
+    await navigateInApp(page, `/doctor/patients/${patient}`);
     // Her name stands before the record is read.
     const banner = page.locator('.patient-banner', { hasText: 'Penicillin' });
     await banner.waitFor();
@@ -146,11 +151,11 @@ describe('a doctor in charge', () => {
     for (const part of ['KELLER, Maria', '09-Mar-1971', 'MRN-77', 'Penicillin']) expect(text).toContain(part);
     await page.getByRole('link', { name: /Heart rate/ }).waitFor();
 
-    await go(page, `/doctor/patients/${patient}/search`);
+    await navigateInApp(page, `/doctor/patients/${patient}/search`);
     // Whose record it is stands there before anything is looked for.
     await page.getByText('KELLER, Maria').waitFor();
-    await page.getByLabel(say('record.search.words')).fill('potassium');
-    await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
+    await page.getByLabel(uiText('record.search.words')).fill('potassium');
+    await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
     await page.getByRole('heading', { name: '1 record with “potassium”' }).waitFor();
     expect(await page.locator('.proof-line').textContent()).toMatch(
       /Proven against block \d+, signed by [34] of 4/,
@@ -158,54 +163,54 @@ describe('a doctor in charge', () => {
 
     // The nodes find both by their bucket; what is opened and not in the range is not shown.
     const ask = async (words: string): Promise<void> => {
-      await page.getByLabel(say('record.search.words')).fill(words);
-      await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
+      await page.getByLabel(uiText('record.search.words')).fill(words);
+      await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
     };
     await ask('8310-5=37.94..37.98');
     await page.getByRole('heading', { name: '1 record with “8310-5=37.94..37.98”' }).waitFor();
     expect(await page.locator('main').innerText()).toContain('37.96');
     await ask('8310-5=38..37');
-    await page.getByText(say('error.input-invalid.range-reversed.message')).waitFor();
+    await page.getByText(uiText('error.input-invalid.range-reversed.message')).waitFor();
 
-    await go(page, `/doctor/patients/${patient}/note`);
-    await page.getByLabel(say('doctor.note.name')).fill('Telephone call');
-    await page.getByLabel(say('doctor.note.text'), { exact: true }).fill('Palpitations in the evening.');
-    await page.getByRole('button', { name: say('doctor.note.action') }).click();
-    await page.getByText(say('doctor.note.done')).waitFor();
-    await go(page, `/doctor/patients/${patient}/search`);
-    await page.getByLabel(say('record.search.words')).fill('palpitations');
-    await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
+    await navigateInApp(page, `/doctor/patients/${patient}/note`);
+    await page.getByLabel(uiText('doctor.note.name')).fill('Telephone call');
+    await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Palpitations in the evening.');
+    await page.getByRole('button', { name: uiText('doctor.note.action') }).click();
+    await page.getByText(uiText('doctor.note.done')).waitFor();
+    await navigateInApp(page, `/doctor/patients/${patient}/search`);
+    await page.getByLabel(uiText('record.search.words')).fill('palpitations');
+    await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
     await page.getByRole('link', { name: 'Telephone call' }).click();
     await page.getByText('Palpitations in the evening.').waitFor();
-    await page.getByRole('link', { name: say('record.node') }).click();
-    await page.getByText(say('record.node.cipher')).waitFor();
+    await page.getByRole('link', { name: uiText('record.node') }).click();
+    await page.getByText(uiText('record.node.cipher')).waitFor();
     expect(await page.locator('main').innerText()).not.toContain('Palpitations');
   });
 
   it('answers what the patient wrote: each sees it, and nothing is left to read', async () => {
     const { page: hers } = await world.window();
-    await signIn(hers, 'maria', PASSPHRASE);
+    await signInWithForm(hers, 'maria', PASSPHRASE);
     await hers.waitForURL((url) => url.pathname === '/patient');
     const write = async (page: Page, text: string): Promise<void> => {
-      await page.getByLabel(say('contact.text')).focus();
+      await page.getByLabel(uiText('contact.text')).focus();
       await page.keyboard.type(text);
       await page.keyboard.press('Tab');
       await page.keyboard.press('Enter');
       await page.getByRole('log').getByText(text).waitFor();
-      expect(await page.getByLabel(say('contact.text')).inputValue()).toBe('');
+      expect(await page.getByLabel(uiText('contact.text')).inputValue()).toBe('');
     };
-    await hers.getByRole('link', { name: say('doctor.messages.title'), exact: true }).click();
+    await hers.getByRole('link', { name: uiText('doctor.messages.title'), exact: true }).click();
     await hers.getByRole('link', { name: 'Alice Brunner' }).click();
     await write(hers, 'May I take it with milk?');
 
     const page = await aliceAtWork();
-    await go(page, '/doctor');
+    await navigateInApp(page, '/doctor');
     await page.getByRole('link', { name: '1 new message', exact: true }).click();
     await page.waitForFunction(() => document.title.startsWith('(1) '));
     await page.getByRole('link', { name: 'KELLER, Maria' }).click();
     await page.getByRole('log').getByText('May I take it with milk?').waitFor();
     await page.waitForFunction(() => !document.title.startsWith('('));
-    expect(await objections(page)).toEqual([]);
+    expect(await axeViolations(page)).toEqual([]);
     await write(page, 'Better with water.');
 
     // Her page stands open: the answer comes by itself, and counts as read.
@@ -217,86 +222,86 @@ describe('a doctor in charge', () => {
 
   it('delegates a part; the delegate opens it with a receipt that anybody can verify; then it is taken back', async () => {
     const alice = await doctorAt('alice', 'north');
-    await go(alice, `/doctor/delegations/new?patient=${patient}`);
+    await navigateInApp(alice, `/doctor/delegations/new?patient=${patient}`);
     await next(alice);
     await alice
-      .getByLabel(say('sharing.new.who.label'))
+      .getByLabel(uiText('sharing.new.who.label'))
       .selectOption({ label: 'Bob Okoye (Cardiology, east)' });
     await next(alice);
-    await alice.getByLabel(say('clinical.category.laboratory')).check();
+    await alice.getByLabel(uiText('clinical.category.laboratory')).check();
     await next(alice);
-    await alice.getByLabel(say('sharing.new.message')).fill('Please watch the potassium.');
+    await alice.getByLabel(uiText('sharing.new.message')).fill('Please watch the potassium.');
     await next(alice);
     expect(await alice.locator('dl.summary').innerText()).toContain('KELLER, Maria');
-    await alice.getByRole('button', { name: say('sharing.new.sign') }).click();
-    await alice.getByText(say('doctor.delegate.done')).waitFor();
+    await alice.getByRole('button', { name: uiText('sharing.new.sign') }).click();
+    await alice.getByText(uiText('doctor.delegate.done')).waitFor();
 
     const bob = await doctorAt('bob', 'east');
-    await bob.getByRole('link', { name: say('doctor.shared.title') }).click();
+    await bob.getByRole('link', { name: uiText('doctor.shared.title') }).click();
     await bob.waitForFunction(() => document.title.startsWith('(1) '));
     await bob.getByRole('link', { name: 'KELLER, Maria' }).click();
     await bob.getByText('Please watch the potassium.').waitFor();
     // One press has opened it.
     await bob.getByRole('tabpanel').getByText('6.1 mmol/L').waitFor();
     await bob.getByText('1 record was opened').waitFor();
-    expect(await objections(bob)).toEqual([]);
-    await bob.getByRole('tab', { name: say('doctor.granted.reply') }).click();
-    await type(bob.getByLabel(say('contact.advice.text', ALICE)), 'Stop the spironolactone.');
-    await press(bob, say('contact.advice.send'));
+    expect(await axeViolations(bob)).toEqual([]);
+    await bob.getByRole('tab', { name: uiText('doctor.granted.reply') }).click();
+    await typeInto(bob.getByLabel(uiText('contact.advice.text', ALICE)), 'Stop the spironolactone.');
+    await press(bob, uiText('contact.advice.send'));
     await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await bob.waitForFunction(() => !document.title.startsWith('('));
-    await bob.getByRole('tab', { name: say('record.holds') }).click();
-    await bob.getByText(say('doctor.opened.details')).click();
+    await bob.getByRole('tab', { name: uiText('record.holds') }).click();
+    await bob.getByText(uiText('doctor.opened.details')).click();
     const saving = bob.waitForEvent('download');
-    await bob.getByRole('button', { name: say('doctor.opened.receipt') }).click();
+    await bob.getByRole('button', { name: uiText('doctor.opened.receipt') }).click();
     const receipt = await (await saving).path();
 
     // On paper: what was opened, the proof line, whose delegation and who read it; nothing that was not opened.
-    const sheet = bob.getByText(say('doctor.granted.sheet'));
+    const sheet = bob.getByText(uiText('doctor.granted.sheet'));
     expect(await sheet.isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'print' });
     expect(await sheet.innerText()).toMatch(/Alice Brunner.*north.*read by.*Okoye/s);
     expect(await bob.getByText('6.1 mmol/L').first().isVisible()).toBe(true);
     expect(await bob.getByText(/^Block \d+$/).isVisible()).toBe(true);
-    expect(await bob.getByText(say('doctor.opened.details')).isVisible()).toBe(false);
+    expect(await bob.getByText(uiText('doctor.opened.details')).isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'screen' });
 
     const { page: stranger, context } = await world.window();
     await stranger.goto('/verify');
     const name = 'receipt.json';
     const file = (buffer: Buffer) => ({ name, mimeType: 'application/json', buffer });
-    await stranger.getByLabel(say('record.file.title')).setInputFiles(file(readFileSync(receipt)));
+    await stranger.getByLabel(uiText('record.file.title')).setInputFiles(file(readFileSync(receipt)));
     await stranger.getByText('receipt.json holds').waitFor();
     const changed = readFileSync(receipt, 'utf8').replace(/"height":(\d)/, '"height":9$1');
-    await stranger.getByLabel(say('record.file.title')).setInputFiles(file(Buffer.from(changed)));
-    await stranger.getByText(say('public.verify.not')).waitFor();
+    await stranger.getByLabel(uiText('record.file.title')).setInputFiles(file(Buffer.from(changed)));
+    await stranger.getByText(uiText('public.verify.not')).waitFor();
     await context.close();
 
     // His answer has come from his institution to hers, is counted, and goes into the record.
-    await go(alice, '/doctor');
+    await navigateInApp(alice, '/doctor');
     await alice.getByRole('link', { name: '1 answer from a colleague' }).click();
-    await alice.locator('summary', { hasText: say('contact.advice.answers', BOB) }).press('Enter');
+    await alice.locator('summary', { hasText: uiText('contact.advice.answers', BOB) }).press('Enter');
     await alice.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await alice.waitForFunction(() => !document.title.startsWith('('));
-    expect(await objections(alice)).toEqual([]);
-    await alice.getByRole('button', { name: say('doctor.advice.add') }).press('Enter');
-    await alice.getByText(say('doctor.note.done')).waitFor();
+    expect(await axeViolations(alice)).toEqual([]);
+    await alice.getByRole('button', { name: uiText('doctor.advice.add') }).press('Enter');
+    await alice.getByText(uiText('doctor.note.done')).waitFor();
 
     // A question that is left gives the focus back.
     const takeBack = alice.getByRole('button', { name: 'Take back: Bob Okoye' });
     await takeBack.press('Enter');
     await alice
       .getByRole('dialog')
-      .getByRole('button', { name: say('design.cancel') })
+      .getByRole('button', { name: uiText('design.cancel') })
       .press('Enter');
     await alice.getByRole('dialog').waitFor({ state: 'detached' });
     await alice.keyboard.press('Enter');
     await alice
       .getByRole('dialog')
-      .getByRole('button', { name: say('sharing.revoke'), exact: true })
+      .getByRole('button', { name: uiText('sharing.revoke'), exact: true })
       .click();
     await alice.getByText(/^taken back$/).waitFor();
-    await bob.getByText(say('doctor.granted.over')).first().waitFor();
+    await bob.getByText(uiText('doctor.granted.over')).first().waitFor();
     await bob.getByText('6.1 mmol/L').waitFor({ state: 'detached' });
     // It is not only the page that refuses.
     const { sharing } = await world.client('bob', 'east');
@@ -310,33 +315,35 @@ describe('a doctor in charge', () => {
 
   it('asks another patient’s side, and is told what can not be opened in an emergency', async () => {
     const bob = await doctorAt('bob', 'east');
-    await go(bob, '/doctor/requests/new');
+    await navigateInApp(bob, '/doctor/requests/new');
     // Something of her was shared with him before.
-    await bob.getByLabel(say('doctor.request.patient')).fill('maria kel');
+    await bob.getByLabel(uiText('doctor.request.patient')).fill('maria kel');
     await bob.getByRole('button', { name: 'KELLER, Maria' }).click();
-    await bob.getByLabel(say('doctor.request.to.doctor', { name: 'Alice Brunner', home: 'north' })).check();
-    await bob.getByLabel(say('doctor.request.message')).fill('Second opinion on the potassium.');
-    await bob.getByRole('button', { name: say('doctor.request.action') }).click();
-    await bob.getByText(say('doctor.request.done')).waitFor();
+    await bob
+      .getByLabel(uiText('doctor.request.to.doctor', { name: 'Alice Brunner', home: 'north' }))
+      .check();
+    await bob.getByLabel(uiText('doctor.request.message')).fill('Second opinion on the potassium.');
+    await bob.getByRole('button', { name: uiText('doctor.request.action') }).click();
+    await bob.getByText(uiText('doctor.request.done')).waitFor();
 
-    await go(bob, '/doctor/emergency');
-    await bob.getByLabel(say('doctor.request.patient')).fill(patient);
-    await bob.getByLabel(say('clinical.purpose.BTG')).check();
-    await bob.getByLabel(say('doctor.emergency.text')).fill('Found unconscious, nobody can be asked.');
+    await navigateInApp(bob, '/doctor/emergency');
+    await bob.getByLabel(uiText('doctor.request.patient')).fill(patient);
+    await bob.getByLabel(uiText('clinical.purpose.BTG')).check();
+    await bob.getByLabel(uiText('doctor.emergency.text')).fill('Found unconscious, nobody can be asked.');
     await next(bob);
-    await bob.getByText(say('doctor.emergency.absent')).waitFor();
+    await bob.getByText(uiText('doctor.emergency.absent')).waitFor();
 
     const alice = await doctorAt('alice', 'north');
     await alice.getByRole('link', { name: '1 request to see a patient’s data' }).click();
     await alice.getByText('Second opinion on the potassium.').waitFor();
-    await alice.getByRole('button', { name: say('sharing.request.refuse') }).click();
-    await alice.getByLabel(say('sharing.request.reason')).fill('Please ask the patient herself.');
+    await alice.getByRole('button', { name: uiText('sharing.request.refuse') }).click();
+    await alice.getByLabel(uiText('sharing.request.reason')).fill('Please ask the patient herself.');
     await alice
       .getByRole('dialog')
-      .getByRole('button', { name: say('sharing.request.refuse') })
+      .getByRole('button', { name: uiText('sharing.request.refuse') })
       .click();
-    await alice.getByText(say('sharing.request.status.refused')).first().waitFor();
-    await go(bob, '/doctor/requests');
+    await alice.getByText(uiText('sharing.request.status.refused')).first().waitFor();
+    await navigateInApp(bob, '/doctor/requests');
     await bob.getByText('Please ask the patient herself.').waitFor();
     await alice.context().close();
     await bob.context().close();
@@ -354,39 +361,41 @@ describe('a doctor in charge', () => {
     await maria.records.upload({ patient: maria.keys.id, records: [record] });
     await maria.emergencies.optIn({ patient: maria.keys.id });
     const bob = await doctorAt('bob', 'east');
-    await go(bob, '/doctor/emergency');
-    await bob.getByLabel(say('doctor.request.patient')).fill(patient);
-    await bob.getByLabel(say('clinical.purpose.BTG')).check();
-    await bob.getByLabel(say('doctor.emergency.text')).fill('Found unconscious, nobody can be asked.');
+    await navigateInApp(bob, '/doctor/emergency');
+    await bob.getByLabel(uiText('doctor.request.patient')).fill(patient);
+    await bob.getByLabel(uiText('clinical.purpose.BTG')).check();
+    await bob.getByLabel(uiText('doctor.emergency.text')).fill('Found unconscious, nobody can be asked.');
     await next(bob);
-    await bob.getByLabel(say('account.confirm.passphrase')).fill(PASSPHRASE);
-    await bob.getByRole('button', { name: say('account.mail.confirm'), exact: true }).click();
-    await bob.getByText(say('doctor.request.done')).waitFor();
+    await bob.getByLabel(uiText('account.confirm.passphrase')).fill(PASSPHRASE);
+    await bob.getByRole('button', { name: uiText('account.mail.confirm'), exact: true }).click();
+    await bob.getByText(uiText('doctor.request.done')).waitFor();
     // Before anybody vouched there is nothing to open.
-    expect(await bob.getByRole('button', { name: say('doctor.emergency.open') }).count()).toBe(0);
+    expect(await bob.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
     const administrator = await world.client(world.node('east').administrators[0]!, 'east');
     const [emergency] = await administrator.emergencies.of(maria.keys.id);
     await administrator.emergencies.countersign(emergency!);
-    await go(bob, '/doctor');
-    await go(bob, '/doctor/emergency');
-    await bob.getByText(say('doctor.emergency.running')).waitFor();
-    await bob.getByRole('button', { name: say('doctor.emergency.open') }).click();
+    await navigateInApp(bob, '/doctor');
+    await navigateInApp(bob, '/doctor/emergency');
+    await bob.getByText(uiText('doctor.emergency.running')).waitFor();
+    await bob.getByRole('button', { name: uiText('doctor.emergency.open') }).click();
     await bob.getByText('Latex, severe').first().waitFor();
-    await bob.getByText(say('doctor.opened.details')).click();
-    expect(await bob.getByRole('button', { name: say('doctor.opened.receipt') }).count()).toBeGreaterThan(0);
-    expect(await objections(bob)).toEqual([]);
+    await bob.getByText(uiText('doctor.opened.details')).click();
+    expect(await bob.getByRole('button', { name: uiText('doctor.opened.receipt') }).count()).toBeGreaterThan(
+      0,
+    );
+    expect(await axeViolations(bob)).toEqual([]);
     const { lines } = await administrator.audit.whoHasSeen(maria.keys.id);
     expect(lines.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['emergency.request', 'emergency.countersign']),
     );
-    await bob.getByRole('button', { name: say('sharing.emergency.end') }).click();
-    await bob.getByText(say('doctor.emergency.running')).waitFor({ state: 'detached' });
+    await bob.getByRole('button', { name: uiText('sharing.emergency.end') }).click();
+    await bob.getByText(uiText('doctor.emergency.running')).waitFor({ state: 'detached' });
     await bob.context().close();
   });
 
   it('opens nothing of a patient who is not hers', async () => {
     const bob = await doctorAt('bob', 'east');
-    await go(bob, `/doctor/patients/${patient}`);
+    await navigateInApp(bob, `/doctor/patients/${patient}`);
     await bob.locator('.failure').waitFor();
     expect(await bob.locator('.failure').innerText()).toContain('no-access');
     await bob.context().close();

@@ -1,17 +1,17 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { eventually, serveFake } from '../../unit/dashboard/harness.ts';
-import { DashboardWorld, go, signIn } from './support/dashboard-fixture.ts';
-import { openPatientWorld, PASSPHRASE } from './support/patient-fixture.ts';
-import type { PatientWorld } from './support/patient-fixture.ts';
-import { HOME_BYTES_MAX, HOME_SOURCES, LoadPath } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
-import { say } from './support/ui-text.ts';
+import { eventually, startTestDashboard } from '../../unit/dashboard/harness.ts';
+import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { openPatientFixture, PATIENT_PASSPHRASE } from './support/patient-fixture.ts';
+import type { PatientFixture } from './support/patient-fixture.ts';
+import { HOME_BYTES_MAX, HOME_SOURCES, BundleGraph } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
+import { uiText } from './support/ui-text.ts';
 
-let all: PatientWorld;
+let all: PatientFixture;
 
 beforeAll(async () => {
-  all = await openPatientWorld(await DashboardWorld.open('calm pages', 24_500));
+  all = await openPatientFixture(await DashboardFixture.open('calm pages', 24_500));
 });
 afterAll(async () => all.world.close());
 
@@ -41,7 +41,7 @@ describe('what a browser loads', () => {
     // The request for the worker's script is never answered.
     await context.route('**/assets/worker.*.js', () => void (isAsked = true));
     await page.goto('/');
-    await page.getByLabel(say('public.sign-in.name')).fill('maria');
+    await page.getByLabel(uiText('public.sign-in.name')).fill('maria');
     await eventually(() => Promise.resolve(isAsked)).toBe(true);
     await context.close();
   });
@@ -53,10 +53,10 @@ describe('what a browser loads', () => {
     await all.page.goto('about:blank');
     const patient = all.maria.keys.id;
     await all.alice.sharing.requestAccess({ patient, to: patient });
-    await signIn(page, 'maria', PASSPHRASE);
-    await page.getByText(say('clinical.ahead.none')).waitFor();
+    await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
+    await page.getByText(uiText('clinical.ahead.none')).waitFor();
     // The worker and what it loads are among them, also what comes last.
-    const expected = [...new LoadPath().filesFor(HOME_SOURCES)].map((name) => `/${name}`);
+    const expected = [...new BundleGraph().filesFor(HOME_SOURCES)].map((name) => `/${name}`);
     await eventually(() => Promise.resolve(expected.filter((name) => !received.has(name)))).toEqual([]);
     const files = appFiles(received);
     expect(files.filter(([, length]) => length === 0)).toEqual([]);
@@ -130,16 +130,16 @@ describe('a form that was not sent', () => {
 
   beforeAll(async () => {
     await all.maria.care.acceptAssignment(all.alice.keys.id);
-    await all.alice.account.addPassphrase({ name: 'alice', passphrase: PASSPHRASE });
+    await all.alice.account.addPassphrase({ name: 'alice', passphrase: PATIENT_PASSPHRASE });
     ({ page } = await all.world.window());
     note = `/doctor/patients/${toHex(all.maria.keys.id)}/note`;
-    await signIn(page, 'alice', PASSPHRASE);
+    await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
   });
 
   it('lies sealed in the browser and comes back after a reload', async () => {
-    await go(page, note);
-    await page.getByLabel(say('doctor.note.text'), { exact: true }).fill(CANARY);
+    await navigateInApp(page, note);
+    await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill(CANARY);
     await eventually(() => countOf(page, 'drafts')).toBe(1);
     const kept = await keptText(page);
     expect(kept).toContain('/assets/');
@@ -147,17 +147,17 @@ describe('a form that was not sent', () => {
     expect(telling.filter((word) => kept.includes(word))).toEqual([]);
     await page.reload();
     await page.getByText(/^Brought back: what you typed until/).waitFor();
-    expect(await page.getByLabel(say('doctor.note.text'), { exact: true }).inputValue()).toBe(CANARY);
+    expect(await page.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(CANARY);
   });
 
   it('is not said to be unsent when it was on its way and no answer came', async () => {
     await page.route('**/api/v1/transactions', () => undefined);
-    await page.getByLabel(say('doctor.note.name'), { exact: true }).fill('Murmur');
+    await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Murmur');
     const sent = page.waitForRequest('**/api/v1/transactions');
-    await page.getByRole('button', { name: say('doctor.note.action') }).click();
+    await page.getByRole('button', { name: uiText('doctor.note.action') }).click();
     await sent;
     await page.reload();
-    await page.getByText(say('error.timed-out.action')).waitFor();
+    await page.getByText(uiText('error.timed-out.action')).waitFor();
     await page.unroute('**/api/v1/transactions');
   });
 
@@ -183,14 +183,14 @@ describe('a form that was not sent', () => {
     // Else it would go on saying that somebody is here.
     await page.goto('about:blank');
     const idle = await tab(11);
-    await idle.getByText(say('shell.sign-in-first.title')).waitFor();
+    await idle.getByText(uiText('shell.sign-in-first.title')).waitFor();
     await idle.close();
     await context.clearCookies();
     const closed = await tab(0);
-    await closed.getByText(say('shell.sign-in-first.title')).waitFor();
+    await closed.getByText(uiText('shell.sign-in-first.title')).waitFor();
     await closed.evaluate(() => localStorage.removeItem('phr-touched'));
     await closed.close();
-    await signIn(page, 'alice', PASSPHRASE);
+    await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
     await eventually(() => page.evaluate(() => localStorage.getItem('phr-session'))).not.toBeNull();
     // She need not touch the first tab before she opens another.
@@ -201,43 +201,43 @@ describe('a form that was not sent', () => {
   });
 
   it('is another person’s no more than any other secret, in the same browser', async () => {
-    await page.getByRole('button', { name: say('shell.sign-out') }).click();
+    await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
     await page.getByRole('dialog').getByRole('heading', { name: 'One form is not sent yet' }).waitFor();
     // She is signed out before she answers.
     expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
-    await page.getByRole('button', { name: say('shell.drafts.keep') }).click();
-    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    await page.getByRole('button', { name: uiText('shell.drafts.keep') }).click();
+    await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     expect(await countOf(page, 'drafts')).toBe(1);
     expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
     await page.reload();
-    await page.getByLabel(say('public.sign-in.name')).waitFor();
-    await signIn(page, 'maria', PASSPHRASE);
+    await page.getByLabel(uiText('public.sign-in.name')).waitFor();
+    await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
     // Nothing is asked: she has none.
-    await page.getByRole('button', { name: say('shell.sign-out') }).click();
-    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
+    await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     expect(await countOf(page, 'drafts')).toBe(1);
   });
 
   it('goes when its owner says so on the way out', async () => {
-    await signIn(page, 'alice', PASSPHRASE);
+    await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
-    await page.getByRole('button', { name: say('shell.sign-out') }).click();
-    await page.getByRole('button', { name: say('shell.drafts.drop') }).click();
+    await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
+    await page.getByRole('button', { name: uiText('shell.drafts.drop') }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     expect(await countOf(page, 'drafts')).toBe(0);
   });
 
   it('goes when it was sent', async () => {
-    await signIn(page, 'maria', PASSPHRASE);
+    await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
-    await go(page, '/patient/add');
-    await page.getByLabel(say('patient.reading.systolic')).fill('121');
+    await navigateInApp(page, '/patient/add');
+    await page.getByLabel(uiText('patient.reading.systolic')).fill('121');
     await eventually(() => countOf(page, 'drafts')).toBe(1);
-    await page.getByLabel(say('patient.reading.diastolic')).fill('79');
-    await page.getByRole('button', { name: say('patient.reading.add') }).click();
-    await page.getByText(say('patient.reading.added')).waitFor();
+    await page.getByLabel(uiText('patient.reading.diastolic')).fill('79');
+    await page.getByRole('button', { name: uiText('patient.reading.add') }).click();
+    await page.getByText(uiText('patient.reading.added')).waitFor();
     await eventually(() => countOf(page, 'drafts')).toBe(0);
   });
 });
@@ -245,8 +245,8 @@ describe('a form that was not sent', () => {
 describe('an older copy of the network', () => {
   it('is refused in a later visit, in clear words', async () => {
     const { page, context } = await all.world.window();
-    await signIn(page, 'maria', PASSPHRASE);
-    await page.getByText(say('patient.home.hello')).waitFor();
+    await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
+    await page.getByText(uiText('patient.home.hello')).waitFor();
     await eventually(() => countOf(page, 'heights')).toBe(1);
     // As if this browser had seen the network further on: for it, the node now shows an older copy.
     await page.evaluate(
@@ -269,8 +269,8 @@ describe('an older copy of the network', () => {
         }),
     );
     await page.reload();
-    await signIn(page, 'maria', PASSPHRASE);
-    await page.getByText(say('error.stale-head.message')).waitFor();
+    await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
+    await page.getByText(uiText('error.stale-head.message')).waitFor();
     expect(new URL(page.url()).pathname).toBe('/');
     await context.close();
   });
@@ -278,11 +278,11 @@ describe('an older copy of the network', () => {
 
 describe('without the node', () => {
   it('the app opens from what the browser kept, says what is safe, and goes on by itself', async () => {
-    const served = await serveFake({});
+    const served = await startTestDashboard({});
     const context = await all.world.browser.newContext();
     const page = await context.newPage();
     await page.goto(`http://north.localhost:${served.port}/`);
-    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     await page.evaluate(async () => {
       await navigator.serviceWorker.ready;
     });
@@ -297,16 +297,16 @@ describe('without the node', () => {
     expect(paths.length).toBeGreaterThanOrEqual(7);
     await served.dashboard.stop();
     await page.reload();
-    await page.getByText(say('shell.away.title')).waitFor();
-    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    await page.getByText(uiText('shell.away.title')).waitFor();
+    await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     // What was not kept can not be shown; as soon as the node answers it is, and nobody has to ask again.
     await page
-      .getByRole('link', { name: say('shell.footer.verify') })
+      .getByRole('link', { name: uiText('shell.footer.verify') })
       .first()
       .click();
-    await page.getByText(say('error.unreachable.message')).waitFor();
-    const again = await serveFake({ services: served.services, options: { port: served.port } });
-    await page.getByRole('heading', { level: 1, name: say('shell.footer.verify') }).waitFor();
+    await page.getByText(uiText('error.unreachable.message')).waitFor();
+    const again = await startTestDashboard({ services: served.services, options: { port: served.port } });
+    await page.getByRole('heading', { level: 1, name: uiText('shell.footer.verify') }).waitFor();
     await page.getByText('is out of reach').waitFor({ state: 'detached' });
     await again.dashboard.stop();
     await context.close();

@@ -3,16 +3,21 @@ import type { AddressInfo } from 'node:net';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createDashboard } from '#dashboard';
-import type { Clock } from '#dashboard';
+import type { DashboardClock } from '#dashboard';
 import { FakeServices, backend, hexOf, personOf } from '../../unit/dashboard/fake-services.ts';
-import { eventually, recordingLogger, serveFake, signatureOver } from '../../unit/dashboard/harness.ts';
-import type { Served } from '../../unit/dashboard/harness.ts';
+import {
+  eventually,
+  recordingLogger,
+  startTestDashboard,
+  signatureOver,
+} from '../../unit/dashboard/harness.ts';
+import type { TestDashboard } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { findChromium, launchChromium } from './support/chromium.ts';
-import { contrastOf } from './support/contrast.ts';
-import { say } from './support/ui-text.ts';
+import { measureContrast } from './support/contrast.ts';
+import { uiText } from './support/ui-text.ts';
 
-const clock: Clock = {
+const clock: DashboardClock = {
   now: () => Date.now(),
   setTimeout: (run, ms) => {
     const timer = setTimeout(run, ms);
@@ -59,8 +64,8 @@ afterAll(async () => {
   outsideServer.close();
 });
 
-async function serve(services = new FakeServices()): Promise<Served> {
-  const served = await serveFake({ services, options: { clock } });
+async function serve(services = new FakeServices()): Promise<TestDashboard> {
+  const served = await startTestDashboard({ services, options: { clock } });
   closers.push(() => served.dashboard.stop());
   return served;
 }
@@ -93,7 +98,8 @@ async function open(url: string, options: BrowserContextOptions = {}): Promise<W
   return { page, requests, complaints, violations };
 }
 
-const urlOf = (served: Served, path = '/network'): string => `http://north.localhost:${served.port}${path}`;
+const urlOf = (served: TestDashboard, path = '/network'): string =>
+  `http://north.localhost:${served.port}${path}`;
 
 async function textOf(page: Page, selector: string): Promise<string> {
   return (await page.locator(selector).innerText()).trim();
@@ -225,7 +231,7 @@ describe('the live view', () => {
     const served = await serve();
     const { page, violations } = await open(urlOf(served, '/nothing'));
     await eventually(() => textOf(page, 'h1')).toBe('There is no page at this address');
-    await page.getByRole('link', { name: say('shell.not-found.home') }).press('Enter');
+    await page.getByRole('link', { name: uiText('shell.not-found.home') }).press('Enter');
     await eventually(() => new URL(page.url()).pathname).toBe('/');
     await eventually(() => textOf(page, 'h1')).not.toContain('no page at this address');
     expect(await violations()).toEqual([]);
@@ -259,13 +265,13 @@ describe('every eye and hand', () => {
       served.services.emit({ kind: 'status', status: served.services.statusWith(reachable) });
       await eventually(() => textOf(page, '#headline')).toContain(`${reachable} of 4`);
       // WCAG 2.2, 1.4.3: 4.5 to 1 for text.
-      const ratios = await contrastOf(page);
+      const ratios = await measureContrast(page);
       expect(ratios.length).toBeGreaterThan(40);
       expect(ratios.filter(({ ratio }) => ratio < 4.5)).toEqual([]);
     }
     // A grey too light is found.
     await page.evaluate(() => document.documentElement.style.setProperty('--soft', 'rgb(90, 100, 104)'));
-    expect((await contrastOf(page)).some(({ ratio }) => ratio < 4.5)).toBe(true);
+    expect((await measureContrast(page)).some(({ ratio }) => ratio < 4.5)).toBe(true);
   });
 
   it('tells states apart without colours of its own', async () => {
@@ -301,7 +307,7 @@ describe('every eye and hand', () => {
     await eventually(() => page.locator('#rows tr').count()).toBe(8);
     expect(await page.getByRole('heading', { level: 1 }).count()).toBe(1);
     expect(await page.getByRole('heading', { level: 2 }).allInnerTexts()).toContain('Recent blocks');
-    expect(await page.getByRole('table', { name: say('network.blocks') }).count()).toBe(1);
+    expect(await page.getByRole('table', { name: uiText('network.blocks') }).count()).toBe(1);
     expect(await page.getByRole('columnheader').count()).toBe(6);
     expect(await page.getByRole('rowheader').count()).toBeGreaterThan(0);
     const live = page.locator('[aria-live=polite]');

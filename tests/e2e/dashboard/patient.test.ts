@@ -2,12 +2,12 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, nobleBackend, toHex } from '#crypto';
 import { encodeGenesis } from '#consensus/ledger';
-import { answerOf, readEnrolmentCode, verifyAudit } from '#client/sdk';
-import { DashboardWorld, go } from './support/dashboard-fixture.ts';
-import { openPatientWorld } from './support/patient-fixture.ts';
-import type { PatientWorld } from './support/patient-fixture.ts';
-import { keyboardOf, press } from './support/keyboard.ts';
-import { say } from './support/ui-text.ts';
+import { encodeDeviceAnswer, readEnrolmentCode, verifyAudit } from '#client/sdk';
+import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
+import { openPatientFixture } from './support/patient-fixture.ts';
+import type { PatientFixture } from './support/patient-fixture.ts';
+import { keyboardUser, press } from './support/keyboard.ts';
+import { uiText } from './support/ui-text.ts';
 
 /** One red dot. */
 const PNG = Buffer.from(
@@ -20,11 +20,11 @@ const CSV_TIMES = Array.from({ length: CSV_ROWS }, (_, i) =>
   new Date(Date.now() - (CSV_ROWS - i) * 3_600_000).toISOString(),
 );
 
-let all: PatientWorld;
+let all: PatientFixture;
 let page: Page;
 
 beforeAll(async () => {
-  all = await openPatientWorld(await DashboardWorld.shared('patient pages'));
+  all = await openPatientFixture(await DashboardFixture.shared('patient pages'));
   page = all.page;
 });
 afterAll(async () => all.world.close());
@@ -33,7 +33,7 @@ const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1,
 const button = (name: string | RegExp) => page.getByRole('button', { name });
 
 async function open(path: string, title: string | RegExp): Promise<void> {
-  await go(page, path);
+  await navigateInApp(page, path);
   await heading(title).waitFor();
 }
 
@@ -78,10 +78,10 @@ describe('the patient’s home', () => {
           }).observe(document.body, { subtree: true, childList: true });
         }),
     );
-    await page.getByRole('link', { name: say('patient.home.records') }).click();
+    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
     expect(await noted).toBe(true);
     const menu = page.getByRole('navigation');
-    await menu.getByRole('link', { name: say('patient.records.title') }).click();
+    await menu.getByRole('link', { name: uiText('patient.records.title') }).click();
     expect(await page.evaluate(() => history.length)).toBe(before + 1);
   });
 
@@ -91,8 +91,8 @@ describe('the patient’s home', () => {
     await button('Accept: Alice Berg').click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('will be able to read everything in your record').waitFor();
-    await dialog.getByRole('button', { name: say('patient.doctors.accept') }).click();
-    await page.getByText(say('design.commit.agreed')).waitFor();
+    await dialog.getByRole('button', { name: uiText('patient.doctors.accept') }).click();
+    await page.getByText(uiText('design.commit.agreed')).waitFor();
     expect((await all.alice.care.patients(all.alice.keys.id))[0]).toMatchObject({
       status: 'active',
       hasKeys: true,
@@ -103,8 +103,8 @@ describe('the patient’s home', () => {
 describe('adding', () => {
   it('names each problem of a reading, leads to its field, and sends nothing', async () => {
     await open('/patient/add', 'Add');
-    await page.getByLabel(say('patient.reading.systolic')).fill('1200');
-    await button(say('patient.reading.add')).click();
+    await page.getByLabel(uiText('patient.reading.systolic')).fill('1200');
+    await button(uiText('patient.reading.add')).click();
     const summary = page.locator('.error-summary');
     await summary.waitFor();
     expect(await summary.locator('a').allInnerTexts()).toEqual([
@@ -116,16 +116,16 @@ describe('adding', () => {
   });
 
   it('seals a reading, which is then on the pages of the record, as plot and as table', async () => {
-    await page.getByLabel(say('patient.reading.systolic')).fill('128');
-    await page.getByLabel(say('patient.reading.diastolic')).fill('82,5');
-    await button(say('patient.reading.add')).click();
-    await page.getByText(say('patient.reading.added')).waitFor();
+    await page.getByLabel(uiText('patient.reading.systolic')).fill('128');
+    await page.getByLabel(uiText('patient.reading.diastolic')).fill('82,5');
+    await button(uiText('patient.reading.add')).click();
+    await page.getByText(uiText('patient.reading.added')).waitFor();
     expect(await page.locator('.commit-line').innerText()).toMatch(/Agreed by the institutions/);
     expect(await page.locator('.commit-line').innerText()).toMatch(/Stored at [234] of 4 institutions/);
-    await page.getByRole('link', { name: say('patient.reading.see') }).click();
+    await page.getByRole('link', { name: uiText('patient.reading.see') }).click();
     await heading('Blood pressure').waitFor();
     await page.locator('.plot-canvas canvas').first().waitFor();
-    await button(say('record.plot.table')).first().click();
+    await button(uiText('record.plot.table')).first().click();
     expect(await page.getByRole('table').first().innerText()).toContain('128');
     await open('/patient/records', 'My record');
     await page.getByRole('link', { name: /Blood pressure\s*128\/83/ }).waitFor();
@@ -133,22 +133,22 @@ describe('adding', () => {
 
   it('shows a picture from memory, in its own type, and what the nodes see of it', async () => {
     await open('/patient/add', 'Add');
-    await page.getByRole('tab', { name: say('patient.add.document') }).click();
+    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
     await page.locator('#file').setInputFiles({ name: 'dot.png', mimeType: 'image/png', buffer: PNG });
-    await page.getByLabel(say('patient.document.name')).fill('Photo of a mole');
-    await button(say('patient.document.add')).click();
-    await page.getByRole('link', { name: say('patient.home.records') }).click();
+    await page.getByLabel(uiText('patient.document.name')).fill('Photo of a mole');
+    await button(uiText('patient.document.add')).click();
+    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
     await heading('Photo of a mole').waitFor();
     const picture = page.getByRole('img', { name: 'Photo of a mole' });
     expect(await picture.getAttribute('src')).toMatch(/^blob:/);
     expect(
       await picture.evaluate((image: HTMLImageElement) => image.decode().then(() => image.naturalWidth)),
     ).toBe(1);
-    const saved = await all.downloadsOf(() => button(say('patient.download.save')).click());
+    const saved = await all.downloadsOf(() => button(uiText('patient.download.save')).click());
     expect(Buffer.from(saved.bytes).equals(PNG)).toBe(true);
-    await page.getByRole('link', { name: say('record.node') }).click();
+    await page.getByRole('link', { name: uiText('record.node') }).click();
     await heading('What the institutions see').waitFor();
-    await page.getByText(say('record.node.hidden')).waitFor();
+    await page.getByText(uiText('record.node.hidden')).waitFor();
     const seen = await page.locator('main').innerText();
     expect(seen).toContain(toHex(all.maria.keys.id));
     expect(seen).not.toMatch(/mole|Keller|image\/png/i);
@@ -164,20 +164,20 @@ describe('adding', () => {
       '2026-10-09T08:00:00Z,seventy',
     ].join('\n');
     await open('/patient/add', 'Add');
-    await page.getByRole('tab', { name: say('patient.add.import') }).click();
+    await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
     await page
       .locator('#import')
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
     // What is in it comes first, and nothing is stored by looking.
     await page.getByText(`${CSV_ROWS} records are in this file. Nothing is stored yet.`).waitFor();
-    await button(say('patient.import.start')).click();
+    await button(uiText('patient.import.start')).click();
     const read = page.getByText(/bytes read and stored$/);
     await read.first().waitFor();
-    await button(say('patient.import.pause')).click();
+    await button(uiText('patient.import.pause')).click();
     await page.getByText(/^Paused\. What was stored stays stored/).waitFor();
     expect(Number(await page.locator('.summary dd').first().innerText())).toBeLessThan(CSV_ROWS);
-    await button(say('patient.import.resume')).click();
-    await page.getByText(say('patient.import.done.partly')).waitFor();
+    await button(uiText('patient.import.resume')).click();
+    await page.getByText(uiText('patient.import.done.partly')).waitFor();
     // A batch whose answer nobody waited for any more is in the record already.
     const labels = await page.locator('.summary dt').allInnerTexts();
     const counts = (await page.locator('.summary dd').allInnerTexts()).map(Number);
@@ -206,19 +206,19 @@ describe('sharing', () => {
     await open('/patient/requests', 'Requests');
     await page.getByRole('link', { name: 'Bob Whitfield' }).click();
     await page.getByText('For your visit on Monday').waitFor();
-    await keyboardOf(page).follow(say('sharing.request.approve'));
-    await page.getByRole('heading', { name: say('sharing.new.who') }).waitFor();
+    await keyboardUser(page).follow(uiText('sharing.request.approve'));
+    await page.getByRole('heading', { name: uiText('sharing.new.who') }).waitFor();
     await watchFocus();
     // Who asked is chosen already; nothing else is.
-    await press(page, say('design.continue'));
-    await page.getByRole('heading', { name: say('sharing.new.what') }).waitFor();
-    await press(page, say('design.continue'));
-    await page.locator('.error-summary').getByText(say('sharing.new.what.wrong')).waitFor();
-    await keyboardOf(page).choose(say('clinical.category.vital-signs'));
-    await press(page, say('design.continue'));
-    await page.getByRole('heading', { name: say('sharing.new.why') }).waitFor();
-    await press(page, say('design.continue'));
-    await page.getByRole('heading', { name: say('design.check-answers') }).waitFor();
+    await press(page, uiText('design.continue'));
+    await page.getByRole('heading', { name: uiText('sharing.new.what') }).waitFor();
+    await press(page, uiText('design.continue'));
+    await page.locator('.error-summary').getByText(uiText('sharing.new.what.wrong')).waitFor();
+    await keyboardUser(page).choose(uiText('clinical.category.vital-signs'));
+    await press(page, uiText('design.continue'));
+    await page.getByRole('heading', { name: uiText('sharing.new.why') }).waitFor();
+    await press(page, uiText('design.continue'));
+    await page.getByRole('heading', { name: uiText('design.check-answers') }).waitFor();
     const answers = await page.locator('.summary').innerText();
     expect(answers).toMatch(/Bob Whitfield.*north/s);
     expect(answers).toContain('Vital signs');
@@ -229,8 +229,8 @@ describe('sharing', () => {
     // A key that is pressed as soon as something shows finds it: three questions, and what was missing of one.
     const noted = await page.locator('form.steps').evaluate((form) => form.ariaDescription);
     expect(noted).toBe('focused '.repeat(4));
-    await press(page, say('sharing.new.sign'));
-    await page.getByText(say('patient.share.done'), { exact: true }).waitFor();
+    await press(page, uiText('sharing.new.sign'));
+    await page.getByText(uiText('patient.share.done'), { exact: true }).waitFor();
   });
 
   it('gives what was ticked, for thirty days, and no more', async () => {
@@ -250,16 +250,16 @@ describe('sharing', () => {
 
   it('takes it back, and says what that can not undo', async () => {
     await open('/patient/sharing', 'What I share');
-    await page.getByText(say('clinical.category.vital-signs')).first().waitFor();
+    await page.getByText(uiText('clinical.category.vital-signs')).first().waitFor();
     await button('Take back: Bob Whitfield').click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText(say('sharing.revoke.not')).waitFor();
+    await dialog.getByText(uiText('sharing.revoke.not')).waitFor();
     // The key that opened it, held a moment too long, presses nothing.
     await page.keyboard.press('Enter');
     expect(await page.evaluate(() => document.activeElement?.id)).toBe('dialog-title');
-    await dialog.getByRole('button', { name: say('sharing.revoke') }).click();
-    await page.getByText(say('design.commit.agreed')).waitFor();
-    expect(await page.getByRole('region', { name: say('patient.sharing.running') }).count()).toBe(0);
+    await dialog.getByRole('button', { name: uiText('sharing.revoke') }).click();
+    await page.getByText(uiText('design.commit.agreed')).waitFor();
+    expect(await page.getByRole('region', { name: uiText('patient.sharing.running') }).count()).toBe(0);
     await page
       .getByText(/^Taken back$/)
       .first()
@@ -278,12 +278,12 @@ describe('sharing', () => {
       to: all.maria.keys.id,
     });
     await open(`/patient/requests/${toHex(request)}`, 'A request');
-    await page.getByText(say('patient.request.message.none')).waitFor();
-    await button(say('sharing.request.refuse')).click();
-    await page.locator('.error-summary').getByText(say('sharing.request.reason.wrong')).waitFor();
-    await page.getByLabel(say('sharing.request.reason')).fill('We do not know each other');
-    await button(say('sharing.request.refuse')).click();
-    await page.getByText(say('sharing.request.status.refused'), { exact: true }).waitFor();
+    await page.getByText(uiText('patient.request.message.none')).waitFor();
+    await button(uiText('sharing.request.refuse')).click();
+    await page.locator('.error-summary').getByText(uiText('sharing.request.reason.wrong')).waitFor();
+    await page.getByLabel(uiText('sharing.request.reason')).fill('We do not know each other');
+    await button(uiText('sharing.request.refuse')).click();
+    await page.getByText(uiText('sharing.request.status.refused'), { exact: true }).waitFor();
     await page.getByText(/^Refused$/).waitFor();
     const [refused] = (await all.bob.sharing.sent()).filter(({ status }) => status === 'refused');
     expect(await all.bob.sharing.refusal(refused!)).toBe('We do not know each other');
@@ -293,9 +293,9 @@ describe('sharing', () => {
 describe('who has seen my data', () => {
   it('has a line for what the doctor opened, with block and signers, and says how sure it is', async () => {
     await open('/patient/accesses', 'Who has seen my data');
-    await page.getByLabel(say('patient.accesses.seen')).check();
+    await page.getByLabel(uiText('patient.accesses.seen')).check();
     const line = page.getByRole('link', {
-      name: say('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
+      name: uiText('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
     });
     await line.waitFor();
     const item = page.getByRole('listitem').filter({ has: line });
@@ -303,19 +303,21 @@ describe('who has seen my data', () => {
     const searched = page.getByRole('listitem').filter({ hasText: 'Bob Whitfield searched' });
     expect(await searched.innerText()).toContain('reported by the reader’s program');
     await line.click();
-    await heading(say('patient.line.title')).waitFor();
-    await page.getByText(say('patient.line.unknown')).waitFor();
-    await page.getByText(say('patient.line.proof')).click();
+    await heading(uiText('patient.line.title')).waitFor();
+    await page.getByText(uiText('patient.line.unknown')).waitFor();
+    await page.getByText(uiText('patient.line.proof')).click();
     expect(await page.locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
   it('leaves the browser as a file that proves itself, and as a table', async () => {
     await open('/patient/accesses', 'Who has seen my data');
-    const { name, bytes } = await all.downloadsOf(() => button(say('patient.accesses.save.proof')).click());
+    const { name, bytes } = await all.downloadsOf(() =>
+      button(uiText('patient.accesses.save.proof')).click(),
+    );
     expect(name).toBe('who-has-seen-my-data.phr-proof');
     const verified = verifyAudit(nobleBackend, encodeGenesis(all.maria.genesis), bytes);
     expect(verified.lines.some(({ kind }) => kind === 'access.request')).toBe(true);
-    const table = await all.downloadsOf(() => button(say('patient.accesses.save.csv')).click());
+    const table = await all.downloadsOf(() => button(uiText('patient.accesses.save.csv')).click());
     const rows = Buffer.from(table.bytes).toString().trim().split('\r\n');
     expect(rows.length).toBeGreaterThanOrEqual(verified.lines.length);
   });
@@ -324,8 +326,8 @@ describe('who has seen my data', () => {
 describe('precautions', () => {
   it('prepare emergency access only when the patient wants it, and take it back', async () => {
     await open('/patient/emergency', 'Emergency access');
-    await page.getByText(say('patient.emergency.off')).waitFor();
-    await button(say('patient.emergency.prepare')).click();
+    await page.getByText(uiText('patient.emergency.off')).waitFor();
+    await button(uiText('patient.emergency.prepare')).click();
     await page.getByText(/3 of 4 institutions together can open the emergency summary/).waitFor();
     expect((await all.maria.emergencies.deposit(all.maria.keys.id))?.threshold).toBe(3);
     const selection = { patient: all.maria.keys.id, categories: ['emergency'], months: ['all'] };
@@ -333,33 +335,35 @@ describe('precautions', () => {
     const summary = Buffer.from((await all.maria.records.open(hits[0]!)).resource).toString();
     expect(JSON.parse(summary)).toMatchObject({ resourceType: 'Bundle', type: 'document' });
     expect(summary).toContain('Keller');
-    await button(say('patient.emergency.take')).click();
-    await page.getByText(say('patient.emergency.off')).waitFor();
+    await button(uiText('patient.emergency.take')).click();
+    await page.getByText(uiText('patient.emergency.off')).waitFor();
     expect((await all.maria.emergencies.deposit(all.maria.keys.id))?.endedHeight).not.toBeNull();
   });
 
   it('enrol a device by two texts, and revoke it', async () => {
     await open('/patient/devices', 'Devices');
-    await button(say('patient.devices.invite')).click();
+    await button(uiText('patient.devices.invite')).click();
     const code = readEnrolmentCode(await page.locator('.copy-code code').innerText());
     await page.locator('svg.qr').waitFor();
     const keys = derivePersonKeys(nobleBackend, new Uint8Array(32).fill(7));
-    await page.getByLabel(say('patient.devices.answer')).fill(answerOf(nobleBackend, code, keys));
-    await button(say('patient.devices.add')).click();
-    await page.getByText(say('patient.devices.added')).waitFor();
+    await page
+      .getByLabel(uiText('patient.devices.answer'))
+      .fill(encodeDeviceAnswer(nobleBackend, code, keys));
+    await button(uiText('patient.devices.add')).click();
+    await page.getByText(uiText('patient.devices.added')).waitFor();
     await button(`Revoke: ${toHex(keys.id).slice(0, 16)}`).click();
     await page
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.devices.revoke') })
+      .getByRole('button', { name: uiText('patient.devices.revoke') })
       .click();
-    await page.getByText(say('patient.devices.status.revoked'), { exact: true }).waitFor();
+    await page.getByText(uiText('patient.devices.status.revoked'), { exact: true }).waitFor();
   });
 
   it('open everything into one file that is as it was written', async () => {
     await open('/patient/download', 'Download everything');
-    await button(say('patient.download.start')).click();
-    await button(say('patient.download.save')).waitFor();
-    const { name, bytes } = await all.downloadsOf(() => button(say('patient.download.save')).click());
+    await button(uiText('patient.download.start')).click();
+    await button(uiText('patient.download.save')).waitFor();
+    const { name, bytes } = await all.downloadsOf(() => button(uiText('patient.download.save')).click());
     expect(name).toMatch(/^health-record-\d{4}-\d{2}-\d{2}\.json$/);
     const bundle = JSON.parse(Buffer.from(bytes).toString()) as {
       entry: { fullUrl: string; resource: { resourceType: string } }[];

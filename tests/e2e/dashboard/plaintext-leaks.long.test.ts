@@ -17,30 +17,30 @@ import {
 import type { PhrClient } from '#client/sdk';
 import { emptyProfile } from '#client/sdk';
 import { startCapture } from '../../../scripts/devnet/canary/capture.ts';
-import type { Capture } from '../../../scripts/devnet/canary/capture.ts';
-import { drawCanaries, findNeedles, needlesOf } from '../../../scripts/devnet/canary/needles.ts';
-import type { Hit } from '../../../scripts/devnet/canary/needles.ts';
+import type { PacketCapture } from '../../../scripts/devnet/canary/capture.ts';
+import { generateCanaries, findNeedles, encodedNeedles } from '../../../scripts/devnet/canary/needles.ts';
+import type { NeedleMatch } from '../../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory, scanFile } from '../../../scripts/devnet/canary/scan-files.ts';
 import { scanMemory } from '../../../scripts/devnet/canary/scan-memory.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
-import { aliveProcesses, requireState } from '../../../scripts/devnet/state-file.ts';
+import { aliveProcesses, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { eventually } from '../../unit/dashboard/harness.ts';
-import { DashboardWorld, go, signIn } from './support/dashboard-fixture.ts';
-import { say } from './support/ui-text.ts';
+import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { uiText } from './support/ui-text.ts';
 
 /** What people type: its stem stands in every name, passphrase, note, reason and keyword of this test. */
-const typed = drawCanaries('typed');
+const typed = generateCanaries('typed');
 /** What is brought to a node on purpose: it has to be found wherever the other one must not be. */
-const control = drawCanaries('shown');
-const NEEDLES = needlesOf(typed.stem);
-const CONTROLS = needlesOf(control.stem);
+const control = generateCanaries('shown');
+const NEEDLES = encodedNeedles(typed.stem);
+const CONTROLS = encodedNeedles(control.stem);
 const ACCOUNT = typed.word('account');
 const DOCTOR = typed.word('doctor');
 const PASSPHRASE = `${typed.word('passphrase')} over the mill`;
 
-let world: DashboardWorld;
+let world: DashboardFixture;
 let alice: PhrClient;
-let capture: Capture | { skipped: string };
+let capture: PacketCapture | { skipped: string };
 let scratch: string;
 let patient: string;
 /** Every request of every window as the debugger of the browser saw it: line, headers and body. */
@@ -50,11 +50,11 @@ beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), 'phr-canary-'));
   process.env['PHR_DEVNET_NODE_OPTIONS'] = `--heapsnapshot-signal=SIGUSR2 --diagnostic-dir=${scratch}`;
   try {
-    world = await DashboardWorld.open('canaries', 24_900);
+    world = await DashboardFixture.open('canaries', 24_900);
   } finally {
     delete process.env['PHR_DEVNET_NODE_OPTIONS'];
   }
-  capture = await startCapture(join(scratch, 'loopback.capture'), drawCanaries('ct').stem);
+  capture = await startCapture(join(scratch, 'loopback.capture'), generateCanaries('ct').stem);
   alice = await world.client('alice');
   const profile = { ...emptyProfile, given: 'Alice', family: 'Berg', speciality: 'Cardiology' };
   await alice.people.register({ role: 'doctor', home: alice.nodeId, profile });
@@ -84,22 +84,22 @@ describe('what people type into a browser', () => {
   it('is names, an account and a passphrase at the registration', async () => {
     const page = await window();
     await page.goto('/register/patient');
-    await page.getByLabel(say('public.register.family')).fill(typed.word('family'));
-    await page.getByLabel(say('public.register.given')).fill(typed.word('given'));
+    await page.getByLabel(uiText('public.register.family')).fill(typed.word('family'));
+    await page.getByLabel(uiText('public.register.given')).fill(typed.word('given'));
     await next(page);
-    await page.getByLabel(say('public.register.birth-date'), { exact: true }).fill('1971-03-09');
-    await page.getByLabel(say('public.register.sex.female')).check();
+    await page.getByLabel(uiText('public.register.birth-date'), { exact: true }).fill('1971-03-09');
+    await page.getByLabel(uiText('public.register.sex.female')).check();
     await next(page);
     await page.locator('#contact').fill(typed.word('contact'));
     await page.locator('#message').fill(`${typed.word('message')} to whom it may concern`);
     await next(page);
-    await page.getByLabel(say('public.sign-in.name')).fill(ACCOUNT);
-    await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(PASSPHRASE);
-    await page.getByLabel(say('public.passphrase.again')).fill(PASSPHRASE);
+    await page.getByLabel(uiText('public.sign-in.name')).fill(ACCOUNT);
+    await page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(PASSPHRASE);
+    await page.getByLabel(uiText('public.passphrase.again')).fill(PASSPHRASE);
     await next(page);
     await button(page, 'Apply');
-    await page.getByRole('heading', { level: 1, name: say('public.registered.title') }).waitFor();
-    await page.getByLabel(say('public.sheet.kept')).check();
+    await page.getByRole('heading', { level: 1, name: uiText('public.registered.title') }).waitFor();
+    await page.getByLabel(uiText('public.sheet.kept')).check();
     await next(page);
     patient = (await page.locator('.copy-code code').innerText()).trim();
     await world.approve(patient);
@@ -108,56 +108,56 @@ describe('what people type into a browser', () => {
 
   it('is a passphrase again, a reading, a document and a reason', async () => {
     const page = await window();
-    await signIn(page, ACCOUNT, PASSPHRASE);
+    await signInWithForm(page, ACCOUNT, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
     const administrator = await world.client(world.node().administrators[0]!);
     await administrator.care.assign(fromHex(patient), alice.keys.id);
-    await go(page, '/patient/doctors');
+    await navigateInApp(page, '/patient/doctors');
     await page.getByRole('button', { name: 'Accept: Alice Berg' }).click();
     await page
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.doctors.accept') })
+      .getByRole('button', { name: uiText('patient.doctors.accept') })
       .click();
-    await page.getByText(say('design.commit.agreed')).waitFor();
-    await go(page, '/patient/add');
-    await page.getByLabel(say('patient.reading.systolic')).fill('128');
-    await page.getByLabel(say('patient.reading.diastolic')).fill('82');
+    await page.getByText(uiText('design.commit.agreed')).waitFor();
+    await navigateInApp(page, '/patient/add');
+    await page.getByLabel(uiText('patient.reading.systolic')).fill('128');
+    await page.getByLabel(uiText('patient.reading.diastolic')).fill('82');
     await button(page, 'Add the reading');
-    await page.getByText(say('patient.reading.added')).waitFor();
-    await page.getByRole('tab', { name: say('patient.add.document') }).click();
+    await page.getByText(uiText('patient.reading.added')).waitFor();
+    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
     const buffer = Buffer.from(`${typed.word('content')} in a file`);
     const name = `${typed.word('file')}.txt`;
     await page.locator('#file').setInputFiles({ name, mimeType: 'text/plain', buffer });
-    await page.getByLabel(say('patient.document.name')).fill(typed.word('title'));
+    await page.getByLabel(uiText('patient.document.name')).fill(typed.word('title'));
     await button(page, 'Add the document');
-    await page.getByRole('link', { name: say('patient.home.records') }).click();
+    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
     await page.getByRole('heading', { level: 1, name: typed.word('title') }).waitFor();
     const { request } = await alice.sharing.requestAccess({
       patient: fromHex(patient),
       to: fromHex(patient),
       message: typed.word('asked'),
     });
-    await go(page, `/patient/requests/${toHex(request)}`);
+    await navigateInApp(page, `/patient/requests/${toHex(request)}`);
     await page.getByText(typed.word('asked')).waitFor();
-    await page.getByLabel(say('sharing.request.reason')).fill(typed.word('reason'));
+    await page.getByLabel(uiText('sharing.request.reason')).fill(typed.word('reason'));
     await button(page, 'Refuse');
-    await page.getByText(say('sharing.request.status.refused'), { exact: true }).waitFor();
+    await page.getByText(uiText('sharing.request.status.refused'), { exact: true }).waitFor();
     await page.context().close();
   });
 
   it('is a note, a word to search for and a printed page of a doctor', async () => {
     const page = await window();
-    await signIn(page, DOCTOR, PASSPHRASE);
+    await signInWithForm(page, DOCTOR, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
-    await go(page, `/doctor/patients/${patient}/note`);
-    await page.getByLabel(say('doctor.note.name')).fill(typed.word('heading'));
+    await navigateInApp(page, `/doctor/patients/${patient}/note`);
+    await page.getByLabel(uiText('doctor.note.name')).fill(typed.word('heading'));
     await page
-      .getByLabel(say('doctor.note.text'), { exact: true })
+      .getByLabel(uiText('doctor.note.text'), { exact: true })
       .fill(`${typed.word('note')} in the evening.`);
     await button(page, 'Sign and add');
-    await page.getByText(say('doctor.note.done')).waitFor();
-    await go(page, `/doctor/patients/${patient}/search`);
-    await page.getByLabel(say('record.search.words')).fill(typed.word('note'));
+    await page.getByText(uiText('doctor.note.done')).waitFor();
+    await navigateInApp(page, `/doctor/patients/${patient}/search`);
+    await page.getByLabel(uiText('record.search.words')).fill(typed.word('note'));
     await button(page, 'Search');
     await page.getByRole('link', { name: typed.word('heading') }).click();
     await page.getByText(`${typed.word('note')} in the evening.`).waitFor();
@@ -182,7 +182,7 @@ async function heapSnapshot(pid: number): Promise<string> {
   return file;
 }
 
-const seen = (hits: readonly Hit[]): string[] =>
+const seen = (hits: readonly NeedleMatch[]): string[] =>
   hits.map(({ place, encoding, excerpt }) => `${place} as ${encoding}: ${excerpt}`);
 
 describe('afterwards none of it', () => {
@@ -229,7 +229,7 @@ describe('afterwards none of it', () => {
   });
 
   it('is in the memory of any node, nor in a snapshot of its heap', async () => {
-    const alive = aliveProcesses(requireState(world.dataDir));
+    const alive = aliveProcesses(requireDevnetState(world.dataDir));
     expect(alive).toHaveLength(world.plan.nodes.length);
     for (const { name, id } of alive) {
       // Every process holds its own command line.
@@ -246,7 +246,7 @@ describe('afterwards none of it', () => {
 
   it('went over the wire, though it is in the memory of the browser', async () => {
     const page = await window();
-    await signIn(page, ACCOUNT, PASSPHRASE);
+    await signInWithForm(page, ACCOUNT, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
     const debug = await world.browser.newBrowserCDPSession();
     const { processInfo } = await debug.send('SystemInfo.getProcessInfo');
@@ -257,7 +257,7 @@ describe('afterwards none of it', () => {
     if ('skipped' in capture) throw new Error(`no capture of loopback traffic: ${capture.skipped}`);
     const scan = await capture.finish([...NEEDLES, ...CONTROLS]);
     expect(scan.bytes).toBeGreaterThan(1024 * 1024);
-    const isControl = ({ excerpt, encoding }: Hit): boolean =>
+    const isControl = ({ excerpt, encoding }: NeedleMatch): boolean =>
       CONTROLS.some(
         (needle) =>
           needle.encoding === encoding && excerpt.startsWith(needle.bytes.toString('latin1').slice(0, 16)),

@@ -3,74 +3,76 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { safeHarborFindings } from '#client/clinical';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
-import type { ClinicWorld } from './support/clinic-fixture.ts';
-import { arrive } from './support/journey-steps.ts';
-import { hit, keyboardOf } from './support/keyboard.ts';
-import { say } from './support/ui-text.ts';
+import type { ClinicFixture } from './support/clinic-fixture.ts';
+import { navigateAndWait } from './support/journey-steps.ts';
+import { pressKeyOn, keyboardUser } from './support/keyboard.ts';
+import { uiText } from './support/ui-text.ts';
 
-let world: ClinicWorld;
+let world: ClinicFixture;
 const id = (name: string): string => world.account(name).id;
 
-function administratorAtWork(): void {
+function administratorWorkflow(): void {
   describe('an administrator', () => {
     it('approves a patient and hands out a slip with her number and nothing secret', async () => {
       const page = await world.inEnglish('north-admin-1');
-      const { press, follow, menu, choose, hear } = keyboardOf(page);
-      await menu(say('administrator.approvals.title'));
+      const { press, follow, menu, choose, hear } = keyboardUser(page);
+      await menu(uiText('administrator.approvals.title'));
       await follow('KELLER, Pia');
-      await press(say('administrator.decide.submit'));
-      await hear(say('administrator.decide.choice.missing'));
-      await choose(say('administrator.decide.approve'));
-      await press(say('administrator.decide.submit'));
-      await hear(say('design.commit.agreed'));
-      await follow(say('administrator.slip.make'));
-      const slip = page.getByRole('region', { name: say('administrator.slip.make') });
+      await press(uiText('administrator.decide.submit'));
+      await hear(uiText('administrator.decide.choice.missing'));
+      await choose(uiText('administrator.decide.approve'));
+      await press(uiText('administrator.decide.submit'));
+      await hear(uiText('design.commit.agreed'));
+      await follow(uiText('administrator.slip.make'));
+      const slip = page.getByRole('region', { name: uiText('administrator.slip.make') });
       await slip.waitFor();
       const text = await slip.innerText();
       expect(text).toContain('KELLER, Pia');
       expect(text).toContain(id('pia-keller'));
       expect(text).not.toContain(world.account('pia-keller').passphrase);
       // Although nobody pressed "Look for other registrations".
-      await arrive(page, `/administrator/people/${id('pia-keller')}`);
-      await page.getByRole('heading', { name: say('administrator.history.title') }).waitFor();
-      expect(await page.getByText(say('administrator.person.unfindable')).count()).toBe(0);
+      await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
+      await page.getByRole('heading', { name: uiText('administrator.history.title') }).waitFor();
+      expect(await page.getByText(uiText('administrator.person.unfindable')).count()).toBe(0);
     });
 
     it('can not approve a doctor alone: the voice of the first is one of two, and the second completes it', async () => {
       const first = await world.inEnglish('north-admin-1');
-      await arrive(first, `/administrator/approvals/${id('viktor-hahn')}`);
+      await navigateAndWait(first, `/administrator/approvals/${id('viktor-hahn')}`);
       expect(await first.getByText('1 of 2 approvals').count()).toBe(1);
-      expect(await first.getByLabel(say('administrator.decide.approve'), { exact: true }).isDisabled()).toBe(
-        true,
-      );
+      expect(
+        await first.getByLabel(uiText('administrator.decide.approve'), { exact: true }).isDisabled(),
+      ).toBe(true);
       const second = await world.inEnglish('north-admin-2');
-      await arrive(second, `/administrator/approvals/${id('viktor-hahn')}`);
-      await keyboardOf(second).choose(say('administrator.decide.approve'));
-      await keyboardOf(second).press(say('administrator.decide.submit'));
-      await second.getByText(say('administrator.decided.approved.text')).waitFor();
+      await navigateAndWait(second, `/administrator/approvals/${id('viktor-hahn')}`);
+      await keyboardUser(second).choose(uiText('administrator.decide.approve'));
+      await keyboardUser(second).press(uiText('administrator.decide.submit'));
+      await second.getByText(uiText('administrator.decided.approved.text')).waitFor();
     });
 
     it('refuses only with a reason', async () => {
       const page = await world.inEnglish('north-admin-2');
-      await arrive(page, `/administrator/approvals/${id('samir-nasser')}`);
-      await keyboardOf(page).choose(say('administrator.decide.refuse'));
-      await keyboardOf(page).press(say('administrator.decide.submit'));
+      await navigateAndWait(page, `/administrator/approvals/${id('samir-nasser')}`);
+      await keyboardUser(page).choose(uiText('administrator.decide.refuse'));
+      await keyboardUser(page).press(uiText('administrator.decide.submit'));
       await page.getByRole('link', { name: /Write why/ }).waitFor();
-      await keyboardOf(page).type(say('administrator.decide.reason'), 'No contract yet.');
-      await keyboardOf(page).press(say('administrator.decide.submit'));
-      await page.getByText(say('administrator.decided.refused.text')).waitFor();
+      await keyboardUser(page).type(uiText('administrator.decide.reason'), 'No contract yet.');
+      await keyboardUser(page).press(uiText('administrator.decide.submit'));
+      await page.getByText(uiText('administrator.decided.refused.text')).waitFor();
     });
   });
 }
 
-function assigningAtWork(): void {
+function assignmentWorkflow(): void {
   it('an administrator finds a doctor by what she does, proposes her, and ends that after a question', async () => {
     const page = await world.inEnglish('north-admin-1');
-    const { press, follow, choose, type, hear } = keyboardOf(page);
-    await arrive(page, `/administrator/people/${id('pia-keller')}`);
+    const { press, follow, choose, type, hear } = keyboardUser(page);
+    await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
     // Who approved her is a first administrator, of whom the network knows no name.
-    expect(await page.getByRole('cell', { name: say('administrator.who.you'), exact: true }).count()).toBe(1);
-    await follow(say('administrator.assign.title'));
+    expect(await page.getByRole('cell', { name: uiText('administrator.who.you'), exact: true }).count()).toBe(
+      1,
+    );
+    await follow(uiText('administrator.assign.title'));
     const doctors = page.locator('.choice label');
     await doctors.first().waitFor();
     // Those of her own institution first, by family name.
@@ -80,97 +82,97 @@ function assigningAtWork(): void {
       'Farid Rahman',
       'Noor Jansen',
     ]);
-    await type(say('administrator.assign.search'), 'internal west');
+    await type(uiText('administrator.assign.search'), 'internal west');
     await expect.poll(() => doctors.allInnerTexts()).toEqual(['Elena Petrova']);
     await choose('Elena Petrova');
-    await press(say('administrator.assign.submit'));
-    await hear(say('administrator.assign.done'));
+    await press(uiText('administrator.assign.submit'));
+    await hear(uiText('administrator.assign.done'));
     await press('End: Elena Petrova');
-    await hear(say('administrator.care.end.title', { name: 'Elena Petrova' }));
-    await press(say('administrator.care.end'));
-    await page.getByRole('cell', { name: say('administrator.state.ended') }).waitFor();
-    await arrive(page, '/administrator/emergencies');
+    await hear(uiText('administrator.care.end.title', { name: 'Elena Petrova' }));
+    await press(uiText('administrator.care.end'));
+    await page.getByRole('cell', { name: uiText('administrator.state.ended') }).waitFor();
+    await navigateAndWait(page, '/administrator/emergencies');
     await page
-      .getByText(say('patient.accesses.administrator', { home: 'south' }))
+      .getByText(uiText('patient.accesses.administrator', { home: 'south' }))
       .first()
       .waitFor();
   });
 }
 
-function invitingAtWork(): void {
+function invitationWorkflow(): void {
   it('a researcher chooses a study by its name, asks many at once, and is told of each', async () => {
     const page = await world.inEnglish('henrik-solberg');
-    const { press, menu, choose, type, enter, hear } = keyboardOf(page);
+    const { press, menu, choose, type, enter, hear } = keyboardUser(page);
     const card = (name: string): string =>
       `${world.account(name).url}/doctor/requests/new?patient=${id(name)}`;
     const ask = async (list: string): Promise<string[]> => {
       await page.keyboard.insertText(list);
-      await press(say('design.continue'));
-      await type(say('researcher.ask.message'), 'Your pulse of one month.');
-      await press(say('design.continue'));
-      await press(say('researcher.ask.submit'));
+      await press(uiText('design.continue'));
+      await type(uiText('researcher.ask.message'), 'Your pulse of one month.');
+      await press(uiText('design.continue'));
+      await press(uiText('researcher.ask.submit'));
       await hear(/\d of \d sent/);
       return await page.locator('tbody td').allInnerTexts();
     };
     const begin = async (): Promise<void> => {
-      await menu(say('researcher.studies.title'));
-      await menu(say('researcher.ask.title'));
+      await menu(uiText('researcher.studies.title'));
+      await menu(uiText('researcher.ask.title'));
       await choose(STUDIES.heart.title);
       await enter();
-      await type(say('researcher.ask.cards'), '');
+      await type(uiText('researcher.ask.cards'), '');
     };
     await begin();
     await page.keyboard.insertText(`${card('pia-keller')}\nPia Keller`);
-    await press(say('design.continue'));
-    await hit(page.getByRole('link', { name: 'These lines hold no whole card: 2.' }));
+    await press(uiText('design.continue'));
+    await pressKeyOn(page.getByRole('link', { name: 'These lines hold no whole card: 2.' }));
     await page.keyboard.press('Control+a');
     expect(
       await ask([card('pia-keller'), '7'.repeat(64), id('pia-keller'), card('johnnie-hermiston')].join('\n')),
-    ).toEqual(['sent', `not sent ${say('researcher.ask.nobody')}`, 'sent']);
+    ).toEqual(['sent', `not sent ${uiText('researcher.ask.nobody')}`, 'sent']);
     await begin();
-    expect(await ask(card('pia-keller'))).toEqual([`not sent ${say('refusal.request-open')}`]);
+    expect(await ask(card('pia-keller'))).toEqual([`not sent ${uiText('refusal.request-open')}`]);
   });
 }
 
-function auditorAtWork(): void {
+function auditorWorkflow(): void {
   describe('an auditor', () => {
     it('executes the chain anew and narrows the events to one person', async () => {
       const page = await world.inEnglish('ada-nilsen');
-      const { press, menu, type, hear } = keyboardOf(page);
-      await menu(say('auditor.chain.title'));
-      await press(say('auditor.chain.start'));
-      await hear(say('auditor.chain.holds'));
-      await menu(say('auditor.events.menu'));
+      const { press, menu, type, hear } = keyboardUser(page);
+      await menu(uiText('auditor.chain.title'));
+      await press(uiText('auditor.chain.start'));
+      await hear(uiText('auditor.chain.holds'));
+      await menu(uiText('auditor.events.menu'));
       await page.getByText(/of [\d,]+ events/).waitFor();
       const rows = page.locator('tbody tr');
       const all = await rows.count();
       // Typed letter by letter: the field stays where it is while the list behind it changes.
-      await type(say('auditor.filter.concerning'), 'noor');
+      await type(uiText('auditor.filter.concerning'), 'noor');
       await page.waitForFunction((before) => {
         const now = document.querySelectorAll('tbody tr').length;
         return now > 0 && now < before;
       }, all);
-      expect(await page.getByLabel(say('auditor.filter.concerning')).inputValue()).toBe('noor');
+      expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('noor');
       expect(
         await page
-          .getByLabel(say('auditor.filter.concerning'))
+          .getByLabel(uiText('auditor.filter.concerning'))
           .evaluate((field) => field === document.activeElement),
       ).toBe(true);
       expect(await rows.count()).toBeGreaterThan(3);
-      await press(say('auditor.export.title'));
-      await page.getByRole('heading', { name: say('auditor.export.proofs') }).waitFor();
-      expect(await page.getByLabel(say('auditor.filter.concerning')).inputValue()).toBe('noor');
-      await menu(say('auditor.events.menu'));
-      await hear(say('auditor.events.title'));
+      await press(uiText('auditor.export.title'));
+      await page.getByRole('heading', { name: uiText('auditor.export.proofs') }).waitFor();
+      expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('noor');
+      await menu(uiText('auditor.events.menu'));
+      await hear(uiText('auditor.events.title'));
     });
 
     it('saves FHIR audit events in which no patient has a name', async () => {
       const page = await world.inEnglish('ada-nilsen');
-      await arrive(page, '/auditor/export');
+      await navigateAndWait(page, '/auditor/export');
       expect(await page.locator('main p[role=status]').innerText()).toMatch(/^([1-9]\d+) of \1 events$/);
       const [download] = await Promise.all([
         page.waitForEvent('download'),
-        keyboardOf(page).press(say('auditor.export.fhir')),
+        keyboardUser(page).press(uiText('auditor.export.fhir')),
       ]);
       const lines = readFileSync(await download.path(), 'utf8')
         .trimEnd()
@@ -184,18 +186,18 @@ function auditorAtWork(): void {
   });
 }
 
-function researcherAtWork(): void {
+function researcherWorkflow(): void {
   describe('a researcher', () => {
     it('exports what was shared through the institutions, without what Safe Harbor names, and is told its k', async () => {
       const page = await world.inEnglish('henrik-solberg');
-      const { press, follow, menu, hear } = keyboardOf(page);
-      await menu(say('researcher.studies.title'));
+      const { press, follow, menu, hear } = keyboardUser(page);
+      await menu(uiText('researcher.studies.title'));
       await follow(STUDIES.heart.title);
-      await press(say('researcher.export.start', { count: 3 }));
+      await press(uiText('researcher.export.start', { count: 3 }));
       await hear('k = 1: somebody is alone in this export');
       const [download] = await Promise.all([
         page.waitForEvent('download'),
-        press(say('researcher.export.download')),
+        press(uiText('researcher.export.download')),
       ]);
       const text = readFileSync(await download.path(), 'utf8');
       const resources = text
@@ -204,8 +206,8 @@ function researcherAtWork(): void {
         .map((line): unknown => JSON.parse(line));
       expect(resources.flatMap((one) => safeHarborFindings(one))).toEqual([]);
       expect(text).toContain('valueSampledData');
-      const table = page.getByRole('table', { name: say('researcher.cohort.title') });
-      const pulses = table.getByRole('row').filter({ hasText: say('clinical.sign.8867-4') });
+      const table = page.getByRole('table', { name: uiText('researcher.cohort.title') });
+      const pulses = table.getByRole('row').filter({ hasText: uiText('clinical.sign.8867-4') });
       const pseudonyms = await pulses.getByRole('rowheader').allInnerTexts();
       expect(pseudonyms.filter((one) => text.includes(`Patient/${one}`))).toHaveLength(3);
       for (const { family, birthDate } of CLINIC_PEOPLE.filter(({ role }) => role === 'patient')) {
@@ -219,22 +221,25 @@ function researcherAtWork(): void {
 function scenarioAsThePagesLeaveIt(): void {
   it('the scenario leaves what the pages would: the study of a share, and the name of whom a doctor asked', async () => {
     const [patient, doctor] = [await world.inEnglish('ove-lindqvist'), await world.inEnglish('alice-berg')];
-    await Promise.all([arrive(patient, '/patient/sharing'), arrive(doctor, '/doctor/requests')]);
+    await Promise.all([
+      navigateAndWait(patient, '/patient/sharing'),
+      navigateAndWait(doctor, '/doctor/requests'),
+    ]);
     expect(await patient.locator('main').innerText()).toContain(STUDIES.heart.title);
     expect(await doctor.locator('main').innerText()).toContain('MCCULLOUGH, Luna');
-    await Promise.all([arrive(patient, '/recover'), arrive(doctor, '/recover')]);
+    await Promise.all([navigateAndWait(patient, '/recover'), navigateAndWait(doctor, '/recover')]);
   });
 }
 
 /** What is done in the clinic once every page of it was walked over: it changes what stands on them. */
-export function rolesAtWork(clinic: () => ClinicWorld): void {
+export function describeRoleWorkflows(clinic: () => ClinicFixture): void {
   beforeAll(() => {
     world = clinic();
   });
   scenarioAsThePagesLeaveIt();
-  administratorAtWork();
-  assigningAtWork();
-  invitingAtWork();
-  auditorAtWork();
-  researcherAtWork();
+  administratorWorkflow();
+  assignmentWorkflow();
+  invitationWorkflow();
+  auditorWorkflow();
+  researcherWorkflow();
 }

@@ -3,25 +3,25 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../../dashboard/app/router/all-routes.ts';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
-import { ClinicWorld } from './support/clinic-fixture.ts';
-import { arrive } from './support/journey-steps.ts';
-import { findParameters, VISITORS, visitsOf } from './support/route-visits.ts';
-import type { Visit } from './support/route-visits.ts';
-import { literals } from './support/untranslated-text.ts';
-import { rolesAtWork } from './role-workflows.ts';
+import { ClinicFixture } from './support/clinic-fixture.ts';
+import { navigateAndWait } from './support/journey-steps.ts';
+import { findParameters, VISITORS, routeVisits } from './support/route-visits.ts';
+import type { RouteVisit } from './support/route-visits.ts';
+import { findUntranslatedText } from './support/untranslated-text.ts';
+import { describeRoleWorkflows } from './role-workflows.ts';
 import {
-  brokenWords,
-  COLOURS,
+  findWrappedLabels,
+  AXE_COLOUR_RULES,
   DESK,
-  faultsInForcedColours,
-  faultsOfAxe,
-  layOut,
+  forcedColourViolations,
+  axeRuleViolations,
+  setLayoutWidth,
   PHONE,
-  speak,
-  tooWide,
+  switchLanguage,
+  findOverflow,
   WALL,
 } from './support/page-checks.ts';
-import { visitorAtWork } from './registration-workflow.ts';
+import { describeRegistrationWorkflow } from './registration-workflow.ts';
 import { IS_LONG } from '../../tier.ts';
 
 /** One walk over every page of the app, in a clinic in which every page has something in it. */
@@ -50,8 +50,8 @@ const DATA = new RegExp(
   'u',
 );
 
-let world: ClinicWorld;
-let visits: ReadonlyMap<string, Visit> = new Map();
+let world: ClinicFixture;
+let visits: ReadonlyMap<string, RouteVisit> = new Map();
 const windowOf = (who: string | null): Promise<Page> => world.windowOf(who);
 
 /** What the walk found wrong, for the tests to speak of. */
@@ -59,8 +59,8 @@ const found: Record<'marked' | 'arabic' | 'printed', string[]> = { marked: [], a
 let printed = 0;
 
 beforeAll(async () => {
-  world = await ClinicWorld.open(14_400, [...VISITORS, 'north-admin-2']);
-  visits = visitsOf(world, await findParameters(windowOf));
+  world = await ClinicFixture.open(14_400, [...VISITORS, 'north-admin-2']);
+  visits = routeVisits(world, await findParameters(windowOf));
 });
 
 // Every person goes over her routes; two at a time, as a clinic has more than one screen.
@@ -71,7 +71,7 @@ beforeAll(async () => {
       const page = await windowOf(next[0]);
       for (const [at, [pattern, { path }]] of next[1].entries()) await look(page, pattern, path, at === 0);
       // A page that is left open is read anew after every block of those who work.
-      await arrive(page, '/recover');
+      await navigateAndWait(page, '/recover');
     }
   };
   await Promise.all([walker(), walker()]);
@@ -82,7 +82,7 @@ afterAll(async () => world?.close());
 async function look(page: Page, pattern: string, path: string, isFirst: boolean): Promise<void> {
   const note = (kind: keyof typeof found, faults: string[]): void =>
     void found[kind].push(...faults.map((fault) => `${path}: ${fault}`));
-  await arrive(page, path);
+  await navigateAndWait(page, path);
   // Its first tab is looked at in the pages of doctor and guardian.
   if (pattern === '/patient/records') {
     await page.locator('#tab-timeline').press('Enter');
@@ -93,10 +93,10 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
   // `npm test` sees the other appearances on each person's first page, the long tier on every page.
   if (!isFirst && !IS_LONG) return;
   note('marked', await faultsOfAppearances(page, isFirst));
-  await speak(page, 'ar');
+  await switchLanguage(page, 'ar');
   note('arabic', await faultsInArabic(page));
-  await layOut(page, DESK);
-  await speak(page, 'pseudo');
+  await setLayoutWidth(page, DESK);
+  await switchLanguage(page, 'pseudo');
 }
 
 const as = (how: string, faults: string[]): string[] => faults.map((fault) => `${how}: ${fault}`);
@@ -105,9 +105,9 @@ const as = (how: string, faults: string[]): string[] => faults.map((fault) => `$
 async function faultsOf(page: Page): Promise<string[]> {
   return [
     ...as('failed', await page.locator('.failure').allInnerTexts()),
-    ...as('not in a locale file', await literals(page, DATA)),
-    ...(await tooWide(page, DESK)),
-    ...as('broken', await brokenWords(page)),
+    ...as('not in a locale file', await findUntranslatedText(page, DATA)),
+    ...(await findOverflow(page, DESK)),
+    ...as('broken', await findWrappedLabels(page)),
   ];
 }
 
@@ -115,13 +115,13 @@ async function faultsOf(page: Page): Promise<string[]> {
 async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string[]> {
   const faults = [
     // On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person.
-    ...(await faultsOfAxe(page, isFirst ? {} : COLOURS)),
-    ...as('forced colours', await faultsInForcedColours(page)),
-    ...(await tooWide(page, WALL)),
-    ...(await tooWide(page, PHONE)),
+    ...(await axeRuleViolations(page, isFirst ? {} : AXE_COLOUR_RULES)),
+    ...as('forced colours', await forcedColourViolations(page)),
+    ...(await findOverflow(page, WALL)),
+    ...(await findOverflow(page, PHONE)),
   ];
   await page.emulateMedia({ colorScheme: 'dark' });
-  faults.push(...as('dark, on a phone', await faultsOfAxe(page)));
+  faults.push(...as('dark, on a phone', await axeRuleViolations(page)));
   await page.emulateMedia({ colorScheme: 'light' });
   return faults;
 }
@@ -135,7 +135,7 @@ async function faultsInArabic(page: Page): Promise<string[]> {
   const isOurs = /\p{L}/u.test(heading.replaceAll(new RegExp(DATA.source, 'gu'), ''));
   return [
     ...(direction === 'rtl' ? [] : ['runs from left to right']),
-    ...(await tooWide(page, PHONE)),
+    ...(await findOverflow(page, PHONE)),
     ...(isOurs && !/\p{Script=Arabic}/u.test(heading) ? [`heading: ${heading}`] : []),
   ];
 }
@@ -170,26 +170,26 @@ describe('every route', () => {
     expect(printed).toBe(8);
   });
 
-  if (IS_LONG) visitorAtWork(() => world);
+  if (IS_LONG) describeRegistrationWorkflow(() => world);
 
   it('would be found out: axe objects to what is wrong on a phone and in the dark', async () => {
     const page = await world.inEnglish(null);
-    await arrive(page, '/about');
-    expect(await tooWide(page, PHONE)).toEqual([]);
+    await navigateAndWait(page, '/about');
+    expect(await findOverflow(page, PHONE)).toEqual([]);
     await page.evaluate(() => document.querySelector('main')?.append(document.createElement('button')));
-    expect((await faultsOfAxe(page)).map((fault) => fault.split(':')[0])).toEqual(['button-name']);
+    expect((await axeRuleViolations(page)).map((fault) => fault.split(':')[0])).toEqual(['button-name']);
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.evaluate(() => {
       const line = document.querySelector<HTMLElement>('main p');
       // Not the colour of what lies under it: that axe takes for hidden on purpose.
       if (line !== null) line.style.color = '#333333';
     });
-    expect((await faultsOfAxe(page)).join()).toContain('color-contrast');
+    expect((await axeRuleViolations(page)).join()).toContain('color-contrast');
   });
 });
 
 describe('over all of it', () => {
-  if (IS_LONG) rolesAtWork(() => world);
+  if (IS_LONG) describeRoleWorkflows(() => world);
 
   it('and no page complained, or was refused anything by its own policy', () => {
     expect(world.complaints).toEqual([]);

@@ -2,19 +2,19 @@ import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { DashboardWorld, signIn } from './support/dashboard-fixture.ts';
-import { say } from './support/ui-text.ts';
+import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts';
+import { uiText } from './support/ui-text.ts';
 
 const ACCOUNT = { name: 'ward-patient', passphrase: 'seven storks over the mill' };
 
-let world: DashboardWorld;
+let world: DashboardFixture;
 let patient: PhrClient;
 let context: BrowserContext;
 let first: Page;
 let second: Page;
 let token: string;
 
-const signOutButton = (page: Page) => page.getByRole('button', { name: say('shell.sign-out') });
+const signOutButton = (page: Page) => page.getByRole('button', { name: uiText('shell.sign-out') });
 const keptAccount = (page: Page) => page.evaluate(() => localStorage.getItem('phr-session'));
 
 /** Asks the node with the session that the browser had, as somebody who copied its cookie would. */
@@ -24,7 +24,7 @@ const statusOfSession = async (): Promise<number> => {
 };
 
 beforeAll(async () => {
-  world = await DashboardWorld.shared('shared computer');
+  world = await DashboardFixture.shared('shared computer');
   patient = await world.client(ACCOUNT.name);
   await patient.people.register({ role: 'patient', home: patient.nodeId });
   await world.approve(toHex(patient.keys.id));
@@ -34,7 +34,7 @@ afterAll(async () => world.close());
 
 beforeEach(async () => {
   ({ page: first, context } = await world.window());
-  await signIn(first, ACCOUNT.name, ACCOUNT.passphrase);
+  await signInWithForm(first, ACCOUNT.name, ACCOUNT.passphrase);
   await expect.poll(() => keptAccount(first)).not.toBeNull();
   second = await context.newPage();
   await second.goto('/account');
@@ -79,13 +79,13 @@ describe('at a shared computer', () => {
       document.dispatchEvent(new Event('visibilitychange'));
       Date.now = now;
     });
-    for (const page of [first, second]) await page.getByText(say('shell.locked.idle')).waitFor();
+    for (const page of [first, second]) await page.getByText(uiText('shell.locked.idle')).waitFor();
     await context.setOffline(false);
     await expect.poll(statusOfSession).toBe(401);
 
-    await first.getByRole('dialog').getByLabel(say('account.name.label')).fill(ACCOUNT.name);
-    await first.getByRole('dialog').getByLabel(say('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
-    await first.getByRole('button', { name: say('shell.locked.action') }).click();
+    await first.getByRole('dialog').getByLabel(uiText('account.name.label')).fill(ACCOUNT.name);
+    await first.getByRole('dialog').getByLabel(uiText('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
+    await first.getByRole('button', { name: uiText('shell.locked.action') }).click();
     for (const page of [first, second]) await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(world.complaints).toEqual([]);
   });

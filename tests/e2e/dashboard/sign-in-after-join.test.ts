@@ -2,14 +2,14 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MEMBERS_TRUST_MS } from '#client/sdk';
 import { addNode } from '../../../scripts/devnet/commands/add-node.ts';
-import { DashboardWorld, signIn } from './support/dashboard-fixture.ts';
-import { applyAsPatient, enter, PASSPHRASE, press } from './support/journey-steps.ts';
-import { say } from './support/ui-text.ts';
+import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts';
+import { applyAsPatient, signInToHome, JOURNEY_PASSPHRASE, press } from './support/journey-steps.ts';
+import { uiText } from './support/ui-text.ts';
 
-let world: DashboardWorld;
+let world: DashboardFixture;
 
 beforeAll(async () => {
-  world = await DashboardWorld.open('dashboard after a join', 21_300);
+  world = await DashboardFixture.open('dashboard after a join', 21_300);
 });
 afterAll(async () => world.close());
 
@@ -43,24 +43,24 @@ it('people sign in, recover and register after a member joins a network older th
   const name = world.node().administrators[0]!;
   const { account, genesis } = await world.client(name);
   expect(Date.now() - genesis.timeMs).toBeGreaterThan(MEMBERS_TRUST_MS);
-  await account.addPassphrase({ name, passphrase: PASSPHRASE });
+  await account.addPassphrase({ name, passphrase: JOURNEY_PASSPHRASE });
   const { page: returning } = await world.window();
-  await enter(returning, name, 'administrator');
+  await signInToHome(returning, name, 'administrator');
   await returning.goto('about:blank');
 
   await addNode(world.dataDir, { io: { out: () => undefined, signal: new AbortController().signal } });
 
-  await enter(returning, name, 'administrator');
+  await signInToHome(returning, name, 'administrator');
 
   const { page: fresh } = await world.window();
-  await enter(fresh, name, 'administrator');
+  await signInToHome(fresh, name, 'administrator');
   await fresh.context().close();
 
   const { page: recovering } = await world.window();
   await recovering.goto('/recover/code');
-  await recovering.getByLabel(say('account.recovery.title'), { exact: true }).fill(account.recoveryCode());
-  await press(recovering, say('public.recover.action'));
-  await recovering.getByLabel(say('public.passphrase.again')).waitFor();
+  await recovering.getByLabel(uiText('account.recovery.title'), { exact: true }).fill(account.recoveryCode());
+  await press(recovering, uiText('public.recover.action'));
+  await recovering.getByLabel(uiText('public.passphrase.again')).waitFor();
   await recovering.context().close();
 
   const { page: applicant } = await world.window();
@@ -70,7 +70,7 @@ it('people sign in, recover and register after a member joins a network older th
 
   // A browser that has verified other members refuses this node's history.
   await expect.poll(() => alterStoredMembers(returning)).toBe(true);
-  await signIn(returning, name, PASSPHRASE);
-  await returning.getByText(say('error.proof-invalid.another history.message')).waitFor();
+  await signInWithForm(returning, name, JOURNEY_PASSPHRASE);
+  await returning.getByText(uiText('error.proof-invalid.another history.message')).waitFor();
   expect(world.complaints).toEqual([]);
 });

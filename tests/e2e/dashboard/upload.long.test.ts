@@ -8,11 +8,11 @@ import { CATEGORIES } from '#client/clinical';
 import { letterPdf } from '../../../scripts/devnet/scenario/clinic-documents.ts';
 import { poll } from '../../../scripts/devnet/poll.ts';
 import { WAIT_MS } from '../../tier.ts';
-import { DashboardWorld, go, signIn } from './support/dashboard-fixture.ts';
-import { openPatientWorld, PASSPHRASE } from './support/patient-fixture.ts';
-import type { PatientWorld } from './support/patient-fixture.ts';
-import { hit, keyboardOf } from './support/keyboard.ts';
-import { say } from './support/ui-text.ts';
+import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { openPatientFixture, PATIENT_PASSPHRASE } from './support/patient-fixture.ts';
+import type { PatientFixture } from './support/patient-fixture.ts';
+import { pressKeyOn, keyboardUser } from './support/keyboard.ts';
+import { uiText } from './support/ui-text.ts';
 
 /** Three parts of 16 blocks. */
 const SIZE = 40_000_000;
@@ -26,12 +26,12 @@ const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-upload-'));
 const file = join(scratch, 'scan.dcm');
 const bytes = randomBytes(SIZE);
 const digestOf = (content: Uint8Array): string => createHash('sha256').update(content).digest('hex');
-let all: PatientWorld;
+let all: PatientFixture;
 let page: Page;
 
 beforeAll(async () => {
   writeFileSync(file, bytes);
-  all = await openPatientWorld(await DashboardWorld.open('uploads', 28_300));
+  all = await openPatientFixture(await DashboardFixture.open('uploads', 28_300));
   ({ page } = all);
 });
 
@@ -55,14 +55,14 @@ describe('a document of 40 MB in the browser', () => {
       if (sent > BLOCKS_BEFORE_PAUSE) await pressed.promise;
       await route.continue();
     });
-    await go(page, '/patient/add');
-    await page.getByRole('tab', { name: say('patient.add.document') }).click();
+    await navigateInApp(page, '/patient/add');
+    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
     await page.locator('#file').setInputFiles(file);
-    await page.getByLabel(say('patient.document.name')).fill('Scan of the knee');
-    await button(say('patient.document.add')).click();
+    await page.getByLabel(uiText('patient.document.name')).fill('Scan of the knee');
+    await button(uiText('patient.document.add')).click();
     await page.getByText(/Stored at [234] of 4 institutions/).waitFor();
     await button('Pause: Scan of the knee').click();
-    await page.getByText(say('patient.upload.paused')).waitFor();
+    await page.getByText(uiText('patient.upload.paused')).waitFor();
     pressed.resolve();
     const bar = page.getByRole('progressbar', { name: 'Scan of the knee' });
     const before = Number(await bar.getAttribute('value'));
@@ -72,7 +72,7 @@ describe('a document of 40 MB in the browser', () => {
     await world.kill('north');
     await world.restart('north');
     // What a person does: unlock when asked, since the session at the node ended with it, and go on.
-    const arrived = page.getByText(say('patient.document.added'));
+    const arrived = page.getByText(uiText('patient.document.added'));
     const done = await poll(
       async () => {
         if (await arrived.isVisible()) return true;
@@ -91,14 +91,14 @@ describe('a document of 40 MB in the browser', () => {
     // 43 blocks of the file, headers, lists, a manifest: the 16 of the part that was committed did not come again.
     expect(world.blocksAt() - blocks).toBeLessThan(43);
     await page.context().unroute('**/api/v1/store');
-    await page.getByRole('link', { name: say('patient.home.records') }).click();
+    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
   });
 
   it('is named in the record, and is saved as it was', async () => {
     await page.getByRole('heading', { level: 1, name: 'Scan of the knee' }).waitFor();
     // A dialogue of the system is out of reach of a test: the way of browsers that have none.
     await page.evaluate(() => Reflect.deleteProperty(globalThis, 'showSaveFilePicker'));
-    const saved = await all.downloadsOf(() => button(say('record.file.save')).click());
+    const saved = await all.downloadsOf(() => button(uiText('record.file.save')).click());
     // Browsers differ in the types that they know.
     expect(saved.name).toMatch(/^Scan of the knee\.(dcm|bin)$/);
     expect(digestOf(saved.bytes)).toBe(digestOf(bytes));
@@ -107,12 +107,12 @@ describe('a document of 40 MB in the browser', () => {
 
   it('is known when it is chosen again: nothing is sent', async () => {
     const blocks = all.world.blocksAt();
-    await go(page, '/patient/add');
-    await page.getByRole('tab', { name: say('patient.add.document') }).click();
+    await navigateInApp(page, '/patient/add');
+    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
     await page.locator('#file').setInputFiles(file);
-    await page.getByLabel(say('patient.document.name')).fill('The same');
-    await button(say('patient.document.add')).click();
-    await expect.poll(async () => await page.getByText(say('patient.document.added')).count()).toBe(2);
+    await page.getByLabel(uiText('patient.document.name')).fill('The same');
+    await button(uiText('patient.document.add')).click();
+    await expect.poll(async () => await page.getByText(uiText('patient.document.added')).count()).toBe(2);
     expect(all.world.blocksAt()).toBe(blocks);
   });
 
@@ -121,7 +121,7 @@ describe('a document of 40 MB in the browser', () => {
     const other = join(scratch, 'other', 'film.dcm');
     mkdirSync(join(scratch, 'other'));
     writeFileSync(other, randomBytes(SMALL - 1));
-    const left = page.getByText(say('patient.upload.left'));
+    const left = page.getByText(uiText('patient.upload.left'));
     for (const title of ['Film of the heart', 'Film of the lung']) {
       // Another one each time, or what the first one stored would be found.
       writeFileSync(film, randomBytes(SMALL));
@@ -131,20 +131,20 @@ describe('a document of 40 MB in the browser', () => {
       await left.waitFor();
       expect(await page.locator('.progress').last().innerText()).toMatch(/^[\d.]+ (B|MB) of 18 MB$/);
       if (title.endsWith('lung')) break;
-      const again = page.getByLabel(say('patient.upload.again'), { exact: true });
+      const again = page.getByLabel(uiText('patient.upload.again'), { exact: true });
       await again.setInputFiles(other);
       await page.getByText(/This is another file/).waitFor();
       await again.setInputFiles(film);
-      await page.getByText(say('patient.document.added')).waitFor();
+      await page.getByText(uiText('patient.document.added')).waitFor();
     }
     await button('Discard: Film of the lung').click();
     await page
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.upload.discard'), exact: true })
+      .getByRole('button', { name: uiText('patient.upload.discard'), exact: true })
       .click();
     // Its line goes last, when it is erased and forgotten; until then a reload would leave it as it was.
     await lineOf('Film of the lung').waitFor({ state: 'detached' });
-    const erased = page.locator('.notice', { hasText: say('patient.upload.discarded') });
+    const erased = page.locator('.notice', { hasText: uiText('patient.upload.discarded') });
     expect(await erased.innerText()).toMatch(/Film of the lung\s+✓? ?Agreed by the institutions/);
     await comeBack();
     await page.locator('#file').waitFor();
@@ -162,10 +162,10 @@ describe('several documents', () => {
       buffer: Buffer.from(name),
     }));
     await page.locator('#file').setInputFiles(files);
-    const nameOf = (one: string) => page.getByLabel(`${say('patient.document.name')}: ${one}`);
+    const nameOf = (one: string) => page.getByLabel(`${uiText('patient.document.name')}: ${one}`);
     expect(await nameOf('two.txt').inputValue()).toBe('two.txt');
     await nameOf('one.txt').fill('Left foot');
-    await button(say('patient.document.add')).click();
+    await button(uiText('patient.document.add')).click();
     await page.getByText('Left foot', { exact: true }).first().waitFor();
   });
 });
@@ -174,7 +174,7 @@ describe('a file from elsewhere', () => {
   it('is said to hold what people call it, not types of FHIR', async () => {
     const allergy = { resourceType: 'AllergyIntolerance', id: 'a', patient: { reference: 'Patient/p' } };
     const buffer = Buffer.from(JSON.stringify({ ...allergy, code: { text: 'Peanuts' } }));
-    await page.getByRole('tab', { name: say('patient.add.import') }).click();
+    await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
     await page.locator('#import').setInputFiles({ name: 'a.json', mimeType: 'application/json', buffer });
     await expect.poll(() => page.getByRole('rowheader').allInnerTexts()).toEqual(['Allergies']);
   });
@@ -182,13 +182,13 @@ describe('a file from elsewhere', () => {
 
 describe('with the keyboard alone', () => {
   const add = async (way: string): Promise<void> => {
-    await keyboardOf(page).menu(say('patient.records.title'));
-    await keyboardOf(page).follow(say('patient.home.add'));
-    await hit(page.getByRole('tab', { name: way }));
+    await keyboardUser(page).menu(uiText('patient.records.title'));
+    await keyboardUser(page).follow(uiText('patient.home.add'));
+    await pressKeyOn(page.getByRole('tab', { name: way }));
   };
 
   it('a file about somebody else is stored only once she says so, and is taken out again', async () => {
-    const { attach, press, choose, enter, hear } = keyboardOf(page);
+    const { attach, press, choose, enter, hear } = keyboardUser(page);
     const person = { name: [{ family: 'Roth', given: ['Gwen'] }], birthDate: '1990-02-03' };
     const resources = [
       { resourceType: 'Patient', id: 'g', ...person },
@@ -204,44 +204,48 @@ describe('with the keyboard alone', () => {
       const init = { patient: all.maria.keys.id, categories: CATEGORIES, keywords: 'latex' };
       return (await all.maria.records.search(init)).hits.length;
     };
-    await add(say('patient.add.import'));
-    await attach(say('patient.import.file'), { name: 'gwen.ndjson', mimeType: 'text/plain', buffer });
-    await hear(say('patient.import.others'));
-    expect(await button(say('patient.import.start')).count()).toBe(0);
-    await choose(`Gwen Roth, 1990-02-03, ${say('patient.import.not-you')}`);
+    await add(uiText('patient.add.import'));
+    await attach(uiText('patient.import.file'), { name: 'gwen.ndjson', mimeType: 'text/plain', buffer });
+    await hear(uiText('patient.import.others'));
+    expect(await button(uiText('patient.import.start')).count()).toBe(0);
+    await choose(`Gwen Roth, 1990-02-03, ${uiText('patient.import.not-you')}`);
     await enter();
-    await hear(say('patient.import.others'));
+    await hear(uiText('patient.import.others'));
     expect(await stored()).toBe(0);
-    await press(say('patient.import.start'));
-    await hear(say('patient.import.done'));
+    await press(uiText('patient.import.start'));
+    await hear(uiText('patient.import.done'));
     expect(await stored()).toBe(1);
     // After the page was left.
-    await add(say('patient.add.import'));
-    await press(say('patient.import.undo'));
-    await press(say('patient.import.last.erase'));
-    await page.getByText(say('patient.import.undone')).waitFor();
+    await add(uiText('patient.add.import'));
+    await press(uiText('patient.import.undo'));
+    await press(uiText('patient.import.last.erase'));
+    await page.getByText(uiText('patient.import.undone')).waitFor();
     expect(await stored()).toBe(0);
   });
 
   it('a PDF is added, found among her documents, opened and saved', async () => {
-    const { attach, type, press, follow, menu, hear } = keyboardOf(page);
+    const { attach, type, press, follow, menu, hear } = keyboardUser(page);
     const buffer = Buffer.from(letterPdf('Letter', ['All is well.']));
-    await add(say('patient.add.document'));
-    await attach(say('patient.document.file'), { name: 'letter.pdf', mimeType: 'application/pdf', buffer });
-    await type(say('patient.document.name'), 'Letter of the clinic');
-    await press(say('patient.document.add'));
+    await add(uiText('patient.add.document'));
+    await attach(uiText('patient.document.file'), {
+      name: 'letter.pdf',
+      mimeType: 'application/pdf',
+      buffer,
+    });
+    await type(uiText('patient.document.name'), 'Letter of the clinic');
+    await press(uiText('patient.document.add'));
     await page
       .getByRole('status')
-      .filter({ hasText: say('patient.document.added') })
+      .filter({ hasText: uiText('patient.document.added') })
       .getByText('Letter of the clinic')
       .waitFor();
-    await menu(say('patient.records.title'));
-    await hit(page.getByRole('tab', { name: say('clinical.category.document') }));
+    await menu(uiText('patient.records.title'));
+    await pressKeyOn(page.getByRole('tab', { name: uiText('clinical.category.document') }));
     await follow('Letter of the clinic');
     await hear('Letter of the clinic');
     await page.locator('iframe[title="Letter of the clinic"]').waitFor();
     // Behind the viewer, which must let the focus go.
-    const saved = await all.downloadsOf(() => press(say('record.save')));
+    const saved = await all.downloadsOf(() => press(uiText('record.save')));
     expect([saved.name, digestOf(saved.bytes)]).toEqual(['Letter of the clinic.pdf', digestOf(buffer)]);
     expect(all.world.complaints).toEqual([]);
   });
@@ -256,8 +260,8 @@ async function begin(title: string, chosen: string): Promise<void> {
   });
   await openDocuments();
   await page.locator('#file').setInputFiles(chosen);
-  await page.getByLabel(say('patient.document.name')).fill(title);
-  await button(say('patient.document.add')).click();
+  await page.getByLabel(uiText('patient.document.name')).fill(title);
+  await button(uiText('patient.document.add')).click();
   // Of this one: what arrived before says so as well.
   await lineOf(title)
     .getByText(/Stored at [234] of 4 institutions/)
@@ -282,8 +286,8 @@ const keptDrafts = (): Promise<number> =>
   );
 
 async function openDocuments(): Promise<void> {
-  await go(page, '/patient/add');
-  await page.getByRole('tab', { name: say('patient.add.document') }).click();
+  await navigateInApp(page, '/patient/add');
+  await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
 }
 
 /** The window is loaded anew: nothing is left in it, and the person signs in again. */
@@ -291,15 +295,15 @@ async function comeBack(): Promise<void> {
   page.once('dialog', (dialog) => void dialog.accept());
   await page.reload();
   await page.context().unroute('**/api/v1/store');
-  await signIn(page, 'maria', PASSPHRASE);
+  await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
   await page.waitForURL((url) => url.pathname.startsWith('/patient'));
   await openDocuments();
 }
 
 async function unlock(): Promise<void> {
-  await page.getByLabel(say('public.sign-in.name')).fill('maria');
-  await page.getByLabel(say('public.sign-in.passphrase')).fill(PASSPHRASE);
-  await button(say('shell.locked.action')).click();
+  await page.getByLabel(uiText('public.sign-in.name')).fill('maria');
+  await page.getByLabel(uiText('public.sign-in.passphrase')).fill(PATIENT_PASSPHRASE);
+  await button(uiText('shell.locked.action')).click();
   // Open again, or the node is not back yet.
   await poll(
     async () => {

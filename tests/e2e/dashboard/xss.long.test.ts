@@ -2,16 +2,16 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../../dashboard/app/router/all-routes.ts';
 import { eventually } from '../../unit/dashboard/harness.ts';
-import { go, signIn } from './support/dashboard-fixture.ts';
-import { CORPUS, HostileWorld, PASSPHRASE, payload } from './support/xss-fixture.ts';
-import { say } from './support/ui-text.ts';
+import { navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { XSS_CORPUS, XssFixture, XSS_PASSPHRASE, xssPayload } from './support/xss-fixture.ts';
+import { uiText } from './support/ui-text.ts';
 
-let all: HostileWorld;
+let all: XssFixture;
 /** Everything that any page has shown, as text. */
 let shown = '';
 
 beforeAll(async () => {
-  all = await HostileWorld.open(25_300);
+  all = await XssFixture.open(25_300);
 });
 afterAll(async () => all?.world.close());
 
@@ -63,7 +63,7 @@ class Watched {
 
   /** A page with everything on it unfolded. */
   async visit(path: string, tab?: string): Promise<string[]> {
-    await go(this.page, path);
+    await navigateInApp(this.page, path);
     if (tab !== undefined) await this.page.getByRole('tab', { name: tab }).click();
     await this.page.waitForFunction(
       () => document.querySelector('main h1') !== null && document.querySelector('.loading') === null,
@@ -80,8 +80,8 @@ class Watched {
 
 async function enter(name: string, at = 'north'): Promise<Watched> {
   const watched = await Watched.open(at);
-  const account = name === 'admin' ? 'admin' : payload(`account ${name}`).slice(0, 64);
-  await signIn(watched.page, account, PASSPHRASE);
+  const account = name === 'admin' ? 'admin' : xssPayload(`account ${name}`).slice(0, 64);
+  await signInWithForm(watched.page, account, XSS_PASSPHRASE);
   await watched.page.waitForURL((url) => url.pathname !== '/');
   return watched;
 }
@@ -106,23 +106,25 @@ describe('a hostile text', () => {
     const requests = all.requests.map((id) => `/patient/requests/${id}`);
     const more = [...requests, `${records[0]}/node`, ...pathsOf('signed-in', {})];
     const faults = await visitAll(watched, [...pathsOf('patient', ids), ...more, ...records]);
-    expect([...faults, ...(await watched.visit('/patient/records', say('record.timeline')))]).toEqual([]);
+    expect([...faults, ...(await watched.visit('/patient/records', uiText('record.timeline')))]).toEqual([]);
     const { page } = watched;
-    await go(page, '/patient/add');
-    await page.getByRole('tab', { name: say('patient.add.document') }).click();
+    await navigateInApp(page, '/patient/add');
+    await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
     const name = '<img src=x onerror=xss()>.txt';
-    await page.locator('#file').setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(CORPUS) });
-    await page.getByLabel(say('patient.document.name')).fill(payload('typed title'));
-    await page.getByRole('button', { name: say('patient.document.add') }).click();
-    await page.getByRole('link', { name: say('patient.home.records') }).click();
-    await page.getByRole('heading', { level: 1, name: payload('typed title') }).waitFor();
-    await go(page, '/patient/add');
-    await page.getByRole('tab', { name: say('patient.add.import') }).click();
-    const table = `time,heart rate\n2026-10-01T08:00:00Z,"${CORPUS.replaceAll('"', '""')}"\n2026-10-01T09:00:00Z,71\n`;
-    const file = { name: `${payload('file')}.csv`.replaceAll('/', ''), mimeType: 'text/csv' };
+    await page
+      .locator('#file')
+      .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(XSS_CORPUS) });
+    await page.getByLabel(uiText('patient.document.name')).fill(xssPayload('typed title'));
+    await page.getByRole('button', { name: uiText('patient.document.add') }).click();
+    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
+    await page.getByRole('heading', { level: 1, name: xssPayload('typed title') }).waitFor();
+    await navigateInApp(page, '/patient/add');
+    await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+    const table = `time,heart rate\n2026-10-01T08:00:00Z,"${XSS_CORPUS.replaceAll('"', '""')}"\n2026-10-01T09:00:00Z,71\n`;
+    const file = { name: `${xssPayload('file')}.csv`.replaceAll('/', ''), mimeType: 'text/csv' };
     await page.locator('#import').setInputFiles({ ...file, buffer: Buffer.from(table) });
-    await page.getByRole('button', { name: say('patient.import.start') }).click();
-    await page.getByText(say('patient.import.done.partly')).waitFor();
+    await page.getByRole('button', { name: uiText('patient.import.start') }).click();
+    await page.getByText(uiText('patient.import.done.partly')).waitFor();
     expect(await watched.faults()).toEqual([]);
     await page.context().close();
   });
@@ -131,9 +133,9 @@ describe('a hostile text', () => {
     const alice = await enter('alice');
     const doctorsOwn = pathsOf('doctor', { patient: all.id('maria'), id: all.records[0]!, code: '8867-4' });
     expect(await visitAll(alice, doctorsOwn)).toEqual([]);
-    await go(alice.page, `/doctor/patients/${all.id('maria')}/search`);
-    await alice.page.getByLabel(say('record.search.words')).fill(payload('typed word'));
-    await alice.page.getByRole('button', { name: say('record.search.action'), exact: true }).click();
+    await navigateInApp(alice.page, `/doctor/patients/${all.id('maria')}/search`);
+    await alice.page.getByLabel(uiText('record.search.words')).fill(xssPayload('typed word'));
+    await alice.page.getByRole('button', { name: uiText('record.search.action'), exact: true }).click();
     await alice.page.locator('.proof-line').waitFor();
     expect(await alice.faults()).toEqual([]);
     await alice.page.context().close();
@@ -141,8 +143,8 @@ describe('a hostile text', () => {
     const [grant] = await all.client('bob').sharing.received();
     const shared = `/doctor/shared/${Buffer.from(grant!.id).toString('hex')}`;
     expect(await visitAll(bob, [...pathsOf('doctor', {}), shared])).toEqual([]);
-    await bob.page.getByRole('tab', { name: say('record.timeline') }).click();
-    await bob.page.getByRole('region', { name: say('record.list.list') }).waitFor();
+    await bob.page.getByRole('tab', { name: uiText('record.timeline') }).click();
+    await bob.page.getByRole('region', { name: uiText('record.list.list') }).waitFor();
     await bob.page.locator('main .loading').first().waitFor({ state: 'detached' });
     await bob.page.getByText(/records? (was|were) opened/).waitFor();
     expect(await bob.faults()).toEqual([]);
@@ -185,7 +187,7 @@ describe('a hostile text', () => {
     'Patient.address.city',
     'Organization.alias',
   ])('was shown somewhere as it was written: %s', (at) => {
-    expect(shown.toLowerCase()).toContain(payload(at).toLowerCase());
+    expect(shown.toLowerCase()).toContain(xssPayload(at).toLowerCase());
   });
 
   it('was shown whole where there is room for it', () => {
@@ -214,7 +216,7 @@ describe('the watch over these pages', () => {
       } catch {
         return 'refused';
       }
-    }, CORPUS);
+    }, XSS_CORPUS);
     expect(refused).toBe('refused');
     const handler = await page.evaluate(() => {
       const image = document.createElement('img');

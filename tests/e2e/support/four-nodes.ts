@@ -17,9 +17,9 @@ import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { poll } from '../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
-import { signalProcess, waitGone } from '../../../scripts/devnet/processes/process-table.ts';
+import { signalProcess, waitForExit } from '../../../scripts/devnet/processes/process-table.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
-import { nodeRootOf, personRootOf } from '../../../scripts/devnet/seeded-keys.ts';
+import { seededNodeRoot, seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { asNode } from './network-partition.ts';
 import { WAIT_MS } from '../../tier.ts';
 
@@ -27,7 +27,7 @@ export const NODE_NAMES = ['north', 'east', 'south', 'west'] as const;
 export type NodeName = (typeof NODE_NAMES)[number];
 
 /** On a busy machine institutions may lose sight of each other for a moment. */
-export const PATIENT = { patienceMs: 180_000 };
+export const LONG_RETRY = { patienceMs: 180_000 };
 
 interface Running {
   status(): NodeStatus;
@@ -67,7 +67,10 @@ export class FourNodes {
     const nodes = new FourNodes(await createNativeBackend(), plan, dataDir);
     await Promise.all(NODE_NAMES.map((name) => nodes.start(name)));
     for (const name of NODE_NAMES)
-      await until(() => nodes.status(name)?.reachable === NODE_NAMES.length || undefined, 'together');
+      await pollUntilDefined(
+        () => nodes.status(name)?.reachable === NODE_NAMES.length || undefined,
+        'together',
+      );
     return nodes;
   }
 
@@ -79,7 +82,7 @@ export class FourNodes {
     const config = loadConfig(nodeFiles(this.dataDir, name).config);
     const { backend, clock } = this;
     const logger = createLogger({ level: 'silent', name });
-    const nodeRoot = nodeRootOf(this.plan.seed, name);
+    const nodeRoot = seededNodeRoot(this.plan.seed, name);
     const node = await createNode({ config, genesis: this.genesisBytes, nodeRoot, backend, clock, logger });
     const { host, port, behindProxy } = config.api;
     const dashboard = createDashboard({
@@ -115,14 +118,14 @@ export class FourNodes {
     await this.stop(name);
     const id = spawnNode(this.dataDir, node);
     try {
-      await until(async () => {
+      await pollUntilDefined(async () => {
         const answer = await fetch(`${node.apiUrl}/api/v1/status`);
         return ((await answer.json()) as NodeStatus).condition === 'working' || undefined;
       }, `${name} works as a process`);
       await meanwhile();
     } finally {
       signalProcess(id, 'SIGKILL');
-      await waitGone(id, 10_000);
+      await waitForExit(id, 10_000);
     }
   }
 
@@ -142,7 +145,7 @@ export class FourNodes {
   }
 
   keysOf(name: NodeName): NodeKeys {
-    return deriveNodeKeys(this.backend, nodeRootOf(this.plan.seed, name));
+    return deriveNodeKeys(this.backend, seededNodeRoot(this.plan.seed, name));
   }
 
   /** What a node has on disk. */
@@ -185,7 +188,7 @@ export class FourNodes {
 
   administrators(at: NodeName): [PhrClient, PhrClient] {
     const of = (which: number): PhrClient => {
-      const root = personRootOf(this.plan.seed, `${at}-admin-${which}`);
+      const root = seededPersonRoot(this.plan.seed, `${at}-admin-${which}`);
       return this.client(derivePersonKeys(this.backend, root), at);
     };
     return [of(1), of(2)];
@@ -194,9 +197,9 @@ export class FourNodes {
   /** Registers somebody and has the administrators of the home approve as far as it takes. */
   async admit(name: string, role: 'patient' | 'doctor', home: NodeName): Promise<PhrClient> {
     const client = this.client(this.person(name), home);
-    await client.people.register({ role, home: this.keysOf(home).id }, PATIENT);
+    await client.people.register({ role, home: this.keysOf(home).id }, LONG_RETRY);
     for (const administrator of this.administrators(home)) {
-      const { remaining } = await administrator.people.approve(client.keys.id, PATIENT);
+      const { remaining } = await administrator.people.approve(client.keys.id, LONG_RETRY);
       if (remaining === 0) break;
     }
     return client;
@@ -204,7 +207,7 @@ export class FourNodes {
 }
 
 /** Waits until `look` gives something; what it throws counts as not yet. */
-export async function until<T>(
+export async function pollUntilDefined<T>(
   look: () => Promise<T | undefined> | T | undefined,
   what: string,
   timeoutMs = WAIT_MS,

@@ -9,19 +9,19 @@ import type { Backend } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { createClient } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { readStatus } from '#cli';
-import { openGatewayHome, SourceSecrets } from '#client/gateway';
+import { fetchNodeStatus } from '#cli';
+import { openGatewayEnrolment, SourceSecrets } from '#client/gateway';
 import { NODE_ENTRY } from '../../../scripts/devnet/entry-points.ts';
-import { endNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
-import { personKeysOf } from '../../../scripts/devnet/seeded-keys.ts';
-import { readState } from '../../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../../scripts/devnet/commands/up.ts';
+import { seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
+import { readDevnetState } from '../../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 
-export const PASSPHRASE = 'a gateway in the hall';
+export const DEVNET_GATEWAY_PASSPHRASE = 'a gateway in the hall';
 const STARTED_TIMEOUT_MS = 60_000;
 
 interface Status {
@@ -54,15 +54,15 @@ export class GatewayDevnet {
     const plan = planDevnet({ seed, nodes: 4, basePort });
     const devnet = new GatewayDevnet(await createNativeBackend(), plan, basePort + 45);
     const io = { out: () => undefined, signal: new AbortController().signal };
-    await bringUp(devnet.dataDir, plan, { fresh: true, io });
-    writeFileSync(devnet.passphraseFile, `${PASSPHRASE}\n`);
+    await startDevnet(devnet.dataDir, plan, { fresh: true, io });
+    writeFileSync(devnet.passphraseFile, `${DEVNET_GATEWAY_PASSPHRASE}\n`);
     await devnet.#admitMaria();
     return devnet;
   }
 
   async close(): Promise<void> {
     await this.killGateway('SIGTERM');
-    if (readState(this.dataDir) !== undefined) await endNodes(this.dataDir);
+    if (readDevnetState(this.dataDir) !== undefined) await stopNodes(this.dataDir);
     rmSync(this.scratch, { recursive: true, force: true });
   }
 
@@ -78,7 +78,10 @@ export class GatewayDevnet {
   async #admitMaria(): Promise<void> {
     const root = this.backend.random(ROOT_BYTES);
     const { client } = await this.#admit(root, 'patient');
-    writeFileSync(join(this.scratch, 'maria.keys'), await wrapRoot({ root, passphrase: PASSPHRASE }));
+    writeFileSync(
+      join(this.scratch, 'maria.keys'),
+      await wrapRoot({ root, passphrase: DEVNET_GATEWAY_PASSPHRASE }),
+    );
     writeFileSync(join(this.scratch, 'maria.code'), recoveryCodeOf(root));
     this.#maria = client;
   }
@@ -101,7 +104,7 @@ export class GatewayDevnet {
     role: 'patient' | 'doctor' | 'researcher',
   ): Promise<{ client: PhrClient; administrator: PhrClient }> {
     const north = this.plan.nodes[0]!;
-    const answer = await readStatus(north.apiUrl, 10_000);
+    const answer = await fetchNodeStatus(north.apiUrl, 10_000);
     if (!answer.ok) throw new Error(answer.reason);
     const nodeId = answer.status.node;
     const genesis = new Uint8Array(readFileSync(genesisFile(this.dataDir)));
@@ -110,7 +113,7 @@ export class GatewayDevnet {
     const client = connect(derivePersonKeys(this.backend, root));
     await client.people.register({ role, home: fromHex(nodeId) });
     const administrators = north.administrators.map((name) =>
-      connect(personKeysOf(this.backend, this.plan.seed, name)),
+      connect(seededPersonKeys(this.backend, this.plan.seed, name)),
     );
     for (const administrator of administrators) {
       const { remaining } = await administrator.people.approve(client.keys.id);
@@ -172,8 +175,8 @@ export class GatewayDevnet {
   }
 
   async secrets(): Promise<SourceSecrets> {
-    const init = { backend: this.backend, directory: this.home, passphrase: PASSPHRASE };
-    return new SourceSecrets((await openGatewayHome(init)).keys.root);
+    const init = { backend: this.backend, directory: this.home, passphrase: DEVNET_GATEWAY_PASSPHRASE };
+    return new SourceSecrets((await openGatewayEnrolment(init)).keys.root);
   }
 
   async status(secrets: SourceSecrets): Promise<Status> {

@@ -1,7 +1,7 @@
 import { sha256, toHex, utf8 } from '#crypto';
 
 /** What became of one record, as its writer knows it. */
-interface Fate {
+interface WriteOutcome {
   readonly length: number;
   /** Block that holds it; undefined while nobody has acknowledged it. */
   height: number | undefined;
@@ -12,7 +12,7 @@ interface Fate {
 }
 
 /** What a node showed: every record committed up to `height` has to be in it. */
-export interface Shown {
+export interface ObservedRead {
   readonly height: number;
   readonly contents: readonly Uint8Array[];
 }
@@ -21,8 +21,8 @@ export interface Shown {
  * Acknowledged writes against later reads. A read has to show what was acknowledged up to its height, whole and once, and
  * nothing that was erased or never written. A write without an answer may be there once, or not.
  */
-export class History {
-  readonly #fates = new Map<string, Fate>();
+export class HistoryChecker {
+  readonly #fates = new Map<string, WriteOutcome>();
 
   get acknowledged(): number {
     return [...this.#fates.values()].filter(({ height }) => height !== undefined).length;
@@ -47,7 +47,7 @@ export class History {
   }
 
   /** What is wrong with a read of everything, in words. `of`: the beginning of the names that it should have shown. */
-  faults(of: string, { height, contents }: Shown): string[] {
+  faults(of: string, { height, contents }: ObservedRead): string[] {
     const faults: string[] = [];
     const seen = new Set<string>();
     for (const content of contents) {
@@ -67,7 +67,7 @@ export class History {
     return faults;
   }
 
-  #of(name: string): Fate {
+  #of(name: string): WriteOutcome {
     const fate = this.#fates.get(name);
     if (fate === undefined) throw new Error(`${name} was not begun`);
     return fate;

@@ -29,7 +29,7 @@ createServer((near) => {
  * One machine for each hospital. Where this machine allows no network namespaces, all are on its loopback, and ports
  * take the place of names: `why` says so.
  */
-export class Machines {
+export class NetworkNamespaces {
   readonly #names: readonly string[];
   readonly #folder: string;
   readonly #basePort: number;
@@ -53,10 +53,10 @@ export class Machines {
     this.why = why;
   }
 
-  static async open(names: readonly string[], folder: string, fromPort: number): Promise<Machines> {
+  static async open(names: readonly string[], folder: string, fromPort: number): Promise<NetworkNamespaces> {
     const made = await makeNetworks(names, folder);
     const basePort = await findFreeBasePort(names.length, fromPort);
-    const machines = new Machines({ names, folder, basePort, made });
+    const machines = new NetworkNamespaces({ names, folder, basePort, made });
     for (const name of made.ids.length === 0 ? [] : names)
       machines.spawn(name, [process.execPath, '-e', RELAY, machines.#socketOf(name)], { cwd: folder });
     return machines;

@@ -2,12 +2,12 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { Socket } from 'node:net';
 
 /** The node on whose behalf this process works at the moment: all of them share it. */
-const placeOf = new AsyncLocalStorage<string>();
+const currentNode = new AsyncLocalStorage<string>();
 
 /** Everything that `run` begins, now and later, belongs to this node. */
-export const asNode = <T>(name: string, run: () => T): T => placeOf.run(name, run);
+export const asNode = <T>(name: string, run: () => T): T => currentNode.run(name, run);
 
-interface Line {
+interface TrackedSocket {
   readonly socket: Socket;
   readonly from: string;
   readonly port: number;
@@ -16,9 +16,9 @@ interface Line {
 type Connect = (this: Socket, ...args: unknown[]) => Socket;
 
 /** Cuts nodes of one process off from each other: what one dials, and what it has dialled since this was made. */
-export class Cuts {
+export class NetworkPartition {
   #nameOf: ReadonlyMap<number, string> = new Map();
-  readonly #lines = new Set<Line>();
+  readonly #lines = new Set<TrackedSocket>();
   readonly #connect = Socket.prototype.connect;
   #alone: string | undefined;
 
@@ -49,7 +49,7 @@ export class Cuts {
 
   /** False when there is no way: the socket ends as one does whose host can not be reached. */
   #dial(socket: Socket, args: readonly unknown[]): boolean {
-    const from = placeOf.getStore();
+    const from = currentNode.getStore();
     const port = portOf(args);
     if (from === undefined) return true;
     if (this.#isCut(from, port)) {

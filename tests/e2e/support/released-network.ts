@@ -14,14 +14,14 @@ import { createNativeBackend } from '#crypto/native';
 import { connect } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
-import { endNodes, startNode } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { PORTS_PER_NODE } from '../../../scripts/devnet/plan.ts';
 import { requireFreePorts } from '../../../scripts/devnet/ports.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { NODE_ENTRY, ROOT } from '../../../scripts/devnet/entry-points.ts';
 import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
-import { passphraseOf, personKeysOf } from '../../../scripts/devnet/seeded-keys.ts';
-import { requireState } from '../../../scripts/devnet/state-file.ts';
+import { seededPassphrase, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
+import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 
 const FIXTURES = join(import.meta.dirname, '../fixtures/released');
 const PORT_WAIT_MS = 300_000;
@@ -42,7 +42,7 @@ export class ReleasedNetwork {
   }
 
   get plan() {
-    return requireState(this.dataDir).plan;
+    return requireDevnetState(this.dataDir).plan;
   }
 
   file(name: string): string {
@@ -55,12 +55,12 @@ export class ReleasedNetwork {
     await requireFreePorts(this.plan);
     await prepareDevnet(this.dataDir, this.plan);
     const names = this.plan.nodes.map(({ name }) => name);
-    for (const name of names) startNode(this.dataDir, name, entry);
+    for (const name of names) startDevnetNode(this.dataDir, name, entry);
     await waitReady(this.dataDir, names, { timeoutMs: START_WAIT_MS });
   }
 
   async stop(): Promise<void> {
-    await endNodes(this.dataDir);
+    await stopNodes(this.dataDir);
     this.#portLock?.close();
     rmSync(this.scratch, { recursive: true, force: true });
   }
@@ -68,12 +68,12 @@ export class ReleasedNetwork {
   async signIn(name: string, nodeIndex: number, by: 'passphrase' | 'keys' = 'passphrase') {
     const { seed, nodes } = this.plan;
     const backend = await createNativeBackend();
-    const unlock = { kind: 'passphrase', name, passphrase: passphraseOf(seed, name) } as const;
+    const unlock = { kind: 'passphrase', name, passphrase: seededPassphrase(seed, name) } as const;
     return await connect({
       node: nodes[nodeIndex]!.apiUrl,
       genesis: new Uint8Array(readFileSync(genesisFile(this.dataDir))),
       backend,
-      ...(by === 'keys' ? { keys: personKeysOf(backend, seed, name) } : { unlock }),
+      ...(by === 'keys' ? { keys: seededPersonKeys(backend, seed, name) } : { unlock }),
     });
   }
 }
@@ -99,7 +99,7 @@ async function lockPorts(basePort: number): Promise<Server> {
 }
 
 /** Runs Node and returns its standard output. A failure includes that output, where `phr` explains its exit code. */
-export async function runNode(...args: string[]): Promise<string> {
+export async function runNodeProgram(...args: string[]): Promise<string> {
   try {
     return (await promisify(execFile)(process.execPath, args)).stdout;
   } catch (cause) {
@@ -120,15 +120,22 @@ export function unpackFirstPhr(network: ReleasedNetwork): string {
 }
 
 /** What `phr status` prints about a node. Rejects unless the exit code is 0. */
-export function statusText(phr: string, network: ReleasedNetwork, node: string): Promise<string> {
-  return runNode(phr, 'status', '--config', nodeFiles(network.dataDir, node).config, '--timeout', '60000');
+export function releasedStatusOutput(phr: string, network: ReleasedNetwork, node: string): Promise<string> {
+  return runNodeProgram(
+    phr,
+    'status',
+    '--config',
+    nodeFiles(network.dataDir, node).config,
+    '--timeout',
+    '60000',
+  );
 }
 
 /** Runs the program of release 0.1.0 and compares its output with what it printed then. */
 export async function expectFirstProgramOutput(network: ReleasedNetwork): Promise<void> {
   type Output = Record<string, { accesses: number }>;
   const { seed, basePort } = network.plan;
-  const stdout = await runNode(network.file('program.ts'), network.dataDir, seed, String(basePort));
+  const stdout = await runNodeProgram(network.file('program.ts'), network.dataDir, seed, String(basePort));
   const actual = JSON.parse(stdout) as Output;
   const expected = JSON.parse(readFileSync(network.file('expected.json'), 'utf8')) as Output;
   for (const [name, { accesses, ...unchanged }] of Object.entries(expected)) {

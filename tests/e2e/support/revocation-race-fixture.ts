@@ -15,14 +15,14 @@ import {
 } from '#client/clinical';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
-import { personRootOf } from '../../../scripts/devnet/seeded-keys.ts';
+import { seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
 
 const MONTH = '2026-11';
 const RECORDS = 4;
 const EXPIRY_HEIGHTS = 1_000;
 
 /** A refusal of a node's API, by its code or that of the ledger behind it. */
-export class Refused extends Error {
+export class ApiRefusedError extends Error {
   override readonly name = 'Refused';
   readonly code: string;
   constructor(code: string) {
@@ -32,7 +32,7 @@ export class Refused extends Error {
 }
 
 /** A person at several nodes, who can also send transactions that she has numbered herself. */
-export class Traveller {
+export class MultiNodeClient {
   readonly keys: PersonKeys;
   readonly #backend: Backend;
   readonly #tokens = new Map<string, string>();
@@ -111,18 +111,18 @@ export class Traveller {
     const answer: unknown = await response.json();
     if (!response.ok) {
       const { code, facts } = errorSchema.parse(answer).error;
-      throw new Refused(String(facts?.['refusal'] ?? code));
+      throw new ApiRefusedError(String(facts?.['refusal'] ?? code));
     }
     const { hash, height } = submittedSchema.parse(answer);
     return { hash: fromHex(hash), height };
   }
 }
 
-export interface RaceWorld {
+export interface RaceFixture {
   readonly genesis: Uint8Array;
   readonly backend: Backend;
-  readonly maria: Traveller;
-  readonly bob: Traveller;
+  readonly maria: MultiNodeClient;
+  readonly bob: MultiNodeClient;
   readonly grant: Uint8Array;
   readonly hits: readonly Hit[];
   /** Where the compartment lies among the grant's padded rekeys. */
@@ -130,19 +130,20 @@ export interface RaceWorld {
 }
 
 /** Maria and her doctor at north, Bob at east with a grant on four of her records. */
-export async function openRaceWorld(
+export async function openRaceFixture(
   dataDir: string,
   plan: DevnetPlan,
   records = RECORDS,
-): Promise<RaceWorld> {
+): Promise<RaceFixture> {
   const backend = await createNativeBackend();
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
   const anybody = createClient({ baseUrl: 'http://127.0.0.1:1', genesis, nodeId: '00'.repeat(32), backend });
   const nodes = new Map(anybody.genesis.institutions.map(({ name, id }) => [name, id]));
-  const person = (root: Uint8Array): Traveller => new Traveller({ backend, plan, genesis, nodes, root });
-  const administrators = (home: string): Traveller[] =>
-    [1, 2].map((which) => person(personRootOf(plan.seed, `${home}-admin-${which}`)));
-  const admit = async (name: string, role: 'patient' | 'doctor', home: string): Promise<Traveller> => {
+  const person = (root: Uint8Array): MultiNodeClient =>
+    new MultiNodeClient({ backend, plan, genesis, nodes, root });
+  const administrators = (home: string): MultiNodeClient[] =>
+    [1, 2].map((which) => person(seededPersonRoot(plan.seed, `${home}-admin-${which}`)));
+  const admit = async (name: string, role: 'patient' | 'doctor', home: string): Promise<MultiNodeClient> => {
     const one = person(sha256(utf8(`race ${name}`)));
     await one.at(home).people.register({ role, home: nodes.get(home) ?? new Uint8Array() });
     for (const administrator of administrators(home)) {
@@ -157,7 +158,7 @@ export async function openRaceWorld(
   const patient = maria.keys.id;
   await administrators('north')[0]?.at('north').care.assign(patient, alice.keys.id);
   await maria.at('north').care.acceptAssignment(alice.keys.id);
-  await maria.at('north').records.upload({ patient, records: readings(records) });
+  await maria.at('north').records.upload({ patient, records: heartRateRecords(records) });
   const { grant } = await alice.at('north').sharing.grant({
     patient,
     delegate: bob.keys.id,
@@ -173,7 +174,7 @@ export async function openRaceWorld(
 }
 
 /** Sealed by whoever uploads them: heart rates of one November day, a minute apart. */
-export function readings(count: number) {
+export function heartRateRecords(count: number) {
   const startMs = Date.UTC(2026, 10, 22);
   const init = {
     seed: 1,

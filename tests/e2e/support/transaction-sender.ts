@@ -6,12 +6,12 @@ import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
 import { submittedSchema } from '#client/sdk';
 import { Connection } from '../../../client/sdk/connection.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
-import { nodeRootOf, personKeysOf } from '../../../scripts/devnet/seeded-keys.ts';
+import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 
 export const backend = await createNativeBackend();
 
 /** One who signs and submits with nonces of her own, through one node: load for benchmarks and crash tests. */
-export class Sender {
+export class TransactionSender {
   readonly keys: PersonKeys;
   readonly connection: Connection;
   nonce: number;
@@ -28,7 +28,7 @@ export class Sender {
     this.connection = new Connection({
       baseUrl: node.apiUrl,
       genesis,
-      nodeId: toHex(nodeIdOf(plan, init.node)),
+      nodeId: toHex(plannedNodeId(plan, init.node)),
       backend,
       keys: init.keys,
       ...(init.fetch && { fetch: init.fetch }),
@@ -64,8 +64,8 @@ export class Sender {
   }
 }
 
-export function nodeIdOf(plan: DevnetPlan, node: number): Uint8Array {
-  return deriveNodeKeys(backend, nodeRootOf(plan.seed, plan.nodes[node]?.name ?? '')).id;
+export function plannedNodeId(plan: DevnetPlan, node: number): Uint8Array {
+  return deriveNodeKeys(backend, seededNodeRoot(plan.seed, plan.nodes[node]?.name ?? '')).id;
 }
 
 /** So many patients, spread over the nodes, registered, approved and signed in. */
@@ -74,13 +74,13 @@ export async function admitPatients(
   genesis: Uint8Array,
   count: number,
   more: { fetch?: typeof fetch } = {},
-): Promise<Sender[]> {
+): Promise<TransactionSender[]> {
   const patients = Array.from({ length: count }, (_, i) => {
     const keys = derivePersonKeys(backend, hash(DOMAIN.devnet, utf8(`patient ${i}`)));
-    return new Sender(plan, genesis, { keys, node: i % plan.nodes.length, nonce: 0, ...more });
+    return new TransactionSender(plan, genesis, { keys, node: i % plan.nodes.length, nonce: 0, ...more });
   });
   for (const [i, patient] of patients.entries()) {
-    const home = nodeIdOf(plan, i % plan.nodes.length);
+    const home = plannedNodeId(plan, i % plan.nodes.length);
     await patient.send('person.register', {
       role: 'patient',
       home,
@@ -90,8 +90,8 @@ export async function admitPatients(
   }
   await Promise.all(
     plan.nodes.map(async ({ administrators }, node) => {
-      const keys = personKeysOf(backend, plan.seed, administrators[0] ?? '');
-      const administrator = new Sender(plan, genesis, { keys, node, nonce: 1 });
+      const keys = seededPersonKeys(backend, plan.seed, administrators[0] ?? '');
+      const administrator = new TransactionSender(plan, genesis, { keys, node, nonce: 1 });
       await administrator.connection.session.signIn();
       for (const [i, patient] of patients.entries()) {
         if (i % plan.nodes.length !== node) continue;

@@ -3,11 +3,11 @@ import { deriveCompartment, derivePersonKeys, encode, sealBox, toHex, unsealBox 
 import { decodeBlock } from '#consensus';
 import { decodeTransaction, signKeyChange } from '#consensus/ledger';
 import { ClientError, deviceAnswer, keysUnderId } from '#client/sdk';
-import { entryContext } from '../../../client/sdk/keyring/open-keyring.ts';
-import { decodeContents } from '../../../client/sdk/keyring/contents.ts';
-import { admit, NOVEMBER, openClinic, readings } from '../../unit/sdk/support/clinic.ts';
-import { anchoredSince, opened } from '../../unit/sdk/support/key-snapshots.ts';
-import { allergy, prepared } from '../../unit/dashboard-app/worker/helpers.ts';
+import { keyringEntryContext } from '../../../client/sdk/keyring/open-keyring.ts';
+import { decodeKeyringContents } from '../../../client/sdk/keyring/contents.ts';
+import { registerAndApprove, NOVEMBER, openClinic, wearableReadings } from '../../unit/sdk/support/clinic.ts';
+import { anchoredSince, openableWith } from '../../unit/sdk/support/key-snapshots.ts';
+import { allergyFixture, uploadRecordFixture } from '../../unit/dashboard-app/worker/helpers.ts';
 
 const DAY_MS = 86_400_000;
 const WEEK_MS = 7 * DAY_MS;
@@ -21,8 +21,11 @@ export async function openOffice() {
   const { network, maria, alice, bob, administrators } = await openClinic();
   const [one, two] = administrators;
   const patient = maria.keys.id;
-  const [gwen, carl] = [await admit(network, 'gwen', 'patient'), await admit(network, 'carl', 'doctor')];
-  const dana = await admit(network, 'dana', 'doctor', 1);
+  const [gwen, carl] = [
+    await registerAndApprove(network, 'gwen', 'patient'),
+    await registerAndApprove(network, 'carl', 'doctor'),
+  ];
+  const dana = await registerAndApprove(network, 'dana', 'doctor', 1);
   await one.care.assign(patient, dana.keys.id);
   await maria.care.acceptAssignment(dana.keys.id);
   await one.guardians.propose({ patient, guardian: gwen.keys.id, untilMs: network.timeMs + 700 * DAY_MS });
@@ -31,12 +34,18 @@ export async function openOffice() {
   const watch = network.person('watch');
   const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, watch);
   await maria.care.enrolDevice({ ...answer, categories: SHARED.categories, months: SHARED.months });
-  await maria.records.upload({ patient, records: [...readings(1), prepared(allergy('Latex'))] });
+  await maria.records.upload({
+    patient,
+    records: [...wearableReadings(1), uploadRecordFixture(allergyFixture('Latex'))],
+  });
   await maria.emergencies.optIn({ patient });
   const expiresAtMs = network.timeMs + 700 * DAY_MS;
   await alice.sharing.grant({ patient, delegate: carl.keys.id, ...SHARED, expiresAtMs });
   const honestRecords = anchoredSince(network, 0);
-  const puppets = [await admit(network, 'straw', 'patient'), await admit(network, 'quack', 'doctor')];
+  const puppets = [
+    await registerAndApprove(network, 'straw', 'patient'),
+    await registerAndApprove(network, 'quack', 'doctor'),
+  ];
   return {
     network,
     patient,
@@ -112,7 +121,7 @@ async function plant(office, sender, recipient, kitSerial, kind) {
   const box = sealBox(backend, {
     sender: { id: sender.keys.id, secretKey: sender.keys.sign.secretKey },
     recipientSeal: recipient.keys.seal.publicKey,
-    context: entryContext(chainId, patient, recipient.keys.id),
+    context: keyringEntryContext(chainId, patient, recipient.keys.id),
     plaintext: encode({ version: 1, patient, seeds, kits: [], devices: [] }),
   });
   const [link] = await sender.put([{ codec: 'raw', bytes: box }]);
@@ -187,7 +196,7 @@ export const ATTACKS = {
     const serial = keyringTransactions(network).at(-1).body.kitSerial + (b % 2);
     for (const kind of ['keyring.update', 'keyring.give'])
       await fromAll(office, 'plant', (by) => plant(office, by, recipient, serial, kind));
-    await fromAll(office, 'write', (by) => by.records.upload({ patient, records: readings(1) }));
+    await fromAll(office, 'write', (by) => by.records.upload({ patient, records: wearableReadings(1) }));
   },
   delegate: async (office) => {
     const { network, patient, puppets } = office;
@@ -230,7 +239,7 @@ export const ROUTINE = {
     const person = pick([honest.maria, honest.alice, honest.dana, honest.gwen, honest.watch, bob], a);
     const client = b % 2 === 0 ? person : network.client(person.keys);
     await honestly(office, 'sign in', () => client.care.renewKeys(patient));
-    await honestly(office, 'work', () => client.records.upload({ patient, records: readings(1) }));
+    await honestly(office, 'work', () => client.records.upload({ patient, records: wearableReadings(1) }));
   },
   /** A share with Bob begins and ends, so that the next writer starts a generation. */
   share: async (office, a) => {
@@ -256,14 +265,14 @@ function seedsInReach({ network, patient, controlled, plantedSeeds }) {
       controlled.flatMap(({ keys }) => {
         if (toHex(keys.id) !== toHex(recipient)) return [];
         try {
-          const context = entryContext(network.chainId, patient, recipient);
+          const context = keyringEntryContext(network.chainId, patient, recipient);
           const sealed = {
             senderId: sender,
             recipient: keys.seal,
             context,
             box: network.blocks.get(box.toString()),
           };
-          return decodeContents(unsealBox(sealed).plaintext).seeds;
+          return decodeKeyringContents(unsealBox(sealed).plaintext).seeds;
         } catch {
           return [];
         }
@@ -282,7 +291,7 @@ export async function exposedRecords(office) {
     .map(({ category, generation, seed }) =>
       deriveCompartment(network.backend, seed, { category, generation, period: periods[category] }),
     );
-  const exposed = (await opened(network, compartments, honestRecords)).map(({ record }) =>
+  const exposed = (await openableWith(network, compartments, honestRecords)).map(({ record }) =>
     record.header.toString(),
   );
   await fromAll(office, 'list shares', async (by) => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient, SearchResult, UploadRecord } from '#client/sdk';
-import { administratorOf, advanced } from '../../unit/sdk/support/membership-changes.ts';
+import { administratorOf, advanceBlocks } from '../../unit/sdk/support/membership-changes.ts';
 import { openClinic } from '../../unit/sdk/support/clinic.ts';
 import type { Clinic } from '../../unit/sdk/support/clinic.ts';
 import { fc } from '../../seeded.ts';
@@ -66,7 +66,7 @@ async function adopt(clinic: Clinic): Promise<void> {
     [2, 1],
   ] as const)
     await administratorOf(clinic, institution, which).consortium.vote(hash);
-  advanced(clinic, 2);
+  advanceBlocks(clinic, 2);
   expect((await administrator.consortium.rules()).version).toBe(RULES_KNOWN);
 }
 

@@ -1,7 +1,7 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '#crypto';
-import { encodeWire, RANGE_BLOCKS_MAX } from '../../../node/consensus/messages.ts';
+import { encodePeerMessage, RANGE_BLOCKS_MAX } from '../../../node/consensus/messages.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
@@ -48,7 +48,8 @@ describe('catching up', () => {
     const cluster = await withBlocks(22, 0, 20);
     cluster.carriedBytes.clear();
     const from = cluster.keys(2).id;
-    for (let i = 0; i < 500; i++) cluster.node(1).deliver?.(from, encodeWire({ kind: 'sync', from: 1 }));
+    for (let i = 0; i < 500; i++)
+      cluster.node(1).deliver?.(from, encodePeerMessage({ kind: 'sync', from: 1 }));
     await cluster.run(10);
     const { blocks } = cluster.node(1).ledger;
     const chainBytes = blocks.reduce(
@@ -67,7 +68,7 @@ describe('catching up', () => {
     await cluster.start(3, { backend: counted.backend });
     await cluster.run(100);
     const before = counted.count();
-    const wire = encodeWire({ kind: 'range', blocks: blocks.slice(0, RANGE_BLOCKS_MAX) });
+    const wire = encodePeerMessage({ kind: 'range', blocks: blocks.slice(0, RANGE_BLOCKS_MAX) });
     for (let i = 0; i < 100; i++) cluster.node(3).deliver?.(cluster.keys(1).id, wire);
     await cluster.run(10);
     expect(counted.count() - before).toBeLessThan(20);

@@ -1,7 +1,7 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
 import { HEAD_FRESH_MS } from '../../../node/consensus/head-statements.ts';
-import { encodeWire } from '../../../node/consensus/messages.ts';
+import { encodePeerMessage } from '../../../node/consensus/messages.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
@@ -64,7 +64,7 @@ describe('clocks that are wrong', () => {
       await cluster.until(() => !cluster.node(1).ledger.hasWork());
     }
     cluster.clockAheadMs.set(0, HOUR_MS);
-    cluster.node(0).deliver?.(cluster.keys(3).id, encodeWire({ kind: 'sync', from: 1 }));
+    cluster.node(0).deliver?.(cluster.keys(3).id, encodePeerMessage({ kind: 'sync', from: 1 }));
     await cluster.run(5_000);
     cluster.clockAheadMs.delete(0);
     cluster.cut = (from, to) => to === 3 && from !== 0;

@@ -18,7 +18,7 @@ import type { Block, CommitCertificate, ValidatorSet } from '#consensus';
 import { decodeMessage } from '#consensus/pbft';
 import { createConsensusDriver } from '#node/runtime';
 import type { ConsensusApplication, ConsensusDriver, ConsensusPorts } from '../../../node/consensus/ports.ts';
-import { decodeWire } from '../../../node/consensus/messages.ts';
+import { decodePeerMessage } from '../../../node/consensus/messages.ts';
 import { Queue } from './queue.ts';
 import { Random } from './random.ts';
 
@@ -332,7 +332,7 @@ export class DriverCluster {
   }
 
   #listen(bytes: Uint8Array): void {
-    const wire = decodeWire(bytes);
+    const wire = decodePeerMessage(bytes);
     this.carriedBytes.set(wire.kind, (this.carriedBytes.get(wire.kind) ?? 0) + bytes.length);
     if (wire.kind !== 'vote') return;
     const { vote } = decodeMessage(wire.message);

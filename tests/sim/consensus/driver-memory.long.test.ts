@@ -1,6 +1,6 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
-import { encodeWire } from '../../../node/consensus/messages.ts';
+import { encodePeerMessage } from '../../../node/consensus/messages.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
@@ -172,7 +172,7 @@ describe('in a quiet network', () => {
     for (let second = 0; second < 50; second++) {
       const height = (cluster.heights()[0] ?? 0) + 1;
       for (const { deliver } of cluster.nodes.slice(0, 3))
-        deliver?.(id, encodeWire({ kind: 'await', height }));
+        deliver?.(id, encodePeerMessage({ kind: 'await', height }));
       await cluster.run(1_000);
     }
     expect(cluster.heights()[0]! - before).toBe(1);

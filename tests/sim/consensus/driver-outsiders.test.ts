@@ -18,7 +18,7 @@ import {
   blockHashOf,
 } from '#consensus/pbft';
 import type { SignedVote, UnverifiedMessage, BlockBody } from '#consensus/pbft';
-import { decodeWire, encodeWire } from '../../../node/consensus/messages.ts';
+import { decodePeerMessage, encodePeerMessage } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
@@ -49,7 +49,7 @@ function parrot(cluster: DriverCluster): { sent: number } {
   const counted = { sent: 0 };
   const own = cluster.keys(OUT);
   cluster.node(OUT).deliver = (_from, bytes) => {
-    const wire = decodeWire(bytes);
+    const wire = decodePeerMessage(bytes);
     if (wire.kind !== 'vote') return;
     const message = decodeMessage(wire.message);
     const set = cluster.validatorsAt(message.vote.height);
@@ -57,7 +57,7 @@ function parrot(cluster: DriverCluster): { sent: number } {
     for (const validator of place >= 0 ? [place] : set.keys()) {
       const repeated = repeatedBy(own.secretKey, message, validator);
       const link = set[validator]?.id ?? own.id;
-      const sent = encodeWire({ kind: 'vote', message: encodeMessage(repeated) });
+      const sent = encodePeerMessage({ kind: 'vote', message: encodeMessage(repeated) });
       for (const [to, node] of cluster.nodes.entries()) {
         if (to === OUT || equalBytes(cluster.keys(to).id, link)) continue;
         counted.sent++;
@@ -204,7 +204,7 @@ describe('a certificate that a former member helped to make', () => {
       const bytes = signedBytesOf(CHAIN, { ...vote, validator: 0 });
       expect(verifyTagged(backend, DOMAIN.vote, bytes, signature, key)).toBe(true);
     }
-    const wire = encodeWire({
+    const wire = encodePeerMessage({
       kind: 'range',
       blocks: [{ block: encodeBlock(block), certificate: encodeCertificate(certificate) }],
     });

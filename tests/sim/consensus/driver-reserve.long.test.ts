@@ -1,12 +1,12 @@
 import { decodeCertificate } from '#consensus';
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
-import { RESERVE_BLOCK_BYTES_MAX, RESERVE_PATIENCE_MS } from '../../../node/consensus/standby-validators.ts';
+import { STANDBY_BLOCK_BYTES_MAX, STANDBY_TIMEOUT_MS } from '../../../node/consensus/standby-validators.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
 /** Less than any timer but that of the reserve. */
-const SOON_MS = RESERVE_PATIENCE_MS + 15;
+const SOON_MS = STANDBY_TIMEOUT_MS + 15;
 
 const top = (cluster: DriverCluster): number => Math.max(...cluster.heights());
 const everybody = (cluster: DriverCluster): number[] => [...cluster.nodes.keys()];
@@ -63,13 +63,13 @@ describe('the reserve', () => {
 
   test('is nobody at a large block', async () => {
     const cluster = await quick();
-    await decide(cluster, { bytes: RESERVE_BLOCK_BYTES_MAX });
+    await decide(cluster, { bytes: STANDBY_BLOCK_BYTES_MAX });
     expect(silent(cluster)).toEqual([]);
   });
 
   test('is nobody among members that are far from each other', async () => {
     const cluster = await quick();
-    cluster.heldBackMs = () => Math.ceil(RESERVE_PATIENCE_MS / 2);
+    cluster.heldBackMs = () => Math.ceil(STANDBY_TIMEOUT_MS / 2);
     await decide(cluster, { withinMs: 200 });
     for (let i = 0; i < 12; i++) {
       await decide(cluster, { withinMs: 200 });
@@ -136,7 +136,7 @@ describe('the reserve', () => {
     // All that the reserve says comes too late, so it hears the proposer alone.
     cluster.cut = (from) => from !== proposer && from !== one && from !== other;
     const begun = cluster.now;
-    cluster.heldBackMs = () => (cluster.now === begun ? RESERVE_PATIENCE_MS : 0);
+    cluster.heldBackMs = () => (cluster.now === begun ? STANDBY_TIMEOUT_MS : 0);
     await decide(cluster);
     expect(silent(cluster)).toEqual([]);
   });
@@ -173,7 +173,7 @@ test('a node that was too far behind to keep the votes of the newest block has i
   const cluster = await quick();
   const late = inTurn(cluster, 3);
   const at = everybody(cluster).filter((index) => index !== late);
-  const bytes = RESERVE_BLOCK_BYTES_MAX;
+  const bytes = STANDBY_BLOCK_BYTES_MAX;
   // It lacks the commits of the first block, keeps the votes of the second and drops those of the third.
   const first = inTurn(cluster, 0);
   cluster.cut = (from, to) => to === late && from !== first;
@@ -199,7 +199,7 @@ test('a driver that is stopped in the middle of a commit sends nothing afterward
   };
   cluster.cut = (from, to) => to === late && from !== first;
   for (let i = 0; i < 3; i++) {
-    await decide(cluster, { at, bytes: RESERVE_BLOCK_BYTES_MAX });
+    await decide(cluster, { at, bytes: STANDBY_BLOCK_BYTES_MAX });
     cluster.cut = () => false;
   }
   expect(await cluster.until(() => stopped !== undefined, 200)).toBe(true);

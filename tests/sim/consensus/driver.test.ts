@@ -1,10 +1,10 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
-import { RESERVE_BLOCK_BYTES_MAX } from '../../../node/consensus/standby-validators.ts';
+import { STANDBY_BLOCK_BYTES_MAX } from '../../../node/consensus/standby-validators.ts';
 import { encodeCertificate, encodeBlock, bitmapOf, quorum } from '#consensus';
 import { DOMAIN, signTagged } from '#crypto';
 import { voteBytes, hashHeader } from '#consensus';
-import { encodeWire } from '../../../node/consensus/messages.ts';
+import { encodePeerMessage } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 import { Random } from './random.ts';
 
@@ -33,7 +33,7 @@ describe('the consensus driver', () => {
     for (let i = 0; i < 20; i++) {
       // So large that all vote.
       for (const index of cluster.nodes.keys())
-        cluster.submit(index, `transaction ${i}`.padEnd(RESERVE_BLOCK_BYTES_MAX));
+        cluster.submit(index, `transaction ${i}`.padEnd(STANDBY_BLOCK_BYTES_MAX));
       expect(await cluster.until(() => cluster.nodes.every(({ ledger }) => !ledger.hasWork()))).toBe(true);
     }
     expect(cluster.heights()).toEqual([20, 20, 20, 20]);
@@ -190,7 +190,9 @@ describe('the consensus driver', () => {
     };
     await cluster.start(0);
     const forged = { block: encodeBlock(block), certificate: encodeCertificate(certificate) };
-    cluster.node(0).deliver?.(cluster.keys(forger).id, encodeWire({ kind: 'range', blocks: [forged] }));
+    cluster
+      .node(0)
+      .deliver?.(cluster.keys(forger).id, encodePeerMessage({ kind: 'range', blocks: [forged] }));
     await cluster.until(() => cluster.codes.some((code) => code.includes('sync-refused')));
     expect(cluster.codes.some((code) => code.includes('sync-refused'))).toBe(true);
     expect(await cluster.until(() => cluster.node(0).ledger.blocks.length > 0, 20_000)).toBe(true);

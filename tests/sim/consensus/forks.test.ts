@@ -3,7 +3,7 @@ import { createNativeBackend } from '#crypto/native';
 import { DOMAIN, signTagged, toHex } from '#crypto';
 import { bitmapOf, decodeBlock, encodeBlock, encodeCertificate, hashHeader, voteBytes } from '#consensus';
 import type { Fork } from '#node/runtime';
-import { encodeWire } from '../../../node/consensus/messages.ts';
+import { encodePeerMessage } from '../../../node/consensus/messages.ts';
 import type { CertifiedBytes } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 
@@ -44,7 +44,7 @@ function another(cluster: DriverCluster, height: number, signers: readonly numbe
 }
 
 function show(cluster: DriverCluster, item: CertifiedBytes, from: number, to: number): void {
-  const bytes = encodeWire({ kind: 'range', blocks: [item] });
+  const bytes = encodePeerMessage({ kind: 'range', blocks: [item] });
   cluster.node(to).deliver?.(cluster.keys(from).id, bytes);
 }
 

@@ -8,9 +8,9 @@ import { auditCsv, auditNdjson, auditRange, verifyAudit } from '#client/sdk';
 import type { Backend } from '#crypto';
 import type { VerifiedAudit } from '#client/sdk';
 import { countAudit } from '../../../cli/commands/audit/render.ts';
-import { everything, NOVEMBER, openClinic, readings } from '../sdk/support/clinic.ts';
+import { selectAllRecords, NOVEMBER, openClinic, wearableReadings } from '../sdk/support/clinic.ts';
 import { growAudit } from '../sdk/scale/long-lists.ts';
-import { faultsByFhir, faultsByMedplum } from '../clinical/fhir-validators.ts';
+import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts';
 import { phr } from './run-phr.ts';
 
 type Resource = Record<string, unknown> & { resourceType: string };
@@ -25,7 +25,7 @@ describe('phr audit', () => {
 
   beforeAll(async () => {
     const { network, maria, alice, bob } = await openClinic();
-    await maria.records.upload({ patient: maria.keys.id, records: readings(1) });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
     const { grant } = await alice.sharing.grant({
       patient: maria.keys.id,
       delegate: bob.keys.id,
@@ -34,7 +34,7 @@ describe('phr audit', () => {
       purpose: 'TREAT',
       expiresAtMs: network.timeMs + 86_400_000,
     });
-    const { hits } = await maria.records.search({ ...everything(maria.keys.id), keywords: '*' });
+    const { hits } = await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
     const shared = await bob.sharing.openShared({ grant, hits });
     access = toHex(shared.accesses[0]!);
     await alice.submit('access.report', { patient: maria.keys.id, records: [], action: 'search' });
@@ -129,7 +129,7 @@ describe('phr audit', () => {
       audit.lines.filter(({ kind }) => kind === 'access.report' || kind === 'access.search').length,
     );
     for (const one of resources)
-      expect([one.resourceType, ...faultsByFhir(one), ...faultsByMedplum(one)]).toHaveLength(1);
+      expect([one.resourceType, ...fhirPackageErrors(one), ...medplumErrors(one)]).toHaveLength(1);
   });
 
   it.each(['ndjson', 'csv', 'fhir'])(

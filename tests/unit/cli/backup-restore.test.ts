@@ -2,25 +2,25 @@ import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync 
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, utf8 } from '#crypto';
-import { StateKeeper } from '#node/runtime';
+import { StateStore } from '#node/runtime';
 import { hasBlockFile, openBlockstore, openStatePages } from '#storage';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
 import { restoreBackup, verifyBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
-import type { Trial } from '../../../cli/commands/backup/verify-and-restore.ts';
+import type { BackupVerification } from '../../../cli/commands/backup/verify-and-restore.ts';
 import { checkChain } from '../../../cli/commands/check/chain.ts';
-import type { LongWork } from '../../../cli/terminal/progress.ts';
+import type { ProgressContext } from '../../../cli/terminal/progress.ts';
 import { backend } from '../ledger/consortium.ts';
-import { Chain } from '../node/test-chain.ts';
+import { TestChain } from '../node/test-chain.ts';
 import { register } from '../node/sync/sync-fixture.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const HEIGHT = 4;
 const SEALED = ['one', 'two', 'three'].map((text) => utf8(text));
 let dataDir: string;
-let trial: Trial;
+let trial: BackupVerification;
 
 /** Ctrl-C when a line of progress is the first that begins or ends so. */
-function brokenAt(line: RegExp): LongWork {
+function brokenAt(line: RegExp): ProgressContext {
   const stop = new AbortController();
   return { signal: stop.signal, show: (text) => void (line.test(text()) && stop.abort()) };
 }
@@ -31,7 +31,7 @@ const failures = (findings: readonly { part: string; state: string }[]): string[
 /** The node has gone on by a block since its backup. */
 beforeEach(async () => {
   dataDir = scratchDirectory();
-  const chain = new Chain(join(dataDir, 'ledger'));
+  const chain = new TestChain(join(dataDir, 'ledger'));
   for (let i = 0; i < HEIGHT; i += 1) await register(chain, `a${i}`);
   const blocks = await openBlockstore(join(dataDir, 'blocks'));
   for (const bytes of SEALED) await blocks.put(linkOf('raw', bytes), bytes);
@@ -45,7 +45,7 @@ beforeEach(async () => {
 });
 
 function heightNow(): number {
-  const { application, store } = new Chain(join(dataDir, 'ledger'));
+  const { application, store } = new TestChain(join(dataDir, 'ledger'));
   store.close();
   return application.height;
 }
@@ -101,13 +101,13 @@ describe('a check', () => {
   it('of a ledger goes on behind what its pages have, and finds rows that do not lead to the root', async () => {
     const directory = scratchDirectory();
     cpSync(join(dataDir, 'ledger'), directory, { recursive: true });
-    const { store } = new Chain(directory);
+    const { store } = new TestChain(directory);
     const pages = openStatePages(scratchDirectory());
-    for (const { height } of new StateKeeper({ store, pages, limits: { sortedBytesMax: 1 } }).storeAll())
+    for (const { height } of new StateStore({ store, pages, limits: { sortedBytesMax: 1 } }).storeAll())
       if (height === 3) break;
     const lines: string[] = [];
     const head = store.head()!;
-    const work: LongWork = { show: (line) => lines.push(line()) };
+    const work: ProgressContext = { show: (line) => lines.push(line()) };
     expect(failures(await checkChain({ ...trial, store, head, pages }, work))).toEqual([]);
     expect(lines[0]).toMatch(/^state: block 3 of 5/);
     store.commit({ ...head, height: head.height + 1, changes: [[new Uint8Array(32), utf8('more')]] });

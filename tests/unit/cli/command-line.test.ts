@@ -17,7 +17,7 @@ import { START_REFUSED_CODES } from '#node/runtime';
 import { API_ERROR_CODES, CERTIFICATE_ERROR_CODES, IDENTITY_REFUSAL_CODES } from '#node/services';
 import { STORAGE_ERROR_CODES, StorageError } from '#storage';
 import { describeError } from '#cli';
-import { explanationOf } from '../../../cli/errors/guide.ts';
+import { explainErrorCode } from '../../../cli/errors/guide.ts';
 import { phr } from './run-phr.ts';
 
 const cleanups: (() => void)[] = [];
@@ -117,7 +117,7 @@ describe('explain', () => {
       ...CERTIFICATE_ERROR_CODES,
     ];
     for (const code of codes) {
-      const found = explanationOf(code);
+      const found = explainErrorCode(code);
       expect(found, code).toBeDefined();
       expect(Math.min(found!.meaning.length, found!.safe.length, found!.action.length), code).toBeGreaterThan(
         8,

@@ -7,10 +7,10 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { sha256, toHex, uint32 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { StateKeeper } from '#node/runtime';
+import { StateStore } from '#node/runtime';
 import {
   copyLedger,
-  digestOf,
+  hashFile,
   lockDirectory,
   openLedgerStore,
   openStatePages,
@@ -18,10 +18,10 @@ import {
 } from '#storage';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
 import { compactLedger } from '../../../cli/commands/compact-ledger.ts';
-import type { LongWork } from '../../../cli/terminal/progress.ts';
+import type { ProgressContext } from '../../../cli/terminal/progress.ts';
 import { FakeNetwork } from '../sdk/support/fake-network.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
-import { writeLedger, writeNodeFiles } from './node-files.ts';
+import { writeLedgerFiles, writeNodeFiles } from './node-files.ts';
 import { phr } from './run-phr.ts';
 
 const [HEIGHT, KEPT, GONE] = [100, 4_000, 12_000];
@@ -41,12 +41,12 @@ beforeAll(async () => {
   network.state = network.state.with(kept);
   while (network.height < HEIGHT) network.commit([]);
   const removed = gone.map(([key]) => [key, null] as const);
-  writeLedger(network, aged, (height, store) => {
+  writeLedgerFiles(network, aged, (height, store) => {
     if (height === 10) store.update('links', [...kept, ...gone]);
     if (height === 90) store.update('links', removed);
     if (height === 11 || height === 91) {
       while (!store.scrub());
-      Array.from(new StateKeeper({ store }).storeAll());
+      Array.from(new StateStore({ store }).storeAll());
     }
     return height === 10 ? gone : height === 90 ? removed : [];
   });
@@ -67,7 +67,7 @@ function contentsOf(ledger: string): object {
     const digest = (all: Iterable<Iterable<Uint8Array>>): string =>
       toHex(sha256(Buffer.concat([...all].flatMap((one) => [...one]))));
     const blocks = network.chain.map((_, i) => Object.values(store.blockAt(i + 1) ?? {}));
-    const keeper = new StateKeeper({ store });
+    const keeper = new StateStore({ store });
     Array.from(keeper.storeAll());
     const { height } = store.head() ?? {};
     return { height, blocks: digest(blocks), own: digest(store.list('links')), root: keeper.stored.root };
@@ -114,7 +114,7 @@ async function killed(
 }
 
 /** Ctrl-C at the so-manieth line of progress that has these words. */
-function brokenAt(words: string, count: number): LongWork {
+function brokenAt(words: string, count: number): ProgressContext {
   const stop = new AbortController();
   let left = count;
   const show = (line: () => string): void =>
@@ -234,7 +234,7 @@ describe('a backup that is broken off', () => {
     expect(readdirSync(init.directory, { recursive: true })).toEqual(
       readdirSync(unbroken.init.directory, { recursive: true }),
     );
-    expect(await digestOf(join(copy, 'ledger.sqlite'))).toEqual(list.ledger);
+    expect(await hashFile(join(copy, 'ledger.sqlite'))).toEqual(list.ledger);
   });
 
   it.each([

@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DIST } from '../../../dashboard/assets.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
-import { releaseOf } from '../../../dashboard/build-manifest.ts';
-import { serveFake } from '../dashboard/harness.ts';
-import type { Served } from '../dashboard/harness.ts';
+import { createBuildManifest } from '../../../dashboard/build-manifest.ts';
+import { startTestDashboard } from '../dashboard/harness.ts';
+import type { TestDashboard } from '../dashboard/harness.ts';
 import { phr } from './run-phr.ts';
 
-let served: Served;
+let served: TestDashboard;
 let node: string;
 const scratch = mkdtempSync(join(tmpdir(), 'phr-release-'));
 
 beforeAll(async () => {
   await ensureBuilt();
-  served = await serveFake({});
+  served = await startTestDashboard({});
   node = `http://127.0.0.1:${served.port}`;
 });
 afterAll(async () => {
@@ -52,7 +52,7 @@ describe('phr dashboard verify', () => {
       ['/', new Uint8Array([1])],
       ['/assets/absent.0123456.js', new Uint8Array([2])],
     ]);
-    const other = releaseOf(bytes);
+    const other = createBuildManifest(bytes);
     expect(other.hash).not.toBe(manifest().hash);
     expect(files['/']).not.toBe(other.files['/']);
     const { code, out } = await phr(['dashboard', 'verify', '--node', node, '--manifest', fileWith(other)]);
@@ -72,7 +72,7 @@ describe('phr dashboard verify', () => {
   });
 
   it('says that a node does not answer, which is no difference', async () => {
-    const gone = await serveFake({});
+    const gone = await startTestDashboard({});
     await gone.dashboard.stop();
     const answer = await phr(['dashboard', 'verify', '--node', `http://127.0.0.1:${gone.port}`]);
     expect(answer.code).toBe(4);

@@ -2,12 +2,12 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { linkOf, utf8 } from '#crypto';
-import { BlockLinks } from '#node/runtime';
+import { BlockReferences } from '#node/runtime';
 import { openBlockstore, openLedgerStore } from '#storage';
 import {
-  lostParts,
-  lostShareOfBlocks,
-  setDamagedAccountsAside,
+  detectDataLoss,
+  estimateLostBlockFraction,
+  quarantineDamagedAccounts,
 } from '../../../node/startup/data-loss-check.ts';
 import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -19,7 +19,7 @@ function dataOf(): string {
   const block = utf8('block');
   store.commit({ height: 1, block, certificate: block, changes: [] });
   const [owner, person] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
-  store.write(new BlockLinks(store).link(owner, person, [linkOf('raw', block)], 3));
+  store.write(new BlockReferences(store).link(owner, person, [linkOf('raw', block)], 3));
   store.close();
   for (const file of ['journal/journal.log', 'accounts/accounts.sqlite', 'blocks/blocks/00/00']) {
     mkdirSync(dirname(join(directory, file)), { recursive: true });
@@ -45,7 +45,7 @@ it.each([
 ])('of a disk without %j it says that %j are lost', (removed, lost) => {
   const directory = dataOf();
   for (const part of removed) rmSync(join(directory, part), { recursive: true });
-  expect(lostParts(directory)).toEqual(lost);
+  expect(detectDataLoss(directory)).toEqual(lost);
 });
 
 it('tells which share of the sealed blocks is gone', async () => {
@@ -53,16 +53,16 @@ it('tells which share of the sealed blocks is gone', async () => {
   const cids = Array.from({ length: 8 }, (_, i) => linkOf('raw', utf8(`block ${i}`)));
   const store = openLedgerStore(join(directory, 'ledger'));
   const [owner, person] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
-  store.write(new BlockLinks(store).link(owner, person, cids, 3));
+  store.write(new BlockReferences(store).link(owner, person, cids, 3));
   store.close();
   const blocks = await openBlockstore(join(directory, 'blocks'));
   for (const [i, cid] of cids.entries()) await blocks.put(cid, utf8(`block ${i}`));
   await blocks.close();
-  expect(lostShareOfBlocks(directory)).toBe(0);
+  expect(estimateLostBlockFraction(directory)).toBe(0);
   const files = readdirSync(join(directory, 'blocks', 'blocks'), { recursive: true, withFileTypes: true });
   for (const { parentPath, name } of files.filter((one) => one.isFile()).slice(0, 4))
     rmSync(join(parentPath, name));
-  expect(lostShareOfBlocks(directory)).toBe(0.5);
+  expect(estimateLostBlockFraction(directory)).toBe(0.5);
 });
 
 it('puts accounts aside that can not be read, and leaves those that can', () => {
@@ -78,11 +78,11 @@ it('puts accounts aside that can not be read, and leaves those that can', () => 
     expect(store.put(person, { lookup, kind: 'passkey', box, label: box }, i)).toBe('kept');
   }
   store.close();
-  setDamagedAccountsAside(directory, 7);
-  expect(lostParts(directory)).toEqual([]);
+  quarantineDamagedAccounts(directory, 7);
+  expect(detectDataLoss(directory)).toEqual([]);
   const bytes = readFileSync(file);
   writeFileSync(file, bytes.fill(0xa5, 3 * 4096, 20 * 4096));
-  setDamagedAccountsAside(directory, 7);
+  quarantineDamagedAccounts(directory, 7);
   expect(existsSync(join(directory, 'accounts-damaged-7', 'accounts.sqlite'))).toBe(true);
-  expect(lostParts(directory)).toEqual(['accounts']);
+  expect(detectDataLoss(directory)).toEqual(['accounts']);
 });

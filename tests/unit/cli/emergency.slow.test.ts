@@ -6,9 +6,9 @@ import { nobleBackend, toHex, utf8 } from '#crypto';
 import { verifyEmergencyReceipt } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { importBundle } from '#client/clinical';
-import { actOnEmergency } from '../../../cli/commands/emergency.ts';
-import { emptyReport, runImport } from '../../../cli/commands/import/run.ts';
-import { allergy, prepared } from '../dashboard-app/worker/helpers.ts';
+import { runEmergencySubcommand } from '../../../cli/commands/emergency.ts';
+import { emptyImportReport, runImport } from '../../../cli/commands/import/run.ts';
+import { allergyFixture, uploadRecordFixture } from '../dashboard-app/worker/helpers.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
@@ -46,7 +46,7 @@ async function step(
     cwd: folder,
     signal: new AbortController().signal,
   };
-  const code = await actOnEmergency(client, verb, { values, io });
+  const code = await runEmergencySubcommand(client, verb, { values, io });
   return {
     code,
     out,
@@ -99,7 +99,10 @@ describe('phr emergency', () => {
   it('warns that the summary is out of date, until a doctor’s import brings it up to date', async () => {
     const { maria, alice, bob } = clinic;
     const patient = maria.keys.id;
-    await alice.records.upload({ patient, records: [prepared(allergy('Latex'))] }, { summary: 'later' });
+    await alice.records.upload(
+      { patient, records: [uploadRecordFixture(allergyFixture('Latex'))] },
+      { summary: 'later' },
+    );
     const question = { patient: toHex(patient), reason: 'ETREAT', text: 'found unconscious', json: true };
     const { emergency } = (await step(bob, 'ask', question)).json as { emergency: string };
     await step(vouching, 'countersign', { emergency });
@@ -109,7 +112,7 @@ describe('phr emergency', () => {
     const bundle = {
       resourceType: 'Bundle',
       type: 'collection',
-      entry: [{ resource: allergy('Penicillin') }],
+      entry: [{ resource: allergyFixture('Penicillin') }],
     };
     const items = importBundle([utf8(JSON.stringify(bundle))]);
     const run = {
@@ -119,7 +122,7 @@ describe('phr emergency', () => {
       items,
       signal: new AbortController().signal,
     };
-    await runImport({ ...run, checkpointFile: join(folder, 'checkpoint') }, emptyReport());
+    await runImport({ ...run, checkpointFile: join(folder, 'checkpoint') }, emptyImportReport());
     const out = join(folder, 'current');
     expect((await step(bob, 'open', { emergency, out })).err).toBe('');
     const texts = readdirSync(out).map((name) => readFileSync(join(out, name), 'utf8'));

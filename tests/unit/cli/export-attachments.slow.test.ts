@@ -7,13 +7,13 @@ import { toHex } from '#crypto';
 import { bundleOf, documentReference, encodeResource, INLINE_BYTES_MAX } from '#client/clinical';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import { downloadAll } from '../../../dashboard/app/worker/patient/download.ts';
-import { writeBundleWithFiles } from '../../../cli/commands/export/attachments.ts';
-import { writeWhole } from '../../../cli/commands/export/run.ts';
+import { writeBundleWithAttachments } from '../../../cli/commands/export/attachments.ts';
+import { writeFileAtomically } from '../../../cli/commands/export/run.ts';
 import type { ExportFormat, ExportRun } from '../../../cli/commands/export/run.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
-import { exportIn } from './run-export.ts';
-import { faultsByFhir, faultsByMedplum } from '../clinical/fhir-validators.ts';
+import { runExportIn } from './run-export.ts';
+import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-archive-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -53,8 +53,8 @@ async function upload(bytes: Uint8Array, contentType: string, title: string): Pr
 const exported = async (format: ExportFormat) => {
   const { maria } = clinic;
   const file = join(mkdtempSync(join(folder, 'export-')), format);
-  const report = await writeWhole(file, (write) =>
-    exportIn(folder, {
+  const report = await writeFileAtomically(file, (write) =>
+    runExportIn(folder, {
       client: maria,
       format,
       patient: maria.keys.id,
@@ -93,9 +93,9 @@ describe('what is exported with its files', () => {
       filesMissing: 0,
     });
     const bundle = JSON.parse(bytes.toString()) as { entry: Entry[] };
-    expect(faultsByFhir(bundle)).toEqual([]);
-    expect(faultsByMedplum(bundle)).toEqual([]);
-    for (const { resource } of bundle.entry) expect(faultsByMedplum(resource)).toEqual([]);
+    expect(fhirPackageErrors(bundle)).toEqual([]);
+    expect(medplumErrors(bundle)).toEqual([]);
+    for (const { resource } of bundle.entry) expect(medplumErrors(resource)).toEqual([]);
     const byUrl = new Map(bundle.entry.map((entry) => [entry.fullUrl, entry.resource]));
     const named = bundle.entry.flatMap(({ resource }) => resource.content?.[0]?.attachment.url ?? []);
     const contents = named.map((url) => Buffer.from(byUrl.get(url)?.data ?? '', 'base64'));
@@ -117,7 +117,7 @@ describe('what is exported with its files', () => {
     const { file, files, filesLeft } = await downloadAll(context);
     expect([files, filesLeft]).toEqual([2, 0]);
     const bundle = JSON.parse(await file.text()) as { entry: Entry[] };
-    expect(faultsByMedplum(bundle)).toEqual([]);
+    expect(medplumErrors(bundle)).toEqual([]);
     const inside = bundle.entry.flatMap(({ resource }) =>
       resource.resourceType === 'Binary' ? [Buffer.from(resource.data ?? '', 'base64')] : [],
     );
@@ -152,7 +152,7 @@ describe('what is exported with its files', () => {
     const write = (piece: Uint8Array): void => {
       if (piece.length === PICTURE.length) throw new Error('broke');
     };
-    await expect(exportIn(folder, { ...run, write })).rejects.toThrow('broke');
+    await expect(runExportIn(folder, { ...run, write })).rejects.toThrow('broke');
     let fetched = 0;
     network.tampering = { block: (block) => ((fetched += block.length), block) };
     expect((await exported('archive')).bytes.equals(bytes)).toBe(true);
@@ -183,7 +183,9 @@ describe('what is exported with its files', () => {
       options: {},
       write: (bytes: Uint8Array) => expect(Buffer.from(bytes).toString()).not.toContain('Binary'),
     } as unknown as ExportRun;
-    await expect(writeBundleWithFiles(run, [], () => records)).rejects.toThrow(/135 MB.*--format archive/);
+    await expect(writeBundleWithAttachments(run, [], () => records)).rejects.toThrow(
+      /135 MB.*--format archive/,
+    );
   });
 
   it('says which files are not there any more, and holds the others', async () => {

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { writeBulkFolder } from '../../../cli/commands/export/bulk-data.ts';
-import { BUNDLES, entriesOf } from '../clinical/synthea.ts';
+import { SYNTHEA_BUNDLES, readBundleEntries } from '../clinical/synthea.ts';
 import { phr } from './run-phr.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'phr-bulk-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 it('bulk data have a file for each type, and a manifest with their counts; an import takes the folder back', async () => {
-  const entries = BUNDLES.slice(0, 1).flatMap(({ url }) => entriesOf(url));
+  const entries = SYNTHEA_BUNDLES.slice(0, 1).flatMap(({ url }) => readBundleEntries(url));
   const folder = join(root, 'record');
   await writeBulkFolder(folder, Date.UTC(2026, 10, 22), entries);
   const manifest = JSON.parse(readFileSync(join(folder, 'manifest.json'), 'utf8')) as {

@@ -6,23 +6,23 @@ import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { CallOptions, PhrClient, Progress } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { ExportSpool } from '../../../cli/commands/export/spool.ts';
-import { MONTHS as months, openClinic, readings } from '../sdk/support/clinic.ts';
+import { CLINIC_MONTHS as months, openClinic, wearableReadings } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
-import { exportIn } from './run-export.ts';
+import { runExportIn } from './run-export.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-export-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 let clinic: Clinic;
 beforeAll(async () => {
   clinic = await openClinic();
-  await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: readings(140) });
+  await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(140) });
 });
 
 async function bundleBy(client: PhrClient, options: CallOptions = {}) {
   const parts: Uint8Array[] = [];
   const write = (bytes: Uint8Array): void => void parts.push(bytes);
   const run = { client, format: 'bundle', patient: clinic.maria.keys.id, months, timeMs: 0 } as const;
-  const report = await exportIn(folder, { ...run, options, write });
+  const report = await runExportIn(folder, { ...run, options, write });
   return { report, text: Buffer.concat(parts).toString() };
 }
 

@@ -6,20 +6,20 @@ import { importBundle, monthsBetween, parseBundle } from '#client/clinical';
 import { toHex } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { writeWhole } from '../../../cli/commands/export/run.ts';
+import { writeFileAtomically } from '../../../cli/commands/export/run.ts';
 import type { ExportFormat, ExportReport, ExportRun } from '../../../cli/commands/export/run.ts';
-import { emptyReport, readCheckpoint, runImport } from '../../../cli/commands/import/run.ts';
+import { emptyImportReport, readImportCheckpoint, runImport } from '../../../cli/commands/import/run.ts';
 import type { ImportProgress } from '../../../cli/commands/import/run.ts';
-import { ProgressDisplay, progressLine } from '../../../cli/terminal/progress.ts';
-import { admit, openClinic } from '../sdk/support/clinic.ts';
+import { ProgressDisplay, formatProgressLine } from '../../../cli/terminal/progress.ts';
+import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
-import { BUNDLES, entriesOf } from '../clinical/synthea.ts';
-import { exportIn } from './run-export.ts';
+import { SYNTHEA_BUNDLES, readBundleEntries } from '../clinical/synthea.ts';
+import { runExportIn } from './run-export.ts';
 import { phr } from './run-phr.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-import-'));
 afterAll(() => rmSync(folder, { recursive: true }));
-const [luna] = BUNDLES;
+const [luna] = SYNTHEA_BUNDLES;
 const source = readFileSync(luna.url);
 const checkpointFile = join(folder, 'place');
 const months = [...monthsBetween('1930-01', '2026-12'), 'all'];
@@ -35,9 +35,9 @@ const importAs = async (
   resume = true,
   onProgress: (progress: ImportProgress) => void = () => undefined,
 ) => {
-  const report = emptyReport();
+  const report = emptyImportReport();
   const patientId = toHex(patient);
-  const checkpoint = resume ? readCheckpoint(checkpointFile, patientId) : undefined;
+  const checkpoint = resume ? readImportCheckpoint(checkpointFile, patientId) : undefined;
   const items = importBundle([source], { signal, ...(checkpoint ? { checkpoint } : {}) });
   const run = runImport(
     {
@@ -62,7 +62,7 @@ const importAs = async (
 
 const exportAs = async (client: PhrClient, format: ExportFormat, init: Partial<ExportRun> = {}) => {
   const parts: Uint8Array[] = [];
-  const report: ExportReport = await exportIn(folder, {
+  const report: ExportReport = await runExportIn(folder, {
     client,
     format,
     patient: clinic.maria.keys.id,
@@ -96,7 +96,7 @@ describe('an import into the network', () => {
       parseBundle(Buffer.from(text))
         .entries.map(({ bytes }) => decode(bytes))
         .toSorted(),
-    ).toEqual([...new Set(entriesOf(luna.url).map(({ bytes }) => decode(bytes)))].toSorted());
+    ).toEqual([...new Set(readBundleEntries(luna.url).map(({ bytes }) => decode(bytes)))].toSorted());
   });
 
   it('writes the first records out before it has opened the last, and counts them all', async () => {
@@ -120,14 +120,14 @@ describe('an import into the network', () => {
       expect(report.anchoredBefore + report.duplicates).toBe(luna.entries);
     }
     // The control: another patient's ids of the same bytes are others, so hers are all new.
-    const paul = await admit(network, 'paul', 'patient');
+    const paul = await registerAndApprove(network, 'paul', 'patient');
     const { report } = await importAs(paul, paul.keys.id);
     expect(report).toMatchObject({ anchoredBefore: 0 });
     expect(report.uploaded + report.duplicates).toBe(luna.entries);
   });
 
   it('stopped again and again, anchors every record once, and counts right in every run', async () => {
-    const peter = await admit(clinic.network, 'peter', 'patient');
+    const peter = await registerAndApprove(clinic.network, 'peter', 'patient');
     const patient = peter.keys.id;
     let told = 0;
     for (const stage of ['sealed', 'stored', 'anchored']) {
@@ -153,7 +153,7 @@ describe('an import into the network', () => {
     const find = async (keywords: string) =>
       (await maria.records.search({ patient: maria.keys.id, categories: ['vital-signs'], months, keywords }))
         .hits.length;
-    const pressures = entriesOf(luna.url).flatMap(({ resource }) =>
+    const pressures = readBundleEntries(luna.url).flatMap(({ resource }) =>
       (
         (resource['component'] ?? []) as {
           code: { coding: { code: string }[] };
@@ -175,13 +175,13 @@ describe('an import into the network', () => {
     const checkpoint = { format: 'csv', items: 3, fingerprint: '0123456789abcdef' };
     // Of a version that read files otherwise: the import begins anew, and finds what it stored.
     writeFileSync(file, JSON.stringify({ version: 1, patient: '11'.repeat(32), checkpoint }));
-    expect(readCheckpoint(file, '11'.repeat(32))).toBeUndefined();
+    expect(readImportCheckpoint(file, '11'.repeat(32))).toBeUndefined();
     writeFileSync(file, JSON.stringify({ version: 2, patient: '11'.repeat(32), checkpoint }));
-    expect(readCheckpoint(file, '11'.repeat(32))).toEqual(checkpoint);
-    expect(() => readCheckpoint(file, '22'.repeat(32))).toThrow(/another patient/);
+    expect(readImportCheckpoint(file, '11'.repeat(32))).toEqual(checkpoint);
+    expect(() => readImportCheckpoint(file, '22'.repeat(32))).toThrow(/another patient/);
     writeFileSync(file, '{');
-    expect(() => readCheckpoint(file, '11'.repeat(32))).toThrow(/no checkpoint/);
-    expect(readCheckpoint(join(folder, 'absent'), '11'.repeat(32))).toBeUndefined();
+    expect(() => readImportCheckpoint(file, '11'.repeat(32))).toThrow(/no checkpoint/);
+    expect(readImportCheckpoint(join(folder, 'absent'), '11'.repeat(32))).toBeUndefined();
   });
 });
 
@@ -258,16 +258,16 @@ describe('an export out of the network', () => {
   it('leaves no half of a file behind, and no file of somebody else’s is overwritten', async () => {
     const file = join(folder, 'out.json');
     await expect(
-      writeWhole(file, (write) => {
+      writeFileAtomically(file, (write) => {
         write(Buffer.from('half'));
         return Promise.reject(new Error('broke'));
       }),
     ).rejects.toThrow('broke');
     expect([existsSync(file), existsSync(`${file}.part`)]).toEqual([false, false]);
-    await writeWhole(file, (write) => Promise.resolve(write(Buffer.from('whole'))));
+    await writeFileAtomically(file, (write) => Promise.resolve(write(Buffer.from('whole'))));
     expect(readFileSync(file, 'utf8')).toBe('whole');
     expect(statSync(file).mode & 0o077).toBe(0);
-    await expect(writeWhole(file, () => Promise.resolve())).rejects.toThrow(/there already/);
+    await expect(writeFileAtomically(file, () => Promise.resolve())).rejects.toThrow(/there already/);
   });
 });
 
@@ -372,10 +372,10 @@ describe('phr import and phr export', () => {
 
 describe('the progress display', () => {
   it('shows share and counts', () => {
-    expect(progressLine(25e6, 100e6, '3 records')).toBe(
+    expect(formatProgressLine(25e6, 100e6, '3 records')).toBe(
       '[######------------------]  25 %  25.0 MB  3 records',
     );
-    expect(progressLine(1e6, undefined, 'x')).toBe('1.0 MB  x');
+    expect(formatProgressLine(1e6, undefined, 'x')).toBe('1.0 MB  x');
   });
   it('draws on a terminal only, and not at every step', () => {
     const drawn: string[] = [];

@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { lookAtFile } from '../../../dashboard/app/worker/patient/import.ts';
+import { previewImport } from '../../../dashboard/app/worker/patient/import.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
-import { answersOf } from '../../../cli/commands/import/options.ts';
-import { INPUTS } from '../clinical/import/import-inputs.ts';
+import { parseImportOptions } from '../../../cli/commands/import/options.ts';
+import { IMPORT_INPUTS } from '../clinical/import/import-inputs.ts';
 import { SAMSUNG_DAYS, SAMSUNG_WALKS } from '../clinical/import/table-inputs.ts';
 import { phr } from './run-phr.ts';
 
@@ -49,10 +49,10 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
     values[option] = isList ? [values[option] ?? [], value].flat() : value;
   }
   const file = new File([content as BlobPart], name);
-  return await lookAtFile(context, { file, answers: answersOf(values) });
+  return await previewImport(context, { file, answers: parseImportOptions(values) });
 };
 
-it.each(INPUTS)(
+it.each(IMPORT_INPUTS)(
   'takes $name, and says what it leaves out, on the page as at the command line',
   async (input) => {
     const { file, content, answers = [], stored, leftOut = [] } = input;

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { emptyProfile, OWNER_RECORD } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { filesOf } from '../../../cli/commands/import/input-files.ts';
-import { storeFiles } from '../../../cli/commands/import/command.ts';
-import { admit, openClinic } from '../sdk/support/clinic.ts';
+import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
+import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-ask-'));
@@ -59,10 +59,10 @@ async function importing(
   };
   const isJson = reply === undefined;
   const { about, ...others } = values;
-  const run = storeFiles(
+  const run = importFilesAs(
     { values: { json: isJson, ...others }, positionals: [file], io },
     client,
-    filesOf(folder, [file]),
+    listImportInputs(folder, [file]),
     about === undefined ? {} : { people: about },
   );
   const failure = await run.then(
@@ -89,7 +89,7 @@ async function importing(
 }
 
 it('a program stores the records of the patient, or of the one person whom a file is about, and names everybody', async () => {
-  const client = await admit(clinic.network, 'mia', 'patient');
+  const client = await registerAndApprove(clinic.network, 'mia', 'patient');
   const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
 
@@ -118,13 +118,13 @@ it('a program stores the records of the patient, or of the one person whom a fil
 });
 
 it('a table that names whom it is about is stored, and the report says the name', async () => {
-  const client = await admit(clinic.network, 'ida', 'patient');
+  const client = await registerAndApprove(clinic.network, 'ida', 'patient');
   const { uploaded, taken } = await importing(client, 'User,Date,SYS,DIA\nPapa,2026-02-03,118,74\n');
   expect({ uploaded, taken }).toEqual({ uploaded: 1, taken: [['Papa', true]] });
 });
 
 it('a run that goes on reads the file by what was answered at the terminal before', async () => {
-  const client = await admit(clinic.network, 'mona', 'patient');
+  const client = await registerAndApprove(clinic.network, 'mona', 'patient');
   const rows = Array.from(
     { length: 300 },
     (_, i) => `2026-02-${3 + (i % 20)} 07:${10 + (i % 50)},${60 + (i % 7)}`,
@@ -145,7 +145,7 @@ it('a run that goes on reads the file by what was answered at the terminal befor
 });
 
 it('a terminal asks about somebody else by the name, and takes nothing without a yes', async () => {
-  const client = await admit(clinic.network, 'moira', 'patient');
+  const client = await registerAndApprove(clinic.network, 'moira', 'patient');
   const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
   const silent = await importing(client, NILS, { reply: '' });

@@ -3,19 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
-  bannerOf,
-  ENGLISH,
+  buildPatientBanner,
+  ENGLISH_DISPLAY_MESSAGES,
   importBundle,
   importCsv,
-  lineOf,
+  renderPhraseInline,
   monthsBetween,
   parseResource,
-  recordContextOf,
+  createRecordContext,
 } from '#client/clinical';
 import { toHex } from '#crypto';
 import { ImportJournal, undoImport } from '../../../cli/commands/import/undo-journal.ts';
-import { emptyReport, runImport } from '../../../cli/commands/import/run.ts';
-import { admit, openClinic } from '../sdk/support/clinic.ts';
+import { emptyImportReport, runImport } from '../../../cli/commands/import/run.ts';
+import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-undo-'));
@@ -28,13 +28,13 @@ beforeAll(async () => {
 
 describe('an import', () => {
   it('takes back what one import stored and nothing else, and stores it anew when it is asked to', async () => {
-    const anna = await admit(clinic.network, 'anna', 'patient');
+    const anna = await registerAndApprove(clinic.network, 'anna', 'patient');
     const patient = anna.keys.id;
     const pulse = (...rows: string[]) => Buffer.from(['time,pulse', ...rows].join('\n'));
     const [kept, wrong] = ['2026-02-03T07:00:00Z,62', '2026-02-03T08:00:00Z,99'];
     const file = { path: join(folder, 'pulse.csv'), name: 'pulse.csv', size: 1 };
     const store = async (bytes: Uint8Array, journal?: ImportJournal) => {
-      const report = emptyReport();
+      const report = emptyImportReport();
       await runImport(
         {
           client: anna,
@@ -72,7 +72,7 @@ describe('an import', () => {
   });
 
   it('takes back what an earlier one stored and its source deleted or called an error', async () => {
-    const ida = await admit(clinic.network, 'ida', 'patient');
+    const ida = await registerAndApprove(clinic.network, 'ida', 'patient');
     const patient = ida.keys.id;
     const subject = { reference: 'Patient/p1' };
     const allergy = (id: string, text: string) => ({
@@ -84,7 +84,7 @@ describe('an import', () => {
     });
     const file = { path: join(folder, 'back.json'), name: 'back.json', size: 1 };
     const store = async (type: string, entry: object[], journal?: ImportJournal) => {
-      const report = emptyReport();
+      const report = emptyImportReport();
       const bytes = Buffer.from(JSON.stringify({ resourceType: 'Bundle', type, entry }));
       const run = { client: ida, patient, patientId: toHex(patient), items: importBundle([bytes]) };
       const signal = new AbortController().signal;
@@ -99,9 +99,9 @@ describe('an import', () => {
       const { hits } = await ida.records.search({ patient, categories: ['allergy'], keywords: '*' });
       const opened = await ida.records.openAll(hits.filter(({ amendedBy }) => amendedBy === null));
       const resources = opened.map(({ resource }) => parseResource(resource));
-      const context = recordContextOf(resources, { nowMs: Date.parse('2026-03-01T00:00:00Z') });
-      return bannerOf(context)
-        .allergies.map((one) => lineOf(one, ENGLISH))
+      const context = createRecordContext(resources, { nowMs: Date.parse('2026-03-01T00:00:00Z') });
+      return buildPatientBanner(context)
+        .allergies.map((one) => renderPhraseInline(one, ENGLISH_DISPLAY_MESSAGES))
         .toSorted();
     };
     const names = ['Latex', 'Peanut', 'Penicillin'];
@@ -130,8 +130,8 @@ describe('an import', () => {
   });
 
   it('stores what came before a break', async () => {
-    const eve = await admit(clinic.network, 'eve', 'patient');
-    const report = emptyReport();
+    const eve = await registerAndApprove(clinic.network, 'eve', 'patient');
+    const report = emptyImportReport();
     const cut = Buffer.from(
       '{"resourceType":"Bundle","entry":[{"resource":{"resourceType":"Condition","id":"c1"}},{"res',
     );

@@ -22,7 +22,7 @@ export function writeNodeFiles(network: FakeNetwork, directory: string, port = 7
  * The chain of the network on a disk. The rows of its present state are dealt out over the blocks, so it has the root of the head.
  * @param changesAt further rows of a block
  */
-export function writeLedger(
+export function writeLedgerFiles(
   network: FakeNetwork,
   directory: string,
   changesAt: (height: number, store: LedgerStore) => readonly StateRow[] = () => [],

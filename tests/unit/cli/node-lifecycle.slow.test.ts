@@ -6,7 +6,7 @@ import { derivePersonKeys, nobleBackend } from '#crypto';
 import { decodeGenesis } from '#consensus/ledger';
 import { loadConfig, NodeKeyError, readNodeKeyFile } from '#node/config';
 import { lockDirectory, openJournal, openLedgerStore } from '#storage';
-import { checkNode, readNodeParts, verdictOf } from '#cli';
+import { checkNode, readNodeStartInputs, exitCodeForFindings } from '#cli';
 import type { StartNode } from '#cli';
 import { publicKeysToText } from '../../../cli/membership/institution-entry.ts';
 import { phr } from './run-phr.ts';
@@ -253,7 +253,7 @@ describe('start', () => {
 describe('check', () => {
   it('finds a new node sound, a running one busy, and a damaged journal damaged', async () => {
     const { config, directory } = await readyNode();
-    expect(verdictOf(await checkNode(config, nobleBackend))).toBe(0);
+    expect(exitCodeForFindings(await checkNode(config, nobleBackend))).toBe(0);
 
     const data = join(directory, 'data');
     const release = lockDirectory(data);
@@ -263,7 +263,7 @@ describe('check', () => {
       state: 'skipped',
       text: expect.stringContaining(String(process.pid)) as string,
     });
-    expect(verdictOf(busy)).toBe(3);
+    expect(exitCodeForFindings(busy)).toBe(3);
     release();
 
     openLedgerStore(join(data, 'ledger')).close();
@@ -273,14 +273,14 @@ describe('check', () => {
       await journal.sync();
     }
     await journal.close();
-    expect(verdictOf(await checkNode(config, nobleBackend))).toBe(0);
+    expect(exitCodeForFindings(await checkNode(config, nobleBackend))).toBe(0);
     const file = join(data, 'journal', 'journal.log');
     const bytes = readFileSync(file);
     bytes[40] = (bytes[40] ?? 0) ^ 1;
     writeFileSync(file, bytes);
     const damaged = await checkNode(config, nobleBackend);
     expect(damaged.find(({ part }) => part === 'journal')).toMatchObject({ state: 'failed' });
-    expect(verdictOf(damaged)).toBe(1);
+    expect(exitCodeForFindings(damaged)).toBe(1);
   });
 
   it('finds a key that is not in the genesis', async () => {
@@ -295,6 +295,6 @@ describe('check', () => {
     );
     const findings = await checkNode(config, nobleBackend);
     expect(findings.find(({ part }) => part === 'key')).toMatchObject({ state: 'failed' });
-    expect(readNodeParts(config).config.name).toBe('north');
+    expect(readNodeStartInputs(config).config.name).toBe('north');
   });
 });

@@ -3,12 +3,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { BUNDLES } from '../clinical/synthea.ts';
-import { allergy, condition, observation, patient } from '../clinical/display/sample-resources.ts';
+import { SYNTHEA_BUNDLES } from '../clinical/synthea.ts';
+import {
+  sampleAllergy,
+  sampleCondition,
+  sampleObservation,
+  samplePatient,
+} from '../clinical/display/sample-resources.ts';
 import { phr } from './run-phr.ts';
 
 const NOW = ['--now', '2026-12-18T12:00:00Z'];
-const record = [patient(), allergy('Penicillin'), condition('Asthma')];
+const record = [samplePatient(), sampleAllergy('Penicillin'), sampleCondition('Asthma')];
 const bundle = {
   resourceType: 'Bundle',
   type: 'collection',
@@ -53,7 +58,7 @@ describe('phr read', () => {
   });
 
   it('prints one line of JSON for each file, with the lines of every view', async () => {
-    const [luna, johnnie] = BUNDLES.map(({ url }) => url.pathname);
+    const [luna, johnnie] = SYNTHEA_BUNDLES.map(({ url }) => url.pathname);
     const { code, out } = await phr(['read', '--json', ...NOW, luna ?? '', johnnie ?? '']);
     const files = out
       .trim()
@@ -71,14 +76,17 @@ describe('phr read', () => {
         'emergency',
         'summary',
       ]);
-      expect(file['list']).toHaveLength(BUNDLES[i]?.entries ?? 0);
+      expect(file['list']).toHaveLength(SYNTHEA_BUNDLES[i]?.entries ?? 0);
       expect(file['values']?.[0]).toMatch(/^Blood pressure: \d+\/\d+ mmHg/);
     }
   });
 
   it('keeps a zero that was written, and moves no day', async () => {
     const inr = JSON.stringify(
-      observation('INR', { effectiveDateTime: '2026-12-10T23:30:00-05:00', valueQuantity: { value: 2 } }),
+      sampleObservation('INR', {
+        effectiveDateTime: '2026-12-10T23:30:00-05:00',
+        valueQuantity: { value: 2 },
+      }),
     );
     const file = saved('inr.json', inr.replace('"value":2', '"value":2.0'));
     expect((await phr(['read', '--as', 'list', file])).out).toBe('INR: 2.0, 10-Dec-2026 23:30 -05:00\n');
@@ -102,7 +110,7 @@ describe('phr read', () => {
 
   it('shows what comes before a break, and where that is', async () => {
     const bundle = { resourceType: 'Bundle', type: 'collection', entry: [] };
-    const entry = [condition('Gout'), condition('Asthma')].map((resource) => ({ resource }));
+    const entry = [sampleCondition('Gout'), sampleCondition('Asthma')].map((resource) => ({ resource }));
     const whole = JSON.stringify({ ...bundle, entry }, undefined, 2);
     const file = saved('cut.json', whole.slice(0, whole.indexOf('Asthma')));
     const { code, out, err } = await phr(['read', '--as', 'list', file]);
@@ -111,14 +119,14 @@ describe('phr read', () => {
   });
 
   it('says that a part of a file is about somebody else', async () => {
-    const peanut = allergy('Peanut', { patient: { reference: 'Patient/p2', display: 'Nils' } });
+    const peanut = sampleAllergy('Peanut', { patient: { reference: 'Patient/p2', display: 'Nils' } });
     const { code, err } = await phr(['read', saved('family.json', JSON.stringify([...record, peanut]))]);
     expect(code).toBe(0);
     expect(err).toContain('1 of its records is about somebody else: Nils');
   });
 
   it('names the lines that are no resource, and nothing of what stands there', async () => {
-    const file = saved('some.ndjson', `${JSON.stringify(condition('Gout'))}\n{"secret\n\n[]\n`);
+    const file = saved('some.ndjson', `${JSON.stringify(sampleCondition('Gout'))}\n{"secret\n\n[]\n`);
     const { code, out, err } = await phr(['read', '--as', 'list', file]);
     expect({ code, out }).toEqual({ code: 1, out: 'Gout\n' });
     expect(err).toMatch(/line 2, 4\n$/);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { AccountNode } from '../sdk/support/account-node.ts';
+import { FakeAccountNode } from '../sdk/support/account-node.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
@@ -11,11 +11,11 @@ import { phr } from './run-phr.ts';
 const cwd = mkdtempSync(join(tmpdir(), 'phr-replace-keys-'));
 const PASSPHRASE = 'nine herons by the weir';
 let clinic: Clinic;
-let node: AccountNode;
+let node: FakeAccountNode;
 
 beforeAll(async () => {
   clinic = await openClinic();
-  node = await AccountNode.open(clinic.network);
+  node = await FakeAccountNode.open(clinic.network);
   vi.stubGlobal('fetch', node.fetch);
   writeFileSync(join(cwd, 'genesis'), clinic.network.genesisBytes);
   writeFileSync(join(cwd, 'passphrase'), `${PASSPHRASE}\n`);

@@ -4,7 +4,7 @@ import type { ExportReport, ExportRun } from '../../../cli/commands/export/run.t
 import { ExportSpool } from '../../../cli/commands/export/spool.ts';
 
 /** An export with its spool in a folder, which stays when the export fails. */
-export async function exportIn(folder: string, run: Omit<ExportRun, 'spool'>): Promise<ExportReport> {
+export async function runExportIn(folder: string, run: Omit<ExportRun, 'spool'>): Promise<ExportReport> {
   const spool = new ExportSpool(join(folder, 'spool'), run.client.keys, run.grant);
   let isKept = true;
   try {

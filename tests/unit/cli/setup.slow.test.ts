@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadConfig, readNodeKeyFile } from '#node/config';
-import { proxySite, serviceUnit } from '../../../cli/commands/setup/service-files.ts';
+import { nginxSite, systemdUnit } from '../../../cli/commands/setup/service-files.ts';
 import { tlsFiles } from '../tls-files.ts';
 import { phr } from './run-phr.ts';
 
@@ -136,22 +136,22 @@ describe('the service files', () => {
       user: 'phr',
       isTls: false,
     };
-    const unit = serviceUnit(init);
+    const unit = systemdUnit(init);
     expect(unit).toContain(
       'ExecStart=/usr/bin/node /opt/phr start --config "/srv/our node 100%%/config.json"\n',
     );
     expect(unit).toContain('ReadWritePaths="/srv/our node 100%%"\n');
     expect(unit).toContain('ProtectHome=yes');
-    expect(serviceUnit({ ...init, directory: ['', 'home', 'phr'].join('/') })).toContain(
+    expect(systemdUnit({ ...init, directory: ['', 'home', 'phr'].join('/') })).toContain(
       'ProtectHome=read-only',
     );
   });
 
   it('pass on a name with its port as browsers send it', () => {
     const files = { apiPort: 7401, certificate: '/c.pem', certificateKey: '/k.pem' };
-    const site = proxySite({ publicOrigin: 'https://phr.example:8443', ...files });
+    const site = nginxSite({ publicOrigin: 'https://phr.example:8443', ...files });
     expect(site).toContain('listen 8443 ssl');
     expect(site).toContain('proxy_set_header Host $host:8443;');
-    expect(proxySite({ publicOrigin: 'https://phr.example', ...files })).toContain('Host $host;');
+    expect(nginxSite({ publicOrigin: 'https://phr.example', ...files })).toContain('Host $host;');
   });
 });

@@ -6,8 +6,8 @@ import { EXIT } from '../../../cli/command.ts';
 import type { CliIo, Command } from '../../../cli/command.ts';
 import { runCommandLine } from '../../../cli/command-line.ts';
 import { phrCommandLine } from '../../../cli/program.ts';
-import { displayOf, progressLine } from '../../../cli/terminal/progress.ts';
-import { foldHelp, foldLine, foldUsage, usageWords } from '../../../cli/terminal/text.ts';
+import { createProgressDisplay, formatProgressLine } from '../../../cli/terminal/progress.ts';
+import { wrapHelp, wrapLine, wrapUsage, usageTokens } from '../../../cli/terminal/text.ts';
 import { phr } from './run-phr.ts';
 
 const { commands } = phrCommandLine(() => Promise.reject(new Error('no node in this test')));
@@ -32,7 +32,7 @@ describe('help on a terminal of 80 columns', () => {
       '                      that there is',
       '                      ndjson: one a line',
     ].join('\n');
-    expect(foldHelp(help, 48)).toBe(
+    expect(wrapHelp(help, 48)).toBe(
       [
         'Reads the file, seals every record on this',
         'machine, stores it, and says what it left out.',
@@ -47,7 +47,7 @@ describe('help on a terminal of 80 columns', () => {
 
   it('tears no option from its value and nothing in brackets', () => {
     const usage = '--node <url> (--keystore <file> | --vault <file>) [--label <study>] [--json] <file> ...';
-    expect(usageWords(usage)).toEqual([
+    expect(usageTokens(usage)).toEqual([
       '--node <url>',
       '(--keystore <file> | --vault <file>)',
       '[--label <study>]',
@@ -55,7 +55,7 @@ describe('help on a terminal of 80 columns', () => {
       '<file>',
       '...',
     ]);
-    expect(foldUsage('phr upload', usage, 44)).toBe(
+    expect(wrapUsage('phr upload', usage, 44)).toBe(
       [
         'usage: phr upload --node <url>',
         '         (--keystore <file> | --vault <file>)',
@@ -63,7 +63,7 @@ describe('help on a terminal of 80 columns', () => {
         '         ...',
       ].join('\n'),
     );
-    expect(foldLine('  The node cannot be reached.', 20)).toBe('  The node cannot be\n  reached.');
+    expect(wrapLine('  The node cannot be reached.', 20)).toBe('  The node cannot be\n  reached.');
   });
 });
 
@@ -72,9 +72,9 @@ describe('a progress line', () => {
     for (const columns of [1, 20, 80]) {
       let drawn = '';
       const io = { err: (text: string) => void (drawn += text), columns } as CliIo;
-      const display = displayOf(io, false);
+      const display = createProgressDisplay(io, false);
       display.show(() =>
-        progressLine(99e9, 100e9, `${'9'.repeat(40)} records, 123456 known, 123456 left out`),
+        formatProgressLine(99e9, 100e9, `${'9'.repeat(40)} records, 123456 known, 123456 left out`),
       );
       expect(drawn.replace('\r\u001B[2K', '').length).toBe(columns - 1);
       display.end();

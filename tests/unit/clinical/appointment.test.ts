@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { appointmentOf, appointmentResource, cancelledAppointment } from '#client/clinical';
-import { checkedResource } from '../../../client/fhir/write/resource-draft.ts';
+import { toAppointmentEntry, appointmentResource, cancelledAppointment } from '#client/clinical';
+import { requireValidResource } from '../../../client/fhir/write/resource-draft.ts';
 
 const by = { id: 'a1', subject: 'Patient/1', now: '2026-12-24T08:00:00Z' };
 const entry = {
@@ -15,7 +15,7 @@ const entry = {
 describe('an appointment that is written by hand', () => {
   it('is one of FHIR R4, and says again what the form said', () => {
     const made = appointmentResource(entry, by);
-    expect(checkedResource(made, 'Appointment')).toMatchObject({
+    expect(requireValidResource(made, 'Appointment')).toMatchObject({
       status: 'booked',
       end: '2027-01-07T07:50:00.000Z',
       participant: [
@@ -24,8 +24,8 @@ describe('an appointment that is written by hand', () => {
         { actor: { type: 'Location', display: 'Room 2' } },
       ],
     });
-    expect(appointmentOf(made)).toEqual(entry);
-    expect(appointmentOf({ resourceType: 'Encounter' })).toBeUndefined();
+    expect(toAppointmentEntry(made)).toEqual(entry);
+    expect(toAppointmentEntry({ resourceType: 'Encounter' })).toBeUndefined();
   });
 
   it('keeps what the form does not have, and is booked again when it was cancelled', () => {
@@ -41,7 +41,7 @@ describe('an appointment that is written by hand', () => {
         { actor: { reference: 'Practitioner/8', display: 'Dr Berg' }, status: 'accepted' },
       ],
     };
-    const read = appointmentOf(stored)!;
+    const read = toAppointmentEntry(stored)!;
     expect(read).toMatchObject({ what: 'Cardiology', who: 'Dr Vogel', place: '', minutes: 30 });
     expect(appointmentResource(read, by, stored)).toEqual({ ...stored, meta: { lastUpdated: by.now } });
     const [first, ...others] = stored.participant;

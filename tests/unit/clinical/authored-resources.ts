@@ -24,24 +24,24 @@ import type { encodeResource, Authored, GrantFacts, Resource, VitalSignsObservat
 
 const subject = 'Patient/maria';
 const context = { id: 'reading-1', subject, effective: '2026-11-22T08:30:00+01:00', performer: subject };
-export const START_MS = Date.UTC(2026, 10, 22, 8);
+export const AUTHORED_START_MS = Date.UTC(2026, 10, 22, 8);
 
-export const GRANT: GrantFacts = {
+export const SAMPLE_GRANT_FACTS: GrantFacts = {
   grant: 'ab'.repeat(32),
   patient: '11'.repeat(32),
   delegate: '22'.repeat(32),
   categories: ['vital-signs', 'laboratory'],
   months: ['2026-02', '2025-12', '2026-01'],
   purpose: 'TREAT',
-  createdMs: START_MS,
-  expiresAtMs: START_MS + 30 * 86_400_000,
+  createdMs: AUTHORED_START_MS,
+  expiresAtMs: AUTHORED_START_MS + 30 * 86_400_000,
   isRevoked: false,
 };
 
-export const LINE = {
+export const SAMPLE_AUDIT_FACTS = {
   kind: 'access.request',
   height: 42,
-  timeMs: START_MS,
+  timeMs: AUTHORED_START_MS,
   transaction: new Uint8Array(32).fill(7),
   actor: new Uint8Array(32).fill(2),
   subject: null,
@@ -105,7 +105,7 @@ const vitals = [
   recordEcg({ hertz: 300, leads: [{ lead: 'I', microvolts: [1, -20, 30.4] }] }, context),
   measureSamples(
     HEART_RATE,
-    { startMs: START_MS, periodMs: 5_000, values: [60, null, 61, 900, 62] },
+    { startMs: AUTHORED_START_MS, periodMs: 5_000, values: [60, null, 61, 900, 62] },
     { subject },
   ),
 ];
@@ -165,12 +165,15 @@ const others: Parameters<typeof encodeResource>[0][] = [
   }),
   reference,
   binary,
-  consentOf(GRANT, START_MS),
-  consentOf({ ...GRANT, purpose: 'HRESCH', isRevoked: true, months: ['all'] }, START_MS),
-  ...auditEventsOf(LINE, AUDIT_CONTEXT),
-  ...auditEventsOf({ ...LINE, kind: 'access.report', action: 'search' }, AUDIT_CONTEXT),
-  ...auditEventsOf({ ...LINE, kind: 'record.anchor', grant: null }, AUDIT_CONTEXT),
-  ...auditEventsOf(LINE, { ...AUDIT_CONTEXT, purpose: 'BTG' }),
+  consentOf(SAMPLE_GRANT_FACTS, AUTHORED_START_MS),
+  consentOf(
+    { ...SAMPLE_GRANT_FACTS, purpose: 'HRESCH', isRevoked: true, months: ['all'] },
+    AUTHORED_START_MS,
+  ),
+  ...auditEventsOf(SAMPLE_AUDIT_FACTS, AUDIT_CONTEXT),
+  ...auditEventsOf({ ...SAMPLE_AUDIT_FACTS, kind: 'access.report', action: 'search' }, AUDIT_CONTEXT),
+  ...auditEventsOf({ ...SAMPLE_AUDIT_FACTS, kind: 'record.anchor', grant: null }, AUDIT_CONTEXT),
+  ...auditEventsOf(SAMPLE_AUDIT_FACTS, { ...AUDIT_CONTEXT, purpose: 'BTG' }),
 ];
 
 export const SUMMARY_INIT = {
@@ -178,25 +181,26 @@ export const SUMMARY_INIT = {
   compositionId: 'urn:uuid:1c3151bd-1cbf-4d64-b04d-cd9187a4c6e0',
   patient: { fullUrl: 'urn:uuid:2c3151bd-1cbf-4d64-b04d-cd9187a4c6e0', resource: patient as Resource },
   author: 'urn:uuid:2c3151bd-1cbf-4d64-b04d-cd9187a4c6e0',
-  timeMs: START_MS,
+  timeMs: AUTHORED_START_MS,
   entries: [allergy, condition, ...vitals].map((resource, i) => ({
     fullUrl: `urn:uuid:3c3151bd-1cbf-4d64-b04d-${String(i).padStart(12, '0')}`,
     resource: resource as Resource,
   })),
 };
 
-export const summary = (): unknown => JSON.parse(new TextDecoder().decode(encodeSummary(SUMMARY_INIT)));
+export const sampleSummaryBundle = (): unknown =>
+  JSON.parse(new TextDecoder().decode(encodeSummary(SUMMARY_INIT)));
 
 const wearable: VitalSignsObservation[] = [
   ...simulateWearable({
     seed: 3,
     subject,
-    startMs: START_MS,
-    endMs: START_MS + 8 * 60_000,
+    startMs: AUTHORED_START_MS,
+    endMs: AUTHORED_START_MS + 8 * 60_000,
     intervalMs: 60_000,
   }),
 ];
 
 /** One or more of everything that we write. */
-export const AUTHORED = [...vitals, ...others];
+export const AUTHORED_RESOURCES = [...vitals, ...others];
 export const AUTHORED_READINGS = wearable;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { categoryOf, clinicalMonthOf, monthsBetween } from '#client/clinical';
-import { BUNDLES, entriesOf } from './synthea.ts';
+import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
 
 const tally = (values: readonly string[]): Record<string, number> => {
   const counts: Record<string, number> = {};
@@ -10,7 +10,9 @@ const tally = (values: readonly string[]): Record<string, number> => {
 
 describe('categoryOf', () => {
   it('sorts Luna as her types and observation categories say', () => {
-    expect(tally(entriesOf(BUNDLES[0].url).map(({ resource }) => categoryOf(resource)))).toEqual({
+    expect(
+      tally(readBundleEntries(SYNTHEA_BUNDLES[0].url).map(({ resource }) => categoryOf(resource))),
+    ).toEqual({
       demographics: 1,
       administrative: 52,
       encounter: 23,
@@ -27,7 +29,7 @@ describe('categoryOf', () => {
   });
 
   it('leaves only the one Observation of unknown code and no category as other', () => {
-    const others = BUNDLES.flatMap(({ url }) => entriesOf(url)).filter(
+    const others = SYNTHEA_BUNDLES.flatMap(({ url }) => readBundleEntries(url)).filter(
       ({ resource }) => categoryOf(resource) === 'other',
     );
     expect(others.map(({ resource }) => resource['category'])).toEqual([undefined]);
@@ -65,25 +67,28 @@ describe('categoryOf', () => {
 });
 
 describe('clinicalMonthOf', () => {
-  it.each(BUNDLES)('gives every dated entry of $name the month that its own text shows', ({ url }) => {
-    const paths: Record<string, (r: Record<string, never>) => string | undefined> = {
-      Observation: (r) => r['effectiveDateTime'],
-      Encounter: (r) => r['period']?.['start'],
-      Immunization: (r) => r['occurrenceDateTime'],
-      Condition: (r) => r['onsetDateTime'],
-      MedicationRequest: (r) => r['authoredOn'],
-      Procedure: (r) => r['performedPeriod']?.['start'],
-      DiagnosticReport: (r) => r['effectiveDateTime'],
-      ImagingStudy: (r) => r['started'],
-      CarePlan: (r) => r['period']?.['start'],
-      Claim: (r) => r['billablePeriod']?.['start'],
-      ExplanationOfBenefit: (r) => r['billablePeriod']?.['start'],
-    };
-    for (const { resource } of entriesOf(url)) {
-      const date = paths[resource.resourceType]?.(resource as unknown as Record<string, never>);
-      expect(clinicalMonthOf(resource)).toBe(date === undefined ? 'all' : date.slice(0, 7));
-    }
-  });
+  it.each(SYNTHEA_BUNDLES)(
+    'gives every dated entry of $name the month that its own text shows',
+    ({ url }) => {
+      const paths: Record<string, (r: Record<string, never>) => string | undefined> = {
+        Observation: (r) => r['effectiveDateTime'],
+        Encounter: (r) => r['period']?.['start'],
+        Immunization: (r) => r['occurrenceDateTime'],
+        Condition: (r) => r['onsetDateTime'],
+        MedicationRequest: (r) => r['authoredOn'],
+        Procedure: (r) => r['performedPeriod']?.['start'],
+        DiagnosticReport: (r) => r['effectiveDateTime'],
+        ImagingStudy: (r) => r['started'],
+        CarePlan: (r) => r['period']?.['start'],
+        Claim: (r) => r['billablePeriod']?.['start'],
+        ExplanationOfBenefit: (r) => r['billablePeriod']?.['start'],
+      };
+      for (const { resource } of readBundleEntries(url)) {
+        const date = paths[resource.resourceType]?.(resource as unknown as Record<string, never>);
+        expect(clinicalMonthOf(resource)).toBe(date === undefined ? 'all' : date.slice(0, 7));
+      }
+    },
+  );
 
   it('keeps the month of the place of care, whatever the zone', () => {
     const effectiveDateTime = '2026-03-31T23:30:00-05:00';

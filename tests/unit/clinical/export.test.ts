@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { bundleOf, exportForResearch, ndjsonOf, parseBundle, safeHarborFindings } from '#client/clinical';
 import type { Resource } from '#client/clinical';
-import { faultsByFhir } from './fhir-validators.ts';
-import { BUNDLES, entriesOf } from './synthea.ts';
+import { fhirPackageErrors } from './fhir-validators.ts';
+import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -15,17 +15,17 @@ async function joined(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
 }
 
 describe('a bundle of everything', () => {
-  it.each(BUNDLES)(
+  it.each(SYNTHEA_BUNDLES)(
     'of $name opens elsewhere and gives every resource back byte for byte',
     async ({ url }) => {
-      const entries = entriesOf(url);
+      const entries = readBundleEntries(url);
       const bytes = await joined(bundleOf(entries, { timeMs }));
       expect(parseBundle(bytes).entries.map((entry) => text(entry.bytes))).toEqual(
         entries.map((entry) => text(entry.bytes)),
       );
       const bundle = JSON.parse(text(bytes)) as { entry: { fullUrl: string }[] };
       expect(new Set(bundle.entry.map(({ fullUrl }) => fullUrl)).size).toBe(entries.length);
-      expect(faultsByFhir({ ...bundle, entry: [] })).toEqual([]);
+      expect(fhirPackageErrors({ ...bundle, entry: [] })).toEqual([]);
     },
   );
 
@@ -69,10 +69,10 @@ describe('a bundle of everything', () => {
 });
 
 describe('ndjson', () => {
-  it.each(BUNDLES)(
+  it.each(SYNTHEA_BUNDLES)(
     'of $name has a line for every resource, with nothing lost but white space',
     async ({ url }) => {
-      const entries = entriesOf(url);
+      const entries = readBundleEntries(url);
       const lines = text(await joined(ndjsonOf(entries))).split('\n');
       expect(lines.pop()).toBe('');
       expect(lines.map((line) => JSON.parse(line) as unknown)).toEqual(
@@ -101,7 +101,7 @@ const exported = async (resources: readonly Resource[]) => {
 
 describe('an export for research', () => {
   it('of both real bundles has no name, address, number, note or date below the year in it', async () => {
-    const all = BUNDLES.flatMap(({ url }) => entriesOf(url).map(({ resource }) => resource));
+    const all = SYNTHEA_BUNDLES.flatMap(({ url }) => readBundleEntries(url).map(({ resource }) => resource));
     const { report, lines, resources } = await exported(all);
     expect(report.refused).toEqual([]);
     expect(report.written).toBe(lines.length);

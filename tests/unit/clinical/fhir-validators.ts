@@ -5,7 +5,7 @@ import { indexStructureDefinitionBundle, validateResource } from '@medplum/core'
 const folder = new URL('../../fixtures/fhir/hl7/', import.meta.url);
 
 /** Examples of the FHIR specification, as HL7 publishes them. */
-export const EXAMPLES = readdirSync(folder)
+export const HL7_EXAMPLES = readdirSync(folder)
   .filter((name) => name.endsWith('.json'))
   .map((name) => ({ name, url: new URL(name, folder) }));
 
@@ -44,7 +44,7 @@ const PROFILES: Readonly<Record<string, string>> = {
 };
 
 /** What the validator of the package `fhir` objects to. */
-export function faultsByFhir(resource: unknown): string[] {
+export function fhirPackageErrors(resource: unknown): string[] {
   const { messages } = fhir.validate(resource, { errorOnUnexpected: true });
   return messages
     .filter(({ severity }) => severity === 'error' || severity === 'fatal')
@@ -52,7 +52,7 @@ export function faultsByFhir(resource: unknown): string[] {
 }
 
 /** What Medplum's validator objects to, under the base definition and, for a vital sign, under HL7's profile. */
-export function faultsByMedplum(resource: unknown): string[] {
+export function medplumErrors(resource: unknown): string[] {
   const checked = resource as Parameters<typeof validateResource>[0];
   const coded = resource as { code?: { coding?: { code?: string }[] }; valueSampledData?: unknown };
   const name = PROFILES[coded.code?.coding?.[0]?.code ?? ''];

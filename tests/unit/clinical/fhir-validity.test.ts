@@ -12,21 +12,21 @@ import {
 import type { Resource } from '#client/clinical';
 import {
   AUDIT_CONTEXT,
-  AUTHORED,
+  AUTHORED_RESOURCES,
   AUTHORED_READINGS,
-  GRANT,
-  LINE,
-  START_MS,
-  summary,
+  SAMPLE_GRANT_FACTS,
+  SAMPLE_AUDIT_FACTS,
+  AUTHORED_START_MS,
+  sampleSummaryBundle,
   SUMMARY_INIT,
 } from './authored-resources.ts';
-import { EXAMPLES, faultsByFhir, faultsByMedplum } from './fhir-validators.ts';
+import { HL7_EXAMPLES, fhirPackageErrors, medplumErrors } from './fhir-validators.ts';
 
 const written = (bytes: Uint8Array): Resource => JSON.parse(new TextDecoder().decode(bytes)) as Resource;
 const resources: Resource[] = [
-  ...AUTHORED.map((resource) => written(encodeResource(resource))),
+  ...AUTHORED_RESOURCES.map((resource) => written(encodeResource(resource))),
   ...AUTHORED_READINGS.map((reading) => written(encodeObservation(reading))),
-  summary() as Resource,
+  sampleSummaryBundle() as Resource,
 ];
 
 describe('what we author', () => {
@@ -38,14 +38,14 @@ describe('what we author', () => {
   it.each(resources.map((resource, i) => [resource.resourceType, i, resource] as const))(
     '%s (%i) passes the validator of the package fhir',
     (_, __, resource) => {
-      expect(faultsByFhir(resource)).toEqual([]);
+      expect(fhirPackageErrors(resource)).toEqual([]);
     },
   );
 
   it.each(resources.map((resource, i) => [resource.resourceType, i, resource] as const))(
     '%s (%i) passes the validator of Medplum, vital signs under the profile of HL7',
     (_, __, resource) => {
-      expect(faultsByMedplum(resource)).toEqual([]);
+      expect(medplumErrors(resource)).toEqual([]);
     },
   );
 });
@@ -67,14 +67,14 @@ describe('the outside validators', () => {
     ['a category that is no list', { category: { text: 'vital signs' } }],
   ])('report %s', (_, change) => {
     const broken = JSON.parse(JSON.stringify({ ...heartRate, ...change })) as unknown;
-    expect([...faultsByFhir(broken), ...faultsByMedplum(broken)]).not.toEqual([]);
+    expect([...fhirPackageErrors(broken), ...medplumErrors(broken)]).not.toEqual([]);
   });
 
   it('report a vital sign without its category, and a pressure without its parts', () => {
-    expect(faultsByMedplum({ ...heartRate, category: undefined })).not.toEqual([]);
+    expect(medplumErrors({ ...heartRate, category: undefined })).not.toEqual([]);
     const pressure = resources.find((one) => JSON.stringify(one['code'])?.includes('85354-9'));
-    expect(faultsByMedplum(pressure)).toEqual([]);
-    expect(faultsByMedplum({ ...pressure, component: undefined })).not.toEqual([]);
+    expect(medplumErrors(pressure)).toEqual([]);
+    expect(medplumErrors({ ...pressure, component: undefined })).not.toEqual([]);
   });
 
   it('find nothing in the examples of HL7 that are of our types', () => {
@@ -85,17 +85,19 @@ describe('the outside validators', () => {
       'Bundle-bundle-response.json',
       'MedicationStatement-example001.json',
     ]);
-    const examples = EXAMPLES.filter(({ name }) => types.has(name.split('-')[0] ?? '') && !beyond.has(name));
+    const examples = HL7_EXAMPLES.filter(
+      ({ name }) => types.has(name.split('-')[0] ?? '') && !beyond.has(name),
+    );
     expect(examples.length).toBeGreaterThan(15);
     for (const { name, url } of examples) {
       const resource = JSON.parse(readFileSync(url, 'utf8')) as unknown;
-      expect([name, ...faultsByFhir(resource), ...faultsByMedplum(resource)]).toEqual([name]);
+      expect([name, ...fhirPackageErrors(resource), ...medplumErrors(resource)]).toEqual([name]);
     }
   });
 });
 
 describe('our own schemas', () => {
-  const [reading] = AUTHORED;
+  const [reading] = AUTHORED_RESOURCES;
   it.each([
     ['an unknown member', { valueQuantitty: { value: 70 } }],
     [
@@ -113,8 +115,11 @@ describe('our own schemas', () => {
   });
 
   it.each([
-    ['a consent without a rule', { ...consentOf(GRANT, START_MS), policyRule: undefined }],
-    ['a document that begins with no Composition', { ...(summary() as object), entry: [] }],
+    [
+      'a consent without a rule',
+      { ...consentOf(SAMPLE_GRANT_FACTS, AUTHORED_START_MS), policyRule: undefined },
+    ],
+    ['a document that begins with no Composition', { ...(sampleSummaryBundle() as object), entry: [] }],
     ['an organisation of no name', { resourceType: 'Organization', id: 'x' }],
     ['a Binary that is not base64', { resourceType: 'Binary', contentType: 'a/b', data: 'not base64!' }],
     [
@@ -128,7 +133,7 @@ describe('our own schemas', () => {
 
 describe('exports of grants and audit lines', () => {
   it('say who, what, which months, what for and until when', () => {
-    const consent = consentOf(GRANT, START_MS);
+    const consent = consentOf(SAMPLE_GRANT_FACTS, AUTHORED_START_MS);
     expect(consent.status).toBe('active');
     expect(consent.provision.dataPeriod).toEqual({ start: '2025-12-01', end: '2026-02-28' });
     expect(consent.provision.purpose?.[0]?.code).toBe('TREAT');
@@ -139,8 +144,8 @@ describe('exports of grants and audit lines', () => {
   });
 
   it('call a revoked and an expired grant inactive', () => {
-    expect(consentOf({ ...GRANT, isRevoked: true }, START_MS).status).toBe('inactive');
-    expect(consentOf(GRANT, GRANT.expiresAtMs).status).toBe('inactive');
+    expect(consentOf({ ...SAMPLE_GRANT_FACTS, isRevoked: true }, AUTHORED_START_MS).status).toBe('inactive');
+    expect(consentOf(SAMPLE_GRANT_FACTS, SAMPLE_GRANT_FACTS.expiresAtMs).status).toBe('inactive');
   });
 
   /** https://github.com/IHE/ITI.BasicAudit, input/fsh: how often what may stand there. */
@@ -153,7 +158,7 @@ describe('exports of grants and audit lines', () => {
     'of the kind %s (%s) fit the BALP profile %s that they name',
     (kind, done, profile, action, client, count) => {
       const records = [new Uint8Array(32).fill(3), new Uint8Array(32).fill(4)];
-      const events = auditEventsOf({ ...LINE, kind, action: done, records }, AUDIT_CONTEXT);
+      const events = auditEventsOf({ ...SAMPLE_AUDIT_FACTS, kind, action: done, records }, AUDIT_CONTEXT);
       expect(events).toHaveLength(count);
       expect(new Set(events.map(({ id }) => id)).size).toBe(count);
       for (const { meta, action: own, agent, entity = [] } of events) {
@@ -179,7 +184,7 @@ describe('exports of grants and audit lines', () => {
 
   it('mark an emergency by DICOM 110127, and nothing else', () => {
     const codes = (purpose?: string) =>
-      auditEventsOf(LINE, {
+      auditEventsOf(SAMPLE_AUDIT_FACTS, {
         ...AUDIT_CONTEXT,
         ...(purpose === undefined ? {} : { purpose }),
       })[0]?.subtype?.map(({ code }) => code);
@@ -192,7 +197,7 @@ describe('exports of grants and audit lines', () => {
 
 describe('a patient summary', () => {
   it('has the three required sections, and says of an empty one only that nothing is recorded here', () => {
-    const { entry } = summary() as {
+    const { entry } = sampleSummaryBundle() as {
       entry: { resource: { section: { title: string; emptyReason?: unknown }[] } }[];
     };
     const sections = entry[0]?.resource.section ?? [];
@@ -232,7 +237,9 @@ describe('a patient summary', () => {
   });
 
   it('makes no markup of what stands in a record', () => {
-    const { entry } = summary() as { entry: { resource: { section: { text: { div: string } }[] } }[] };
+    const { entry } = sampleSummaryBundle() as {
+      entry: { resource: { section: { text: { div: string } }[] } }[];
+    };
     const narrative = (entry[0]?.resource.section ?? []).map(({ text }) => text.div).join('');
     expect(narrative).toContain('&lt;penicillin&gt; &amp; co');
     expect(narrative).not.toContain('<penicillin>');

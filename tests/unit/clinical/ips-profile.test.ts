@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { encodeSummary, summaryRecord, SummarySieve } from '#client/clinical';
+import { encodeSummary, linkSummaryEntries, SummaryCollector } from '#client/clinical';
 import type { Resource } from '#client/clinical';
-import { BUNDLES, entriesOf } from './synthea.ts';
+import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
 
 /**
  * What the profiles Bundle-uv-ips, Composition-uv-ips, Patient-uv-ips and those of the entries demand
@@ -100,7 +100,7 @@ function faultsOf({ identifier, timestamp, entry }: Document): string[] {
 const summaryOf = (resources: readonly Resource[], known?: Resource): Document => {
   let count = 0;
   const freshUrl = () => `urn:uuid:00000000-0000-4000-8000-${String((count += 1)).padStart(12, '0')}`;
-  const record = summaryRecord(
+  const record = linkSummaryEntries(
     resources.map((resource) => ({ fullUrl: freshUrl(), resource })),
     { known, unknown: { resourceType: 'Patient' }, nowMs: Date.UTC(2026, 10, 22), freshUrl },
   );
@@ -109,17 +109,17 @@ const summaryOf = (resources: readonly Resource[], known?: Resource): Document =
   return JSON.parse(new TextDecoder().decode(bytes)) as Document;
 };
 
-it.each(BUNDLES)(
+it.each(SYNTHEA_BUNDLES)(
   'the summary of a whole record keeps every rule of the IPS ($entries records)',
   ({ url }) => {
-    const document = summaryOf(entriesOf(url).map(({ resource }) => resource));
+    const document = summaryOf(readBundleEntries(url).map(({ resource }) => resource));
     expect(document.entry.length).toBeGreaterThan(10);
     expect(faultsOf(document)).toEqual([]);
   },
 );
 
 /** Without the full URLs, which are drawn anew: each stands as the place where it is first named. */
-function comparable(record: ReturnType<typeof summaryRecord>): unknown {
+function comparable(record: ReturnType<typeof linkSummaryEntries>): unknown {
   const [documentId, compositionId] = [`urn:uuid:${crypto.randomUUID()}`, `urn:uuid:${crypto.randomUUID()}`];
   const init = { documentId, compositionId, author: record.patient.fullUrl, timeMs: Date.UTC(2026, 10, 22) };
   const places = new Map<string, number>();
@@ -135,10 +135,9 @@ function comparable(record: ReturnType<typeof summaryRecord>): unknown {
 it('a summary of a long life is the same when little of it is in memory at a time', async () => {
   const [nowMs, unknown] = [Date.UTC(2026, 10, 22), { resourceType: 'Patient' }];
   const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
-  const [hers, his] = BUNDLES.map(({ url }) => entriesOf(url).map(({ resource }) => resource)) as [
-    Resource[],
-    Resource[],
-  ];
+  const [hers, his] = SYNTHEA_BUNDLES.map(({ url }) =>
+    readBundleEntries(url).map(({ resource }) => resource),
+  ) as [Resource[], Resource[]];
   const subject = { reference: `Patient/${String(hers[0]?.['id'])}` };
   const pulse = (i: number, more: object = {}): Resource => ({
     resourceType: 'Observation',
@@ -164,11 +163,11 @@ it('a summary of a long life is the same when little of it is in memory at a tim
   const urlOf = ({ id }: Resource): string =>
     String(id).length === 36 ? `urn:uuid:${String(id)}` : freshUrl();
   const entries = all.map((resource) => ({ fullUrl: urlOf(resource), resource }));
-  const sieve = new SummarySieve<number>((place) => [structuredClone(all[place]!)], nowMs);
+  const sieve = new SummaryCollector<number>((place) => [structuredClone(all[place]!)], nowMs);
   for (const [place, resource] of all.entries()) sieve.add(place, [resource]);
   const sifted = await sieve.record({ known: undefined, unknown, freshUrl });
   expect(comparable(sifted)).toEqual(
-    comparable(summaryRecord(entries, { known: undefined, unknown, nowMs, freshUrl })),
+    comparable(linkSummaryEntries(entries, { known: undefined, unknown, nowMs, freshUrl })),
   );
   expect(JSON.stringify(comparable(sifted)).match(/pulse-\d+/g)).toEqual(['pulse-2']);
   expect(sifted.entries.length).toBeLessThan(hers.length + his.length);

@@ -4,15 +4,15 @@ import {
   categoryOf,
   clinicalMonthOf,
   keywordsOf,
-  readingOf,
+  displayResource,
   KEYWORDS_MAX,
-  searchedWordsIn,
+  searchableWords,
   searchKeywordsOf,
   searchTermsOf,
   similarWords,
   wordsOf,
 } from '#client/clinical';
-import { BUNDLES, entriesOf } from './synthea.ts';
+import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
 
 const LOINC = 'http://loinc.org';
 const context = { category: 'vital-signs', month: '2026-11' };
@@ -23,10 +23,10 @@ const observation = (extra: object): object => ({
 });
 
 describe('keywordsOf', () => {
-  it.each(BUNDLES)(
+  it.each(SYNTHEA_BUNDLES)(
     'gives every entry of $name its listing keyword, at most 64, normalised, none twice',
     ({ url }) => {
-      for (const { resource } of entriesOf(url)) {
+      for (const { resource } of readBundleEntries(url)) {
         const found = keywordsOf(resource, {
           category: categoryOf(resource),
           month: clinicalMonthOf(resource),
@@ -41,7 +41,7 @@ describe('keywordsOf', () => {
   );
 
   it('finds a real reading by code, words, category, month and author', () => {
-    const reading = entriesOf(BUNDLES[0].url).find(({ resource }) =>
+    const reading = readBundleEntries(SYNTHEA_BUNDLES[0].url).find(({ resource }) =>
       JSON.stringify(resource).includes('"8302-2"'),
     );
     const found = keywordsOf(reading?.resource, {
@@ -68,21 +68,23 @@ describe('keywordsOf', () => {
       ['Procedure', /^snomed:\d+$/, 10],
     ] as const;
     for (const [type, code, count] of kinds) {
-      const all = entriesOf(BUNDLES[1].url).filter(({ resource }) => resource.resourceType === type);
+      const all = readBundleEntries(SYNTHEA_BUNDLES[1].url).filter(
+        ({ resource }) => resource.resourceType === type,
+      );
       const found = all.map(({ resource }) => keywordsOf(resource, context));
       expect(found.filter((keywords) => keywords.some((keyword) => code.test(keyword)))).toHaveLength(count);
     }
   });
 
   it('says nothing of names, addresses, identifiers and billing', () => {
-    const [patient] = entriesOf(BUNDLES[0].url);
+    const [patient] = readBundleEntries(SYNTHEA_BUNDLES[0].url);
     expect(keywordsOf(patient?.resource, { category: 'demographics', month: 'all' })).toEqual([
       '*',
       'category:demographics',
       'month:all',
       'type:patient',
     ]);
-    const claims = entriesOf(BUNDLES[0].url).filter(
+    const claims = readBundleEntries(SYNTHEA_BUNDLES[0].url).filter(
       ({ resource }) => resource.resourceType === 'ExplanationOfBenefit',
     );
     for (const { resource } of claims) {
@@ -181,7 +183,7 @@ describe('what is outside the usual', () => {
   const quantity = (value: number, code = '/min') => ({
     valueQuantity: { value, system: 'http://unitsofmeasure.org', code },
   });
-  const flags = (resource: object) => [...readingOf(resource).flags];
+  const flags = (resource: object) => [...displayResource(resource).flags];
 
   it.each([
     [49, ['low']],
@@ -247,24 +249,28 @@ describe('what is outside the usual', () => {
 });
 
 describe('searchTermsOf', () => {
-  it.each(BUNDLES)('finds all records of a kind in $name by a word that people have for it', ({ url }) => {
-    const resources = entriesOf(url).map(({ resource }) => resource);
-    for (const [typed, type] of [
-      ['Vaccinations', 'Immunization'],
-      ['bills', 'Claim'],
-      ['hospital', 'Organization'],
-      ['زيارة', 'Encounter'],
-    ] as const) {
-      const terms = searchTermsOf(typed);
-      const unfound = resources.filter((resource) => {
-        const keywords = keywordsOf(resource, context);
-        return (
-          resource.resourceType === type && !terms.every((term) => term.some((one) => keywords.includes(one)))
-        );
-      });
-      expect(unfound).toEqual([]);
-    }
-  });
+  it.each(SYNTHEA_BUNDLES)(
+    'finds all records of a kind in $name by a word that people have for it',
+    ({ url }) => {
+      const resources = readBundleEntries(url).map(({ resource }) => resource);
+      for (const [typed, type] of [
+        ['Vaccinations', 'Immunization'],
+        ['bills', 'Claim'],
+        ['hospital', 'Organization'],
+        ['زيارة', 'Encounter'],
+      ] as const) {
+        const terms = searchTermsOf(typed);
+        const unfound = resources.filter((resource) => {
+          const keywords = keywordsOf(resource, context);
+          return (
+            resource.resourceType === type &&
+            !terms.every((term) => term.some((one) => keywords.includes(one)))
+          );
+        });
+        expect(unfound).toEqual([]);
+      }
+    },
+  );
 });
 
 describe('searchKeywordsOf', () => {
@@ -277,8 +283,8 @@ describe('searchKeywordsOf', () => {
   it('gives nothing for nothing', () => {
     expect(searchKeywordsOf(' ... 12 a of ')).toEqual([]);
   });
-  it.each(BUNDLES)('finds again what was extracted from $name', ({ url }) => {
-    for (const { resource } of entriesOf(url).slice(0, 60)) {
+  it.each(SYNTHEA_BUNDLES)('finds again what was extracted from $name', ({ url }) => {
+    for (const { resource } of readBundleEntries(url).slice(0, 60)) {
       for (const keyword of keywordsOf(resource, context))
         expect(searchKeywordsOf(keyword)).toEqual([keyword]);
     }
@@ -329,8 +335,8 @@ describe('what a person types', () => {
   it('is completed by the words of notes and messages too, and by no code', () => {
     const note = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('Palpitations') };
     const message = { resourceType: 'Communication', payload: [{ contentString: 'With milk?' }] };
-    expect(searchedWordsIn(note)).toContain('palpitations');
-    expect(searchedWordsIn(message)).toContain('milk');
-    expect([note, message, null].flatMap(searchedWordsIn).join()).not.toMatch(/[:*]/);
+    expect(searchableWords(note)).toContain('palpitations');
+    expect(searchableWords(message)).toContain('milk');
+    expect([note, message, null].flatMap(searchableWords).join()).not.toMatch(/[:*]/);
   });
 });

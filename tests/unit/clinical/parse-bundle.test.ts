@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseBundle, RecordsError } from '#client/clinical';
-import { BUNDLES } from './synthea.ts';
+import { SYNTHEA_BUNDLES } from './synthea.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -16,23 +16,26 @@ const codeOf = (run: () => unknown): string => {
 };
 
 describe('parseBundle', () => {
-  it.each(BUNDLES)('finds all $entries entries of $name', ({ url, entries }) => {
+  it.each(SYNTHEA_BUNDLES)('finds all $entries entries of $name', ({ url, entries }) => {
     expect(parseBundle(readFileSync(url)).entries).toHaveLength(entries);
   });
 
-  it.each(BUNDLES)('keeps every resource of $name byte for byte, in order and without overlap', ({ url }) => {
-    const source = readFileSync(url);
-    let from = 0;
-    for (const { bytes, resource } of parseBundle(source).entries) {
-      const found = source.indexOf(bytes, from);
-      expect(found).toBeGreaterThanOrEqual(from);
-      from = found + bytes.length;
-      expect(JSON.parse(text(bytes))).toEqual(resource);
-    }
-    expect(from).toBeLessThan(source.length);
-  });
+  it.each(SYNTHEA_BUNDLES)(
+    'keeps every resource of $name byte for byte, in order and without overlap',
+    ({ url }) => {
+      const source = readFileSync(url);
+      let from = 0;
+      for (const { bytes, resource } of parseBundle(source).entries) {
+        const found = source.indexOf(bytes, from);
+        expect(found).toBeGreaterThanOrEqual(from);
+        from = found + bytes.length;
+        expect(JSON.parse(text(bytes))).toEqual(resource);
+      }
+      expect(from).toBeLessThan(source.length);
+    },
+  );
 
-  it.each(BUNDLES)('agrees with JSON.parse on the content of $name', ({ url }) => {
+  it.each(SYNTHEA_BUNDLES)('agrees with JSON.parse on the content of $name', ({ url }) => {
     const source = readFileSync(url);
     const bundle = JSON.parse(source.toString()) as { entry: { resource: unknown }[] };
     expect(parseBundle(source).entries.map(({ resource }) => resource)).toEqual(

@@ -1,6 +1,6 @@
 import { normaliseKeyword } from '#crypto';
 import { describe, expect, it } from 'vitest';
-import { observationOf } from '../../../client/gateway/upload/stream.ts';
+import { streamObservation } from '../../../client/gateway/upload/stream.ts';
 import { SAMPLE_KEYWORDS_MAX } from '../../../client/clinical/search/numeric-buckets.ts';
 import {
   convertUnit,
@@ -119,7 +119,7 @@ const day = (code: string, values: readonly number[]) => {
     values: code === '85354-9' ? [value, value - 45] : [value],
   }));
   const id = new Uint8Array(32).fill(7);
-  return observationOf({ kind: 'day', stream, samples, covers: [], amends: null }, id, id);
+  return streamObservation({ kind: 'day', stream, samples, covers: [], amends: null }, id, id);
 };
 const numeric = (observation: unknown): string[] =>
   keywords(observation).filter((keyword) => /^(range|span):/.test(keyword));

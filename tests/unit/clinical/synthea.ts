@@ -5,7 +5,7 @@ import type { BundleEntry } from '#client/clinical';
 const folder = new URL('../../fixtures/fhir/', import.meta.url);
 
 /** The two synthetic patients, see tests/fixtures/fhir/NOTICE. */
-export const BUNDLES = [
+export const SYNTHEA_BUNDLES = [
   {
     name: 'Luna',
     entries: 223,
@@ -18,4 +18,4 @@ export const BUNDLES = [
   },
 ] as const;
 
-export const entriesOf = (url: URL): BundleEntry[] => parseBundle(readFileSync(url)).entries;
+export const readBundleEntries = (url: URL): BundleEntry[] => parseBundle(readFileSync(url)).entries;

@@ -6,16 +6,16 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { loadAssets } from '../../../dashboard/assets.ts';
 import {
-  conditionOf,
+  networkHealth,
   phaseText,
   shortHash,
-  silenceAfter,
-  standingOf,
+  healthWhenDisconnected,
+  institutionStatus,
 } from '../../../dashboard/app/pages/network/health.ts';
-import { agoText, clockText, timeText } from '../../../dashboard/app/i18n/format.ts';
+import { relativeTimeText, clockText, timeText } from '../../../dashboard/app/i18n/format.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { FakeServices } from './fake-services.ts';
-import { serveFake } from './harness.ts';
+import { startTestDashboard } from './harness.ts';
 
 const services = new FakeServices();
 
@@ -30,21 +30,21 @@ describe('the condition in words', () => {
     [2, '2 of 4: stopped', 'Nothing is lost; work continues when one more is back.'],
     [1, '1 of 4: stopped', 'Nothing is lost; work continues when two more are back.'],
   ])('with %i of 4', (reachable, headline, detail) => {
-    expect(conditionOf(services.statusWith(reachable))).toMatchObject({ headline, detail });
+    expect(networkHealth(services.statusWith(reachable))).toMatchObject({ headline, detail });
   });
 
   it('of a node that catches up names its height', () => {
-    const syncing = conditionOf(services.statusWith(4, { condition: 'syncing', height: 12 }));
+    const syncing = networkHealth(services.statusWith(4, { condition: 'syncing', height: 12 }));
     expect(syncing).toMatchObject({ tone: 'syncing', headline: 'This node is catching up' });
     expect(syncing.detail).toContain('block 12');
-    expect(conditionOf(services.statusWith(4, { condition: 'syncing', height: 0 })).detail).toContain(
+    expect(networkHealth(services.statusWith(4, { condition: 'syncing', height: 0 })).detail).toContain(
       'no block yet',
     );
   });
 
   it('of a new member says how much of the ledger it has', () => {
     const detailOf = (part: 'state' | 'blocks'): string =>
-      conditionOf(services.statusWith(4, { condition: 'syncing', joining: { part, done: 3, all: 8 } }))
+      networkHealth(services.statusWith(4, { condition: 'syncing', joining: { part, done: 3, all: 8 } }))
         .detail;
     expect(detailOf('state')).toContain('37 % is here');
     expect(detailOf('blocks')).toContain('decides with the others already');
@@ -52,33 +52,35 @@ describe('the condition in words', () => {
 
   it('of a fork is an alarm, however many institutions are in reach', () => {
     const fork = { height: 77, evidence: 'AA' };
-    const alarm = conditionOf(services.statusWith(4, { fork }));
+    const alarm = networkHealth(services.statusWith(4, { fork }));
     expect(alarm).toMatchObject({
       tone: 'stopped',
       headline: 'Alarm: two different blocks 77 are certified',
     });
     expect(alarm.detail).toContain('Do not rely on this network');
-    expect(conditionOf(services.statusWith(4)).headline).not.toContain('Alarm');
+    expect(networkHealth(services.statusWith(4)).headline).not.toContain('Alarm');
   });
 
   it('of a silent node does not claim what it can not know', () => {
-    expect(silenceAfter(services.statusWith(4))).toMatchObject({
+    expect(healthWhenDisconnected(services.statusWith(4))).toMatchObject({
       tone: 'waiting',
       headline: 'No word from this node',
     });
-    expect(silenceAfter(services.statusWith(4)).detail).toContain('4 of 4 institutions agree: working');
-    expect(silenceAfter(undefined).detail).not.toContain('working');
+    expect(healthWhenDisconnected(services.statusWith(4)).detail).toContain(
+      '4 of 4 institutions agree: working',
+    );
+    expect(healthWhenDisconnected(undefined).detail).not.toContain('working');
   });
 
   it('of an institution says where it stands', () => {
     const one = { id: '', name: '', self: false, connected: true, height: 10 };
-    expect(standingOf({ ...one, self: true, height: null }, 12)).toBe('at block 12');
-    expect(standingOf(one, 10)).toBe('at block 10');
-    expect(standingOf(one, 12)).toBe('at block 10, 2 behind');
-    expect(standingOf({ ...one, height: 13 }, 12)).toBe('at block 13');
-    expect(standingOf({ ...one, connected: false }, 12)).toBe('last heard at block 10');
-    expect(standingOf({ ...one, connected: false, height: null }, 12)).toBe('not heard yet');
-    expect(standingOf({ ...one, height: null }, 12)).toBe('connected, no statement heard yet');
+    expect(institutionStatus({ ...one, self: true, height: null }, 12)).toBe('at block 12');
+    expect(institutionStatus(one, 10)).toBe('at block 10');
+    expect(institutionStatus(one, 12)).toBe('at block 10, 2 behind');
+    expect(institutionStatus({ ...one, height: 13 }, 12)).toBe('at block 13');
+    expect(institutionStatus({ ...one, connected: false }, 12)).toBe('last heard at block 10');
+    expect(institutionStatus({ ...one, connected: false, height: null }, 12)).toBe('not heard yet');
+    expect(institutionStatus({ ...one, height: null }, 12)).toBe('connected, no statement heard yet');
   });
 });
 
@@ -101,7 +103,7 @@ describe('times and numbers', () => {
     [7_200_000, '2 h ago'],
     [200_000_000, '2 d ago'],
   ])('%i ms ago is %j', (elapsedMs, text) => {
-    expect(agoText(elapsedMs)).toBe(text);
+    expect(relativeTimeText(elapsedMs)).toBe(text);
   });
 
   it('of phases are words, and a phase without words is named', () => {
@@ -167,7 +169,7 @@ describe('the assets', () => {
   });
 
   it('may be missing: the node says so, answers 503 with a word for the operator, and serves its API', async () => {
-    const served = await serveFake({
+    const served = await startTestDashboard({
       options: { assets: pathToFileURL(join(tmpdir(), 'phr-nothing-here/')) },
     });
     try {
@@ -191,7 +193,7 @@ describe('the assets', () => {
   });
 
   it('are all that the page asks for, with nothing inline', async () => {
-    const served = await serveFake();
+    const served = await startTestDashboard();
     try {
       const page = await served.ask({ path: '/' });
       const html = page.bytes.toString();

@@ -4,11 +4,11 @@ import type { BlockEvent, NodeStatus } from '#client/sdk';
 import type { RecordedRefusal } from '#node/proxy';
 import { ServiceError } from '#node/services';
 import type {
-  Account,
+  LedgerAccount,
   CertifiedHead,
-  Concern,
-  DirectoryAnswer,
-  DirectoryQuestion,
+  NotificationTarget,
+  DirectoryResult,
+  DirectoryQuery,
   HardeningAnswer,
   IdentityAnswers,
   NodeServices,
@@ -43,7 +43,7 @@ const INSTITUTIONS = ['North Hospital', 'East Clinic', 'South University Hospita
 export class FakeServices implements NodeServices {
   readonly nodeId = idOf('node');
   readonly chainId = idOf('chain');
-  readonly accounts = new Map<string, Account>();
+  readonly accounts = new Map<string, LedgerAccount>();
   readonly calls: { name: string; args: unknown }[] = [];
   readonly blocks = new Map<string, Uint8Array>();
   /** Thrown by every service that does work, when set. */
@@ -97,7 +97,11 @@ export class FakeServices implements NodeServices {
     };
   }
 
-  addAccount(person: Person, state: Account['state'] = 'active', more: Partial<Account> = {}): void {
+  addAccount(
+    person: Person,
+    state: LedgerAccount['state'] = 'active',
+    more: Partial<LedgerAccount> = {},
+  ): void {
     this.accounts.set(Buffer.from(person.id).toString('hex'), {
       id: person.id,
       kind: 'person',
@@ -178,7 +182,7 @@ export class FakeServices implements NodeServices {
     return Promise.resolve(new Uint8Array(64));
   }
 
-  directory(question: DirectoryQuestion): Promise<DirectoryAnswer> {
+  directory(question: DirectoryQuery): Promise<DirectoryResult> {
     this.#note('directory', question);
     const lines = { before: new Uint8Array(32), lines: [utf8('line')] };
     return Promise.resolve({ lists: question.lists.map(() => lines) });
@@ -189,7 +193,7 @@ export class FakeServices implements NodeServices {
     return height <= 128 ? { block: utf8('block'), certificate: utf8('certificate') } : undefined;
   }
 
-  account(id: Uint8Array): Account | undefined {
+  account(id: Uint8Array): LedgerAccount | undefined {
     return this.accounts.get(Buffer.from(id).toString('hex'));
   }
 
@@ -232,9 +236,9 @@ export class FakeServices implements NodeServices {
   }
 
   /** By height, as a test wants them. */
-  readonly news = new Map<number, Concern[]>();
+  readonly news = new Map<number, NotificationTarget[]>();
 
-  concerns(height: number): Concern[] {
+  concerns(height: number): NotificationTarget[] {
     return this.news.get(height) ?? [];
   }
 

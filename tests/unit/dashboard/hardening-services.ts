@@ -1,9 +1,9 @@
 import { decode } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
-import { Hardener, signHost } from '#node/services';
+import { PassphraseHardener, signHostStatement } from '#node/services';
 import type { HardeningAnswer } from '#node/services';
 import type { FakeNetwork } from '../sdk/support/fake-network.ts';
-import { urlOf } from '../sdk/support/fake-responses.ts';
+import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import { backend, FakeServices } from './fake-services.ts';
 
 const LEDGER_ROUTES = /\/(genesis|institutions|changes|head)$/;
@@ -27,7 +27,7 @@ export class HardeningServices extends FakeServices {
 
   /** Sends requests for ledger proofs to the in-memory network, and all others to the dashboard under test. */
   readonly fetch: typeof fetch = (input, init) =>
-    (LEDGER_ROUTES.test(urlOf(input)) ? this.#network.fetchOf(0) : fetch)(input, init);
+    (LEDGER_ROUTES.test(fetchUrl(input)) ? this.#network.fetchOf(0) : fetch)(input, init);
 
   override hardenings({ blinded }: { blinded: Uint8Array }): Promise<HardeningAnswer[]> {
     this.evaluations += 1;
@@ -39,7 +39,7 @@ export class HardeningServices extends FakeServices {
     const { chainId, nodes } = this.#network;
     const node = nodes[institution]!.id;
     const keys = { ...nodes[by]!, id: node };
-    const hardener = new Hardener({
+    const hardener = new PassphraseHardener({
       backend,
       chainId,
       keys,
@@ -50,6 +50,6 @@ export class HardeningServices extends FakeServices {
   }
 
   override signHost(host: string): Uint8Array {
-    return signHost({ backend, chainId: this.chainId, keys: this.#network.nodes[0]! }, host);
+    return signHostStatement({ backend, chainId: this.chainId, keys: this.#network.nodes[0]! }, host);
   }
 }

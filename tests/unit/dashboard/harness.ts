@@ -2,7 +2,13 @@ import { request as httpRequest } from 'node:http';
 import type { IncomingHttpHeaders } from 'node:http';
 import { expect } from 'vitest';
 import { createDashboard } from '#dashboard';
-import type { Clock, Dashboard, DashboardLimits, DashboardOptions, Logger } from '#dashboard';
+import type {
+  DashboardClock,
+  Dashboard,
+  DashboardLimits,
+  DashboardOptions,
+  DashboardLogger,
+} from '#dashboard';
 import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, utf8 } from '#crypto';
 import { FakeServices, backend } from './fake-services.ts';
 import type { Person } from './fake-services.ts';
@@ -13,7 +19,7 @@ export function eventually<T>(read: () => T) {
 }
 
 /** A clock that moves only when told to. */
-export class ManualClock implements Clock {
+export class ManualClock implements DashboardClock {
   #nowMs = Date.UTC(2026, 10, 22, 12, 0, 0);
   #timers = new Set<{ atMs: number; run: () => void }>();
 
@@ -53,21 +59,21 @@ export interface LogLine {
   event: string;
 }
 
-export function recordingLogger(): Logger & { lines: LogLine[] } {
+export function recordingLogger(): DashboardLogger & { lines: LogLine[] } {
   const lines: LogLine[] = [];
   const at = (level: string) => (facts: Record<string, unknown>, event: string) =>
     void lines.push({ level, facts, event });
   return { lines, debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
-export interface Reply {
+export interface TestResponse {
   status: number;
   headers: IncomingHttpHeaders;
   bytes: Buffer;
   json: <T>() => T;
 }
 
-export interface Ask {
+export interface TestRequest {
   method?: string;
   path: string;
   headers?: Record<string, string | string[]>;
@@ -76,7 +82,7 @@ export interface Ask {
   token?: string | undefined;
 }
 
-export interface Served {
+export interface TestDashboard {
   services: FakeServices;
   clock: ManualClock;
   logger: ReturnType<typeof recordingLogger>;
@@ -85,19 +91,19 @@ export interface Served {
   host: string;
   origin: string;
   /** A request as a program would send it; every header can be overridden, Host too. */
-  ask: (ask: Ask) => Promise<Reply>;
+  ask: (ask: TestRequest) => Promise<TestResponse>;
   /** Signs in and returns the token; the account must exist. */
   signIn: (person: Person) => Promise<string>;
 }
 
 /** A dashboard on a free loopback port, with a clock and a node of the test. */
-export async function serveFake(
+export async function startTestDashboard(
   init: {
     limits?: Partial<DashboardLimits>;
     options?: Partial<DashboardOptions>;
     services?: FakeServices;
   } = {},
-): Promise<Served> {
+): Promise<TestDashboard> {
   const services = init.services ?? new FakeServices();
   const clock = new ManualClock();
   const logger = recordingLogger();
@@ -113,7 +119,7 @@ export async function serveFake(
   });
   const { port } = await dashboard.start();
   const host = `127.0.0.1:${port}`;
-  const ask = (each: Ask): Promise<Reply> => askServer(port, each);
+  const ask = (each: TestRequest): Promise<TestResponse> => sendTestRequest(port, each);
   const signIn = async (person: Person): Promise<string> => {
     const reply = await trySignIn(ask, services, person);
     if (reply.status !== 200) throw new Error(`sign-in answered ${reply.status}`);
@@ -124,12 +130,12 @@ export async function serveFake(
 
 /** Challenge and answer; returns the reply of POST /session. */
 export async function trySignIn(
-  ask: Served['ask'],
+  ask: TestDashboard['ask'],
   services: FakeServices,
   person: Person,
   headers: Record<string, string> = {},
   more: object = {},
-): Promise<Reply> {
+): Promise<TestResponse> {
   const id = Buffer.from(person.id).toString('hex');
   const asked = await ask({
     method: 'POST',
@@ -157,8 +163,8 @@ export function transactionOf(kind: string, sender: string): { transaction: stri
   return { transaction: toBase64Url(utf8(`${kind}|${sender}`)) };
 }
 
-export function askServer(port: number, ask: Ask): Promise<Reply> {
-  const { promise, resolve, reject } = Promise.withResolvers<Reply>();
+export function sendTestRequest(port: number, ask: TestRequest): Promise<TestResponse> {
+  const { promise, resolve, reject } = Promise.withResolvers<TestResponse>();
   const payload = ask.json === undefined ? ask.body : JSON.stringify(ask.json);
   const sent = httpRequest(
     {

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { deriveNodeKeys, sha256, utf8 } from '#crypto';
-import type { Concern } from '#node/services';
+import type { NotificationTarget } from '#node/services';
 import { CODE_LIFETIME_MS, CODES_PER_HOUR } from '../../../dashboard/mail/address-verification.ts';
-import { GATHER_MS } from '../../../dashboard/mail/mail-notifier.ts';
-import { ownBoxes } from '../../../node/backup/self-sealed-box.ts';
+import { MAIL_DIGEST_DELAY_MS } from '../../../dashboard/mail/mail-notifier.ts';
+import { createSelfSealer } from '../../../node/backup/self-sealed-box.ts';
 import { backend, FakeServices, idOf, personOf } from './fake-services.ts';
 import type { Person } from './fake-services.ts';
-import { eventually, serveFake } from './harness.ts';
-import type { Reply, Served } from './harness.ts';
+import { eventually, startTestDashboard } from './harness.ts';
+import type { TestResponse, TestDashboard } from './harness.ts';
 import { SmtpServer } from './smtp-server.ts';
 
 const maria = personOf('maria');
@@ -21,10 +21,10 @@ const ADDRESS = 'maria.keller@mail.example';
 const smtp = new SmtpServer();
 let folder: string;
 const services = Object.assign(new FakeServices(), {
-  ownBoxes: ownBoxes({ backend, keys: deriveNodeKeys(backend, sha256(utf8('node'))) }),
+  ownBoxes: createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('node'))) }),
 });
 let smtpPort: number;
-let served: Served;
+let served: TestDashboard;
 const tokens = new Map<Person, string>();
 
 /** The node, with the same disk and ledger as before. */
@@ -38,7 +38,7 @@ async function start(withMail = true): Promise<void> {
     from: 'phr@north.example',
   } as const;
   const options = { accountsFile: join(folder, 'accounts.sqlite'), ...(withMail && { mail }) };
-  served = await serveFake({ services, options });
+  served = await startTestDashboard({ services, options });
   for (const person of [maria, alice, office]) tokens.set(person, await served.signIn(person));
   served.clock.advance(0);
 }
@@ -65,14 +65,14 @@ afterEach(async () => {
 });
 afterAll(async () => smtp.stop());
 
-const ask = async (person: Person, method: string, path: string, json?: unknown): Promise<Reply> =>
+const ask = async (person: Person, method: string, path: string, json?: unknown): Promise<TestResponse> =>
   served.ask({
     method,
     path: `/api/v1${path}`,
     token: tokens.get(person),
     ...(json !== undefined && { json }),
   });
-const choose = (person: Person, address: string, more: object = {}): Promise<Reply> =>
+const choose = (person: Person, address: string, more: object = {}): Promise<TestResponse> =>
   ask(person, 'POST', '/mail', {
     address,
     topics: ['emergency', 'request', 'news'],
@@ -90,7 +90,7 @@ async function subscribe(person: Person, address: string, more: object = {}): Pr
 }
 
 let height = 128;
-function commit(...concerns: Concern[]): void {
+function commit(...concerns: NotificationTarget[]): void {
   height += 1;
   services.news.set(height, concerns);
   services.emit({ kind: 'block', block: services.blockEvent(height) });
@@ -183,7 +183,7 @@ describe('people are told', () => {
     ]);
     expect(smtp.inbox.map(({ text }) => text).join()).toContain('Something urgent is waiting for you');
     expect(smtp.inbox.map(({ text }) => text).join()).toContain('أمر عاجل ينتظرك');
-    served.clock.advance(GATHER_MS / 2);
+    served.clock.advance(MAIL_DIGEST_DELAY_MS / 2);
     expect(smtp.inbox).toHaveLength(3);
     await later(() => smtp.inbox.at(-1)?.text.split('\n')[0]).toBe(
       '3 new things are waiting for you at North Hospital.',
@@ -294,7 +294,7 @@ describe('a refused mail', () => {
     commit({ kind: 'emergency', people: [alice.id] });
     await soon(failures).toBe(1);
     smtp.refusals.clear();
-    served.clock.advance(GATHER_MS);
+    served.clock.advance(MAIL_DIGEST_DELAY_MS);
     // An urgent mail that still waited would go out before this one.
     commit(news);
     await soon(recipients).toEqual([`<${ADDRESS}>`]);
@@ -321,7 +321,7 @@ describe('an address goes', () => {
   it('with the key of the node', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
-    const other = ownBoxes({ backend, keys: deriveNodeKeys(backend, sha256(utf8('new node'))) });
+    const other = createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('new node'))) });
     Object.assign(services, { ownBoxes: other });
     await start();
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });

@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createMonitor } from '#dashboard';
-import type { Monitor } from '../../../dashboard/metrics-server.ts';
+import { createMetricsServer } from '#dashboard';
+import type { MetricsServer } from '../../../dashboard/metrics-server.ts';
 import { FakeServices } from './fake-services.ts';
 import { ManualClock, recordingLogger } from './harness.ts';
 
 const services = new FakeServices();
-let monitor: Monitor;
+let monitor: MetricsServer;
 let base: string;
 
 beforeEach(async () => {
   services.current = services.statusWith(4, { rules: { inForce: 1, known: 2, next: null, coming: 2 } });
-  monitor = createMonitor({
+  monitor = createMetricsServer({
     services,
     host: '127.0.0.1',
     port: 0,

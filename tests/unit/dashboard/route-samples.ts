@@ -3,7 +3,7 @@ import { API_PREFIX, ROUTES, STORE_CONTENT_TYPE } from '#client/sdk';
 import type { FakeServices } from './fake-services.ts';
 import { hexOf } from './fake-services.ts';
 import { transactionOf } from './harness.ts';
-import type { Ask } from './harness.ts';
+import type { TestRequest } from './harness.ts';
 
 export type Route = (typeof ROUTES)[number];
 
@@ -38,7 +38,7 @@ const BODIES: Record<string, unknown> = {
 };
 
 /** A request that has the right shape for the route. */
-export function sampleOf(route: Route): Ask {
+export function sampleOf(route: Route): TestRequest {
   const parameters = {
     height: '7',
     cid: SAMPLE_CID,

@@ -2,15 +2,15 @@ import { request } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
 import { blockEventSchema, statusSchema } from '#client/sdk';
-import { HEARTBEAT_MS, RECENT_BLOCKS_MAX } from '../../../dashboard/server-sent-events.ts';
+import { SSE_HEARTBEAT_MS, RECENT_BLOCKS_MAX } from '../../../dashboard/server-sent-events.ts';
 import { idOf, personOf } from './fake-services.ts';
-import { eventually, serveFake } from './harness.ts';
-import type { Served } from './harness.ts';
+import { eventually, startTestDashboard } from './harness.ts';
+import type { TestDashboard } from './harness.ts';
 
-const running: Served[] = [];
+const running: TestDashboard[] = [];
 
-async function serve(init: Parameters<typeof serveFake>[0] = {}): Promise<Served> {
-  const served = await serveFake(init);
+async function serve(init: Parameters<typeof startTestDashboard>[0] = {}): Promise<TestDashboard> {
+  const served = await startTestDashboard(init);
   running.push(served);
   return served;
 }
@@ -27,7 +27,7 @@ interface Viewer {
   leave: () => void;
 }
 
-function view(served: Served, headers: Record<string, string> = {}): Promise<Viewer> {
+function view(served: TestDashboard, headers: Record<string, string> = {}): Promise<Viewer> {
   const { promise, resolve, reject } = Promise.withResolvers<Viewer>();
   const sent = request(
     { host: '127.0.0.1', port: served.port, path: '/api/v1/events', agent: false, headers },
@@ -120,7 +120,7 @@ describe('a live view', () => {
     const served = await serve();
     const viewer = await view(served);
     await eventually(() => viewer.events.length).toBe(1);
-    served.clock.advance(HEARTBEAT_MS);
+    served.clock.advance(SSE_HEARTBEAT_MS);
     await eventually(() => viewer.events.length).toBeGreaterThan(1);
     const before = viewer.events.length;
     served.services.current = served.services.statusWith(2);
@@ -177,7 +177,7 @@ describe('a live view', () => {
   });
 
   it('ends with the dashboard', async () => {
-    const served = await serveFake();
+    const served = await startTestDashboard();
     const viewer = await view(served);
     await served.dashboard.stop();
     await eventually(() => viewer.hasEnded()).toBe(true);

@@ -4,14 +4,14 @@ import { createDashboard, DashboardError } from '#dashboard';
 import type { DashboardOptions } from '#dashboard';
 import { ServiceError } from '#node/services';
 import { FakeServices, backend, hexOf, personOf } from './fake-services.ts';
-import { ManualClock, eventually, recordingLogger, serveFake, transactionOf } from './harness.ts';
-import type { Served } from './harness.ts';
+import { ManualClock, eventually, recordingLogger, startTestDashboard, transactionOf } from './harness.ts';
+import type { TestDashboard } from './harness.ts';
 
 const maria = personOf('maria');
-const running: Served[] = [];
+const running: TestDashboard[] = [];
 
-async function serve(init: Parameters<typeof serveFake>[0] = {}): Promise<Served> {
-  const served = await serveFake(init);
+async function serve(init: Parameters<typeof startTestDashboard>[0] = {}): Promise<TestDashboard> {
+  const served = await startTestDashboard(init);
   running.push(served);
   return served;
 }
@@ -138,7 +138,7 @@ describe('a dashboard', () => {
   });
 
   it('starts once, stops, frees the port and lets go of the node', async () => {
-    const served = await serveFake();
+    const served = await startTestDashboard();
     await expect(served.dashboard.start()).rejects.toMatchObject({ code: 'state' });
     await served.dashboard.stop();
     await served.dashboard.stop();

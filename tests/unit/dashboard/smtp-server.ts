@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 
 /** What the server does with the next mails. */
-export type Mood = 'takes' | 'is-busy' | 'hangs-up';
+export type SmtpBehavior = 'takes' | 'is-busy' | 'hangs-up';
 
 export interface Mail {
   readonly from: string;
@@ -20,7 +20,7 @@ export class SmtpServer {
   readonly attempts: string[] = [];
   /** Replies to RCPT TO that replace "250 ok", by address. An empty reply closes the connection. */
   readonly refusals = new Map<string, string>();
-  mood: Mood = 'takes';
+  mood: SmtpBehavior = 'takes';
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer((socket) => this.#serve(socket));
 

@@ -6,14 +6,14 @@ import { connect } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { tlsFiles } from '../tls-files.ts';
-import { eventually, serveFake } from './harness.ts';
-import type { Served } from './harness.ts';
+import { eventually, startTestDashboard } from './harness.ts';
+import type { TestDashboard } from './harness.ts';
 
 const FIXTURES = tlsFiles();
 const NAME = 'phr.hospital.example';
 const LOOK_MS = 60_000;
 let folder: string;
-let served: Served | undefined;
+let served: TestDashboard | undefined;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'phr-tls-'));
@@ -26,7 +26,7 @@ afterEach(async () => {
 
 const put = (file: string, as: string): void => copyFileSync(join(FIXTURES, file), join(folder, as));
 
-async function serve(certificate: string, key = certificate): Promise<Served> {
+async function serve(certificate: string, key = certificate): Promise<TestDashboard> {
   put(`${certificate}.pem`, 'tls.pem');
   put(`${key}.key`, 'tls.key');
   const tls = {
@@ -35,10 +35,10 @@ async function serve(certificate: string, key = certificate): Promise<Served> {
     host: '127.0.0.1',
     port: 0,
   };
-  return (served = await serveFake({ options: { publicOrigin: `https://${NAME}`, tls } }));
+  return (served = await startTestDashboard({ options: { publicOrigin: `https://${NAME}`, tls } }));
 }
-const eventsOf = ({ logger }: Served): string[] => logger.lines.map(({ event }) => event);
-const portOf = ({ logger }: Served): number =>
+const eventsOf = ({ logger }: TestDashboard): string[] => logger.lines.map(({ event }) => event);
+const portOf = ({ logger }: TestDashboard): number =>
   Number(logger.lines.find(({ event }) => event === 'dashboard-started')?.facts['tlsPort']);
 
 function statusAt(port: number, host: string): Promise<number | undefined> {

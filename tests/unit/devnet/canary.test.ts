@@ -5,7 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { sendOverLoopback, startCapture } from '../../../scripts/devnet/canary/capture.ts';
-import { drawCanaries, findNeedles, needlesOf, overlapOf } from '../../../scripts/devnet/canary/needles.ts';
+import {
+  generateCanaries,
+  findNeedles,
+  encodedNeedles,
+  windowOverlap,
+} from '../../../scripts/devnet/canary/needles.ts';
 import { scanDirectory, scanFile } from '../../../scripts/devnet/canary/scan-files.ts';
 import { parseRegions, scanMemory } from '../../../scripts/devnet/canary/scan-memory.ts';
 
@@ -21,7 +26,7 @@ afterEach(() => {
 });
 
 describe('needles', () => {
-  const { stem, word } = drawCanaries('kq');
+  const { stem, word } = generateCanaries('kq');
   const text = `{"note":"${word('record')}"}`;
 
   it('finds a word in UTF-8, UTF-16 of both orders and hex of both cases', () => {
@@ -34,7 +39,7 @@ describe('needles', () => {
       ['hex upper', Buffer.from(hex.toUpperCase())],
     ];
     for (const [encoding, bytes] of forms) {
-      expect(findNeedles(bytes, needlesOf(stem), 'x', 0).map((hit) => hit.encoding)).toContain(encoding);
+      expect(findNeedles(bytes, encodedNeedles(stem), 'x', 0).map((hit) => hit.encoding)).toContain(encoding);
     }
   });
 
@@ -43,7 +48,7 @@ describe('needles', () => {
       for (const alphabet of ['base64', 'base64url'] as const) {
         const encoded = Buffer.from(`${'#'.repeat(before)}${word('keyword')}~~~`).toString(alphabet);
         expect(
-          findNeedles(Buffer.from(encoded), needlesOf(stem), 'x', 0),
+          findNeedles(Buffer.from(encoded), encodedNeedles(stem), 'x', 0),
           `${alphabet} after ${before}`,
         ).toHaveLength(1);
       }
@@ -51,17 +56,17 @@ describe('needles', () => {
   });
 
   it('does not find the words of another run', () => {
-    const other = drawCanaries('kq');
-    expect(findNeedles(Buffer.from(other.word('record')), needlesOf(stem), 'x', 0)).toEqual([]);
+    const other = generateCanaries('kq');
+    expect(findNeedles(Buffer.from(other.word('record')), encodedNeedles(stem), 'x', 0)).toEqual([]);
   });
 });
 
 describe('scan of files', () => {
   it('finds a word across the border of two windows, and in a name', async () => {
-    const { stem } = drawCanaries('kq');
+    const { stem } = generateCanaries('kq');
     const directory = scratch();
-    const needles = needlesOf(stem);
-    const window = 512 * 1024 + overlapOf(needles);
+    const needles = encodedNeedles(stem);
+    const window = 512 * 1024 + windowOverlap(needles);
     for (const shift of [1, 7, stem.length - 1]) {
       const bytes = Buffer.alloc(window + 4096, 0x2e);
       bytes.write(stem, window - shift, 'latin1');
@@ -78,7 +83,7 @@ describe('scan of files', () => {
   });
 
   it('says what it could not read', () => {
-    expect(scanFile(join(scratch(), 'absent'), needlesOf('kqx')).skipped).toHaveLength(1);
+    expect(scanFile(join(scratch(), 'absent'), encodedNeedles('kqx')).skipped).toHaveLength(1);
   });
 });
 
@@ -107,7 +112,7 @@ describe('scan of memory', () => {
   it.runIf(process.platform === 'linux')(
     'finds what another process holds, and nothing in one that does not',
     async () => {
-      const { stem } = drawCanaries('kq');
+      const { stem } = generateCanaries('kq');
       const program = `process.stdin.once('data', (text) => { globalThis.kept = [String(text), Buffer.from(text)]; process.stdout.write('kept') }); setInterval(() => {}, 1e6)`;
       const [holder, other] = [0, 1].map(() =>
         spawn(process.execPath, ['-e', program], { stdio: ['pipe', 'pipe', 'ignore'] }),
@@ -116,8 +121,8 @@ describe('scan of memory', () => {
         holder!.stdin!.write(`${stem}memory`);
         other!.stdin!.write('nothing to see');
         await Promise.all([once(holder!.stdout!, 'data'), once(other!.stdout!, 'data')]);
-        const found = scanMemory(holder!.pid!, needlesOf(stem));
-        const clean = scanMemory(other!.pid!, needlesOf(stem));
+        const found = scanMemory(holder!.pid!, encodedNeedles(stem));
+        const clean = scanMemory(other!.pid!, encodedNeedles(stem));
         if (found.skipped.some((text) => text.startsWith(`memory of pid ${holder!.pid} (`))) return;
         expect(found.hits.length).toBeGreaterThan(0);
         expect(clean.hits).toEqual([]);
@@ -130,14 +135,14 @@ describe('scan of memory', () => {
   );
 
   it('names a process that it may not or cannot read', () => {
-    expect(scanMemory(2 ** 22 + 1, needlesOf('kqx')).skipped[0]).toMatch(/memory of pid/);
+    expect(scanMemory(2 ** 22 + 1, encodedNeedles('kqx')).skipped[0]).toMatch(/memory of pid/);
   });
 });
 
 describe('capture of loopback traffic', () => {
   it('finds a word that crossed loopback, or says why nothing was captured', async () => {
-    const { stem } = drawCanaries('kq');
-    const capture = await startCapture(join(scratch(), 'lo.capture'), drawCanaries('ct').stem);
+    const { stem } = generateCanaries('kq');
+    const capture = await startCapture(join(scratch(), 'lo.capture'), generateCanaries('ct').stem);
     if ('skipped' in capture) {
       // Not every machine lets a test capture; one that does must not be reported as one that does not.
       expect(
@@ -147,7 +152,7 @@ describe('capture of loopback traffic', () => {
       return;
     }
     await sendOverLoopback(`hello ${stem} world`);
-    const scan = await capture.finish(needlesOf(stem));
+    const scan = await capture.finish(encodedNeedles(stem));
     expect(scan.hits.length).toBeGreaterThan(0);
     expect(scan.dropped).toBe(0);
   });

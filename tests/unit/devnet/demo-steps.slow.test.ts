@@ -6,13 +6,18 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseBundle } from '#client/clinical';
 import { digestsOfBundle, digestsOfLoinc } from '../../../scripts/devnet/demo/expected-digests.ts';
-import { outcomeText, playSteps, STEPS } from '../../../scripts/devnet/demo/run.ts';
-import { claim, claimEqual, claimSame, Untrue } from '../../../scripts/devnet/demo/step.ts';
+import { outcomeText, playSteps, DEMO_STEPS } from '../../../scripts/devnet/demo/run.ts';
+import {
+  assertThat,
+  assertEqual,
+  assertSameItems,
+  DemoAssertionError,
+} from '../../../scripts/devnet/demo/step.ts';
 import type { DemoStep } from '../../../scripts/devnet/demo/step.ts';
 import { MARIA_BUNDLE, TOM_BUNDLE } from '../../../scripts/devnet/demo/context.ts';
-import type { World } from '../../../scripts/devnet/demo/context.ts';
+import type { DemoContext } from '../../../scripts/devnet/demo/context.ts';
 
-const world = { signal: new AbortController().signal } as World;
+const world = { signal: new AbortController().signal } as DemoContext;
 const step = (number: number, needs: number[], run: () => Promise<string>): DemoStep => ({
   number,
   title: `step ${number}`,
@@ -27,7 +32,7 @@ describe('the demo', () => {
       world,
       [
         step(1, [], () => Promise.resolve('fine')),
-        step(2, [1], () => Promise.reject(new Untrue('four', 'three'))),
+        step(2, [1], () => Promise.reject(new DemoAssertionError('four', 'three'))),
         step(3, [2], () => Promise.resolve(String(played.push(3)))),
         step(4, [3], () => Promise.resolve(String(played.push(4)))),
         step(5, [1], () => Promise.reject(new TypeError('broken'))),
@@ -50,23 +55,23 @@ describe('the demo', () => {
   });
 
   it('has eleven steps that depend on earlier ones only', () => {
-    expect(STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
-    for (const { number, needs } of STEPS) expect(needs.every((need) => need < number)).toBe(true);
+    expect(DEMO_STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
+    for (const { number, needs } of DEMO_STEPS) expect(needs.every((need) => need < number)).toBe(true);
   });
 
   it('ends at once when the operator wants it to', async () => {
-    const ended = { signal: AbortSignal.abort() } as World;
+    const ended = { signal: AbortSignal.abort() } as DemoContext;
     await expect(
       playSteps(ended, [step(1, [], () => Promise.reject(new Error('closed')))], () => undefined),
     ).rejects.toThrow('aborted');
   });
 
   it('claims by content, not by count', () => {
-    expect(() => claimSame(['a', 'b'], ['b', 'a'], 'x')).not.toThrow();
+    expect(() => assertSameItems(['a', 'b'], ['b', 'a'], 'x')).not.toThrow();
     for (const came of [['a'], ['a', 'c'], ['a', 'b', 'b'], []])
-      expect(() => claimSame(came, ['a', 'b'], 'x')).toThrow(Untrue);
-    expect(() => claim(false, 'e', 'c')).toThrow('expected e; came c');
-    expect(() => claimEqual(1, 2, 'n')).toThrow('expected n: 2; came 1');
+      expect(() => assertSameItems(came, ['a', 'b'], 'x')).toThrow(DemoAssertionError);
+    expect(() => assertThat(false, 'e', 'c')).toThrow('expected e; came c');
+    expect(() => assertEqual(1, 2, 'n')).toThrow('expected n: 2; came 1');
   });
 });
 

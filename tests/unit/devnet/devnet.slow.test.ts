@@ -6,20 +6,20 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { decodeGenesis, verifyGenesis } from '#consensus/ledger';
 import { deriveNodeKeys, nobleBackend, toHex } from '#crypto';
 import { loadConfig, readNodeKeyFile } from '#node/config';
-import { signalNode, startNode, endNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { signalNode, startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
-import { planDevnet, portsOf } from '../../../scripts/devnet/plan.ts';
+import { planDevnet, plannedPorts } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort, requireFreePorts } from '../../../scripts/devnet/ports.ts';
-import { genesisFile, genesisOf, prepareDevnet, removeDevnet } from '../../../scripts/devnet/prepare.ts';
+import { genesisFile, devnetGenesis, prepareDevnet, removeDevnet } from '../../../scripts/devnet/prepare.ts';
 import {
   identifyProcess,
   processState,
   signalProcess,
 } from '../../../scripts/devnet/processes/process-table.ts';
-import { viewNodes } from '../../../scripts/devnet/processes/readiness.ts';
-import { nodeRootOf } from '../../../scripts/devnet/seeded-keys.ts';
-import { readState, requireState } from '../../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../../scripts/devnet/commands/up.ts';
+import { inspectNodes } from '../../../scripts/devnet/processes/readiness.ts';
+import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
+import { readDevnetState, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 
 const ENTRY = join(import.meta.dirname, 'pretend-node.ts');
 const directories: string[] = [];
@@ -30,7 +30,7 @@ function scratch(): string {
 }
 afterEach(async () => {
   for (const directory of directories.splice(0)) {
-    if (readState(join(directory, 'data')) !== undefined) await endNodes(join(directory, 'data'));
+    if (readDevnetState(join(directory, 'data')) !== undefined) await stopNodes(join(directory, 'data'));
     rmSync(directory, { recursive: true, force: true });
   }
 });
@@ -43,19 +43,21 @@ describe('plan and genesis', () => {
   it('gives the same keys and genesis for the same seed, and others for another', async () => {
     const plan = (seed: string) => planDevnet({ seed, nodes: 4, basePort: 9000 });
     const [one, again, other] = await Promise.all([
-      genesisOf(plan('demo')),
-      genesisOf(plan('demo')),
-      genesisOf(plan('other')),
+      devnetGenesis(plan('demo')),
+      devnetGenesis(plan('demo')),
+      devnetGenesis(plan('other')),
     ]);
     expect(toHex(again)).toBe(toHex(one));
     expect(toHex(other)).not.toBe(toHex(one));
-    expect(deriveNodeKeys(nobleBackend, nodeRootOf('demo', 'north')).id).toEqual(
-      deriveNodeKeys(nobleBackend, nodeRootOf('demo', 'north')).id,
+    expect(deriveNodeKeys(nobleBackend, seededNodeRoot('demo', 'north')).id).toEqual(
+      deriveNodeKeys(nobleBackend, seededNodeRoot('demo', 'north')).id,
     );
   });
 
   it('makes a genesis with sound keys of two administrators for each institution', async () => {
-    const genesis = decodeGenesis(await genesisOf(planDevnet({ seed: 'demo', nodes: 5, basePort: 9000 })));
+    const genesis = decodeGenesis(
+      await devnetGenesis(planDevnet({ seed: 'demo', nodes: 5, basePort: 9000 })),
+    );
     expect(() => verifyGenesis(nobleBackend, genesis)).not.toThrow();
     expect(genesis.name).toBe('devnet-demo');
     expect(genesis.institutions.map(({ name }) => name).toSorted()).toEqual([
@@ -69,7 +71,7 @@ describe('plan and genesis', () => {
   });
 
   it('gives no port to two uses', () => {
-    const ports = portsOf(planDevnet({ seed: 'x', nodes: 16, basePort: 7400 })).map(({ port }) => port);
+    const ports = plannedPorts(planDevnet({ seed: 'x', nodes: 16, basePort: 7400 })).map(({ port }) => port);
     expect(new Set(ports).size).toBe(32);
   });
 
@@ -84,7 +86,7 @@ describe('plan and genesis', () => {
         devnet: true,
         genesisFile: genesisFile(dataDir),
       });
-      expect(readNodeKeyFile(files.key)).toEqual({ root: nodeRootOf('demo', node.name), devnet: true });
+      expect(readNodeKeyFile(files.key)).toEqual({ root: seededNodeRoot('demo', node.name), devnet: true });
       expect(statSync(files.key).mode & 0o777).toBe(0o600);
     }
     const before = statSync(genesisFile(dataDir)).mtimeMs;
@@ -144,34 +146,36 @@ describe('processes', () => {
     const basePort = await findFreeBasePort(4, 22_000);
     const plan = planDevnet({ seed: 'test', nodes: 4, basePort });
     const lines: string[] = [];
-    await bringUp(dataDir, plan, { fresh: false, io: silent(lines), entry: ENTRY });
+    await startDevnet(dataDir, plan, { fresh: false, io: silent(lines), entry: ENTRY });
     expect(lines.filter((line) => line.includes('ready at height 3'))).toHaveLength(4);
 
     // A second devnet in the same place is refused, with the pids of the first.
-    const pid = requireState(dataDir).processes.get('north')?.pid;
-    await expect(bringUp(dataDir, plan, { fresh: true, io: silent(), entry: ENTRY })).rejects.toThrow(
+    const pid = requireDevnetState(dataDir).processes.get('north')?.pid;
+    await expect(startDevnet(dataDir, plan, { fresh: true, io: silent(), entry: ENTRY })).rejects.toThrow(
       `north (pid ${pid})`,
     );
 
     await signalNode(dataDir, 'north', 'SIGKILL');
     await expect(signalNode(dataDir, 'north', 'SIGKILL')).rejects.toMatchObject({ code: 'not-running' });
-    expect((await viewNodes(dataDir)).find((view) => view.node.name === 'north')).toMatchObject({
+    expect((await inspectNodes(dataDir)).find((view) => view.node.name === 'north')).toMatchObject({
       process: 'gone',
       answers: false,
     });
-    startNode(dataDir, 'north', ENTRY);
-    expect(() => startNode(dataDir, 'north', ENTRY)).toThrow(/north runs as pid/);
+    startDevnetNode(dataDir, 'north', ENTRY);
+    expect(() => startDevnetNode(dataDir, 'north', ENTRY)).toThrow(/north runs as pid/);
 
     await signalNode(dataDir, 'south', 'SIGSTOP');
     await expect
-      .poll(async () => (await viewNodes(dataDir, 100)).find((view) => view.node.name === 'south')?.process)
+      .poll(
+        async () => (await inspectNodes(dataDir, 100)).find((view) => view.node.name === 'south')?.process,
+      )
       .toBe('stopped');
     await signalNode(dataDir, 'south', 'SIGCONT');
     await signalNode(dataDir, 'east', 'SIGSTOP');
 
     // East is paused and west does not listen: both are gone all the same.
-    const ids = [...requireState(dataDir).processes.values()];
-    const { ended, forced } = await endNodes(dataDir);
+    const ids = [...requireDevnetState(dataDir).processes.values()];
+    const { ended, forced } = await stopNodes(dataDir);
     expect(ended.toSorted()).toEqual(['east', 'north', 'south', 'west']);
     expect(forced).toContain('west');
     expect(ids.map(processState)).toEqual(['gone', 'gone', 'gone', 'gone']);
@@ -180,10 +184,10 @@ describe('processes', () => {
   it('says at once that a node ended, with its last words, and leaves none running', async () => {
     const dataDir = scratch();
     const plan = planDevnet({ seed: 'test', nodes: 5, basePort: await findFreeBasePort(5, 23_000) });
-    const failed = bringUp(dataDir, plan, { fresh: false, io: silent(), entry: ENTRY });
+    const failed = startDevnet(dataDir, plan, { fresh: false, io: silent(), entry: ENTRY });
     await expect(failed).rejects.toMatchObject({ code: 'node-ended' });
     await expect(failed).rejects.toThrow(/ended-on-purpose/);
-    expect([...requireState(dataDir).processes.values()].map(processState)).toEqual(
+    expect([...requireDevnetState(dataDir).processes.values()].map(processState)).toEqual(
       Array.from({ length: 5 }, () => 'gone'),
     );
   });

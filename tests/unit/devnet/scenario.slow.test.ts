@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
-import { accountsOf, accountTable } from '../../../scripts/devnet/scenario/accounts.ts';
-import { chartOf } from '../../../scripts/devnet/scenario/clinic-chart.ts';
-import { documentsOf } from '../../../scripts/devnet/scenario/clinic-documents.ts';
+import { seededAccounts, accountTable } from '../../../scripts/devnet/scenario/accounts.ts';
+import { generateChart } from '../../../scripts/devnet/scenario/clinic-chart.ts';
+import { generateDocuments } from '../../../scripts/devnet/scenario/clinic-documents.ts';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { planClinic, requireClinicHomes, STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
 import { wearableMonth } from '../../../scripts/devnet/scenario/clinic-wearables.ts';
@@ -23,7 +23,7 @@ const digestOf = (records: readonly UploadRecord[]): string => {
   return hash.digest('hex');
 };
 const charts = (seed: string): string[] =>
-  patients.map((person) => digestOf(chartOf(person, { seed, endMs: plan.endMs })));
+  patients.map((person) => digestOf(generateChart(person, { seed, endMs: plan.endMs })));
 const monthOf = (seed: string): UploadRecord[] =>
   wearableMonth({
     ...plan,
@@ -122,7 +122,7 @@ describe('charts', () => {
 
   it('have a Patient with name and birth date, and something in several categories, for every patient', () => {
     for (const person of patients) {
-      const records = chartOf(person, plan);
+      const records = generateChart(person, plan);
       const resources = records.map(({ resource }): unknown =>
         JSON.parse(new TextDecoder().decode(resource)),
       );
@@ -138,7 +138,13 @@ describe('charts', () => {
     const [ove] = patients.filter(({ account }) => account === 'ove-lindqvist');
     if (ove === undefined) throw new Error('nobody');
     const bytesOf = (kind: 'letter' | 'ecg'): Buffer => {
-      const [, binary] = documentsOf({ patient: ove.account, doctor: 'alice-berg', kind, person: ove, plan });
+      const [, binary] = generateDocuments({
+        patient: ove.account,
+        doctor: 'alice-berg',
+        kind,
+        person: ove,
+        plan,
+      });
       const { data } = JSON.parse(new TextDecoder().decode(binary?.resource)) as { data: string };
       return Buffer.from(data, 'base64');
     };
@@ -182,10 +188,10 @@ describe('wearables', () => {
 
 describe('accounts', () => {
   it('lists administrators alone for an empty network, and everybody with a dashboard for the clinic', () => {
-    expect(new Set(accountsOf(devnet(), 'empty').map(({ role }) => role))).toEqual(
+    expect(new Set(seededAccounts(devnet(), 'empty').map(({ role }) => role))).toEqual(
       new Set(['administrator']),
     );
-    const accounts = accountsOf(devnet(), 'clinic');
+    const accounts = seededAccounts(devnet(), 'clinic');
     expect(accounts).toHaveLength(CLINIC_PEOPLE.length + 8);
     expect(accounts.every(({ url, passphrase }) => url.startsWith('http://') && passphrase.length > 12)).toBe(
       true,

@@ -5,10 +5,16 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { reportDirectory } from '../../../cli/commands/fhir/audit-queue.ts';
+import { createAuditQueueDirectory } from '../../../cli/commands/fhir/audit-queue.ts';
 import { until } from '../../until.ts';
-import { admit, failure, openClinic } from '../sdk/support/clinic.ts';
-import { callerOf, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
+import { registerAndApprove, failureCode, openClinic } from '../sdk/support/clinic.ts';
+import {
+  createRouterCaller,
+  fhirUploadRecord,
+  catchFhirError,
+  responseResources,
+  createTestRouter,
+} from './router-fixture.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -16,7 +22,7 @@ const subject = { reference: 'Patient/elsewhere' };
 const RECORDS = [
   { resourceType: 'Observation', id: 'a', status: 'final', code: { text: 'Viral load' }, subject },
   { resourceType: 'AllergyIntolerance', id: 'b', code: { text: 'Penicillin' }, patient: subject },
-].map((resource) => recordOf(resource));
+].map((resource) => fhirUploadRecord(resource));
 
 async function scene(rules = RULES_KNOWN) {
   const clinic = await openClinic(rules);
@@ -25,9 +31,9 @@ async function scene(rules = RULES_KNOWN) {
   const uploaded = await maria.records.upload({ patient, records: RECORDS });
   const [result = '', allergy = ''] = uploaded.map(({ recordId }) => toHex(recordId));
   const serve = (client: PhrClient = clinic.alice) => {
-    const router = routerOf(client);
+    const router = createTestRouter(client);
     onTestFinished(() => router.close());
-    return callerOf(router);
+    return createRouterCaller(router);
   };
   /** The records that the lines of this action name, in the order of the lines. */
   const named = async (action = 'open'): Promise<string[]> =>
@@ -48,13 +54,13 @@ describe('a doctor’s FHIR server', () => {
 
   it('refuses a suspended patient under earlier rules, and says that a search of all patients is incomplete', async () => {
     const { network, administrators, alice, patient, serve } = await scene(3);
-    const tom = await admit(network, 'tom', 'patient');
+    const tom = await registerAndApprove(network, 'tom', 'patient');
     await administrators[0]!.care.assign(tom.keys.id, alice.keys.id);
     await tom.care.acceptAssignment(alice.keys.id);
     await tom.records.upload({ patient: tom.keys.id, records: RECORDS });
     await administrators[0]!.people.suspend(patient);
     const call = serve();
-    expect((await refusal(call('GET', `Observation?patient=${toHex(patient)}`))).status).toBe(403);
+    expect((await catchFhirError(call('GET', `Observation?patient=${toHex(patient)}`))).status).toBe(403);
     expect((await call('GET', 'Observation')).body).toMatchObject({
       total: 1,
       meta: { tag: [{ code: 'incomplete' }] },
@@ -105,10 +111,11 @@ describe('a doctor’s FHIR server', () => {
     const { network, maria, alice, patient, both, serve, named } = await scene();
     const directory = mkdtempSync(join(tmpdir(), 'phr-audit-queue-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
-    const start = () => serve(network.client(alice.keys, { reportStore: reportDirectory(directory) }));
+    const start = () =>
+      serve(network.client(alice.keys, { reportStore: createAuditQueueDirectory(directory) }));
     network.tampering = { isStopped: true };
-    expect(await failure(serve()('GET', 'Observation'))).toBe('no-quorum');
-    expect(resourcesOf(await start()('GET', 'Observation'))).toHaveLength(1);
+    expect(await failureCode(serve()('GET', 'Observation'))).toBe('no-quorum');
+    expect(responseResources(await start()('GET', 'Observation'))).toHaveLength(1);
     expect(readdirSync(directory)).toHaveLength(2);
     network.tampering = {};
     await maria.care.endAssignment(patient, alice.keys.id);

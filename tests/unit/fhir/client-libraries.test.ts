@@ -3,17 +3,17 @@ import fhirclient from 'fhirclient';
 import { Client as KitClient } from 'fhir-kit-client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { FhirServer } from '#client/fhir';
-import { openDoor, recordOf } from './router-fixture.ts';
-import type { Door, Seen, SeenBundle } from './router-fixture.ts';
+import { openFhirFixture, fhirUploadRecord } from './router-fixture.ts';
+import type { FhirFixture, TestResource, TestBundle } from './router-fixture.ts';
 
 /** The clients that programs for other servers are written with, as they come from the registry. */
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const code = { coding: [{ system: 'http://loinc.org', code: '4548-4' }] };
 
-let [door, server, baseUrl]: [Door?, FhirServer?, string?] = [];
+let [door, server, baseUrl]: [FhirFixture?, FhirServer?, string?] = [];
 beforeAll(async () => {
   const result = { resourceType: 'Observation', status: 'final', code, effectiveDateTime: '2026-11-02' };
-  door = await openDoor([recordOf(result)]);
+  door = await openFhirFixture([fhirUploadRecord(result)]);
   const onFailure = (error: unknown): never => {
     throw error;
   };
@@ -57,8 +57,11 @@ it('serves fhirclient, as apps of SMART on FHIR use it', async () => {
     tokenResponse: { access_token: TOKEN, patient: door?.patient ?? '' },
   });
   expect(await client.patient.read()).toMatchObject({ resourceType: 'Patient', id: door?.patient });
-  const created = (await client.create(note('by an app'))) as unknown as Seen;
-  const all = (await client.patient.request('Observation?_count=1', { pageLimit: 0, flat: true })) as Seen[];
+  const created = (await client.create(note('by an app'))) as unknown as TestResource;
+  const all = (await client.patient.request('Observation?_count=1', {
+    pageLimit: 0,
+    flat: true,
+  })) as TestResource[];
   expect(all.map(({ id }) => id)).toContain(created.id);
   await client.update({ ...created, status: 'amended' } as never);
   expect(await client.request(`Observation/${created.id}`)).toMatchObject({ status: 'amended' });
@@ -72,16 +75,16 @@ it('serves fhir-kit-client', async () => {
   const created = (await client.create({
     resourceType: 'Observation',
     body: note('by a kit'),
-  })) as unknown as Seen;
+  })) as unknown as TestResource;
   const searchParams = { 'code:text': 'by a kit', _include: 'Observation:subject' };
-  const found = (await client.search({ resourceType: 'Observation', searchParams })) as unknown as SeenBundle;
+  const found = (await client.search({ resourceType: 'Observation', searchParams })) as unknown as TestBundle;
   expect(found.entry?.map(({ resource }) => resource.id)).toEqual([created.id, door?.patient]);
   const [first, ...others] = ['one', 'two'].map((text) => ({
     resource: note(text),
     request: { method: 'POST', url: 'Observation' },
   }));
   const body = { resourceType: 'Bundle', type: 'transaction', entry: [first, ...others] };
-  const answer = (await client.transaction({ body } as never)) as unknown as SeenBundle;
+  const answer = (await client.transaction({ body } as never)) as unknown as TestBundle;
   expect(answer.entry?.map(({ response }) => response.status)).toEqual(['201 Created', '201 Created']);
   const missing = client.read({ resourceType: 'Observation', id: 'f'.repeat(64) });
   await expect(missing).rejects.toMatchObject({ response: { status: 404 } });

@@ -4,11 +4,11 @@ import { describe, expect, it, vi } from 'vitest';
 import { derivePersonKeys } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
 import { runCli } from '#cli';
-import { ENROLLED_SCOPES, EnrolledAccount, Router } from '#client/fhir';
-import { everything, openClinic } from '../sdk/support/clinic.ts';
-import { urlOf } from '../sdk/support/fake-responses.ts';
-import { PASSPHRASE, Ward } from '../gateway/gateway-fixture.ts';
-import { callerOf, entriesOf } from './router-fixture.ts';
+import { ENROLLED_SCOPES, EnrolledAccount, FhirRouter } from '#client/fhir';
+import { selectAllRecords, openClinic } from '../sdk/support/clinic.ts';
+import { fetchUrl } from '../sdk/support/fake-responses.ts';
+import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture } from '../gateway/gateway-fixture.ts';
+import { createRouterCaller, responseEntries } from './router-fixture.ts';
 import { until } from '../../until.ts';
 
 const SYSTEM = 'urn:hospital:patients';
@@ -41,8 +41,8 @@ describe('a system of the hospital that patients have enrolled', () => {
     const open = () => {
       const enrolment = { number: 'mrn-7', patient, client: network.client(keys) };
       const account = new EnrolledAccount([enrolment], SYSTEM);
-      return callerOf(
-        new Router({ account, scopes: ENROLLED_SCOPES, version: '1', onFailure: () => undefined }),
+      return createRouterCaller(
+        new FhirRouter({ account, scopes: ENROLLED_SCOPES, version: '1', onFailure: () => undefined }),
       );
     };
     const call = open();
@@ -53,14 +53,14 @@ describe('a system of the hospital that patients have enrolled', () => {
       request: { method: 'POST', url: 'Observation' },
     }));
     const bundle = { resourceType: 'Bundle', type: 'transaction', entry };
-    const first = entriesOf(await call('POST', '', { body: bundle }));
+    const first = responseEntries(await call('POST', '', { body: bundle }));
     // After a restart it knows nothing but what the ledger says.
-    const again = entriesOf(await open()('POST', '', { body: bundle }));
+    const again = responseEntries(await open()('POST', '', { body: bundle }));
     expect(again.map(({ response }) => response.location)).toEqual(
       first.map(({ response }) => response.location),
     );
 
-    const wanted = { ...everything(patient), keywords: '*' } as const;
+    const wanted = { ...selectAllRecords(patient), keywords: '*' } as const;
     const { hits } = await alice.records.search(wanted);
     expect(hits).toHaveLength(3);
     const texts = (await alice.records.openAll(hits)).map(({ resource }) =>
@@ -87,7 +87,7 @@ describe('a system of the hospital that patients have enrolled', () => {
   });
 
   it('is served by phr fhir out of the folder of its enrolments', async () => {
-    const ward = await Ward.open();
+    const ward = await GatewayFixture.open();
     const file = (name: string, text: string): string => {
       writeFileSync(join(ward.directory, name), text);
       return join(ward.directory, name);
@@ -95,14 +95,19 @@ describe('a system of the hospital that patients have enrolled', () => {
     const token = 'a-token-of-a-test-that-is-long-enough-0123';
     const [direct, throughNetwork] = [globalThis.fetch, ward.network.fetchOf()];
     vi.spyOn(globalThis, 'fetch').mockImplementation(async (input, init) =>
-      urlOf(input).startsWith('https://node.test/')
+      fetchUrl(input).startsWith('https://node.test/')
         ? await throughNetwork(input, init)
         : await direct(input, init),
     );
     const stop = new AbortController();
     let said = '';
     const words = ['fhir', '--data', ward.directory, '--number-system', SYSTEM, '--port', '0'];
-    const files = ['--passphrase-file', file('pass', PASSPHRASE), '--token-file', file('token', token)];
+    const files = [
+      '--passphrase-file',
+      file('pass', GATEWAY_FIXTURE_PASSPHRASE),
+      '--token-file',
+      file('token', token),
+    ];
     const ended = runCli(
       [...words, ...files],
       { out: (text) => void (said += text), err: () => undefined, cwd: '/', signal: stop.signal },

@@ -1,16 +1,23 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { shareWithBob, writeUnderLostKey } from '../sdk/support/search-gaps.ts';
-import { callerOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
-import type { Answer, Door } from './router-fixture.ts';
+import {
+  createRouterCaller,
+  openFhirFixture,
+  fhirUploadRecord,
+  catchFhirError,
+  responseResources,
+  createTestRouter,
+} from './router-fixture.ts';
+import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 
 const allergy = (text: string) =>
-  recordOf({ resourceType: 'AllergyIntolerance', code: { text }, recordedDate: '2026-11-02' });
-const tagsOf = ({ body }: Answer) => body.meta.tag?.map(({ code }) => code);
-const warningsOf = (answer: Answer) =>
-  resourcesOf(answer).filter(({ resourceType }) => resourceType === 'OperationOutcome');
+  fhirUploadRecord({ resourceType: 'AllergyIntolerance', code: { text }, recordedDate: '2026-11-02' });
+const tagsOf = ({ body }: FhirTestResponse) => body.meta.tag?.map(({ code }) => code);
+const warningsOf = (answer: FhirTestResponse) =>
+  responseResources(answer).filter(({ resourceType }) => resourceType === 'OperationOutcome');
 
 /** The lines of the files that the manifest of a bulk export lists under `error`. */
-async function exportErrors(door: Door): Promise<unknown[]> {
+async function exportErrors(door: FhirFixture): Promise<unknown[]> {
   const headers = { prefer: 'respond-async' };
   const begun = await door.call('GET', 'Patient/$export?_type=AllergyIntolerance', { headers });
   const manifest = await vi.waitFor(async () => {
@@ -23,10 +30,10 @@ async function exportErrors(door: Door): Promise<unknown[]> {
   return files.map(({ text }): unknown => JSON.parse(text));
 }
 
-let whole: Door;
-let lacking: Door;
+let whole: FhirFixture;
+let lacking: FhirFixture;
 beforeAll(async () => {
-  [whole, lacking] = [await openDoor([allergy('Latex')]), await openDoor([allergy('Latex')])];
+  [whole, lacking] = [await openFhirFixture([allergy('Latex')]), await openFhirFixture([allergy('Latex')])];
   // The server has already answered once, and must not repeat that answer.
   await lacking.call('GET', 'AllergyIntolerance');
   await writeUnderLostKey(lacking, allergy('Penicillin'));
@@ -40,7 +47,7 @@ describe('a record with entries that the server has no keys for', () => {
     'Observation/$lastn?patient=ID',
     'Patient/ID/$everything',
   ])('is tagged incomplete and carries a warning: %s', async (path) => {
-    const get = (door: Door) => door.call('GET', path.replace('ID', door.patient));
+    const get = (door: FhirFixture) => door.call('GET', path.replace('ID', door.patient));
     const [control, answer] = [await get(whole), await get(lacking)];
     expect([tagsOf(control), warningsOf(control)]).toEqual([['complete'], []]);
     expect(tagsOf(answer)).toEqual(['incomplete']);
@@ -54,7 +61,9 @@ describe('a record with entries that the server has no keys for', () => {
 
   it('has no $summary', async () => {
     expect((await whole.call('GET', `Patient/${whole.patient}/$summary`)).status).toBe(200);
-    expect((await refusal(lacking.call('GET', `Patient/${lacking.patient}/$summary`))).status).toBe(409);
+    expect((await catchFhirError(lacking.call('GET', `Patient/${lacking.patient}/$summary`))).status).toBe(
+      409,
+    );
   });
 
   it('is named in an error file of a bulk export', async () => {
@@ -68,8 +77,8 @@ describe('a record with entries that the server has no keys for', () => {
 describe('a record that is only shared with the account', () => {
   it('is not served, so a share cannot pass for a whole record', async () => {
     await shareWithBob(whole, ['allergy'], '2026-11');
-    const call = callerOf(routerOf(whole.bob));
-    expect((await refusal(call('GET', `Patient/${whole.patient}/$everything`))).status).toBe(404);
+    const call = createRouterCaller(createTestRouter(whole.bob));
+    expect((await catchFhirError(call('GET', `Patient/${whole.patient}/$everything`))).status).toBe(404);
     const found = await call('GET', `AllergyIntolerance?patient=${whole.patient}`);
     expect([found.body.total, tagsOf(found)]).toEqual([0, undefined]);
   });

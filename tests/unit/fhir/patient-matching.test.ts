@@ -1,8 +1,15 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { admit } from '../sdk/support/clinic.ts';
-import { callerOf, entriesOf, openDoor, recordOf, refusal, routerOf } from './router-fixture.ts';
-import type { Answer, Door } from './router-fixture.ts';
+import { registerAndApprove } from '../sdk/support/clinic.ts';
+import {
+  createRouterCaller,
+  responseEntries,
+  openFhirFixture,
+  fhirUploadRecord,
+  catchFhirError,
+  createTestRouter,
+} from './router-fixture.ts';
+import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 
 const FAMILY = { system: 'urn:insurance', value: 'F-1' };
 const number = (value: string) => ({ system: 'urn:hospital', value });
@@ -14,26 +21,30 @@ const glucose = (more = {}) => ({
   ...more,
 });
 
-let door: Door;
+let door: FhirFixture;
 let olga: string;
-const post = (resource: { resourceType: string }): Promise<Answer> =>
+const post = (resource: { resourceType: string }): Promise<FhirTestResponse> =>
   door.call('POST', resource.resourceType, { body: resource });
-const transaction = (...entry: unknown[]): Promise<Answer> =>
+const transaction = (...entry: unknown[]): Promise<FhirTestResponse> =>
   door.call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
 
 /** A mother and her daughter, who share the number of their insurance. */
 beforeAll(async () => {
   const mother = { resourceType: 'Patient', birthDate: '1970-05-01', identifier: [number('1'), FAMILY] };
-  door = await openDoor([recordOf(mother)]);
+  door = await openFhirFixture([fhirUploadRecord(mother)]);
   const { alice, administrators, network } = door;
-  const daughter = await admit(network, 'olga', 'patient');
+  const daughter = await registerAndApprove(network, 'olga', 'patient');
   const { id } = daughter.keys;
   olga = toHex(id);
-  const record = recordOf({ resourceType: 'Patient', birthDate: '1999', identifier: [number('2'), FAMILY] });
+  const record = fhirUploadRecord({
+    resourceType: 'Patient',
+    birthDate: '1999',
+    identifier: [number('2'), FAMILY],
+  });
   await daughter.records.upload({ patient: id, records: [record] });
   await administrators[0]?.care.assign(id, alice.keys.id);
   await daughter.care.acceptAssignment(alice.keys.id);
-  door = { ...door, call: callerOf(routerOf(alice)) };
+  door = { ...door, call: createRouterCaller(createTestRouter(alice)) };
 }, 60_000);
 
 describe('whose a resource is that comes through the FHIR door', () => {
@@ -49,7 +60,7 @@ describe('whose a resource is that comes through the FHIR door', () => {
     ['a name alone', { display: 'Olga' }, 422],
     ['an address that can not be read', { reference: 'Patient?identifier=%zz' }, 422],
   ])('is not guessed from %s', async (_, subject, status) => {
-    const error = await refusal(post(glucose({ subject })));
+    const error = await catchFhirError(post(glucose({ subject })));
     expect([error.status, error.issues[0]?.expression]).toEqual([status, 'Observation.subject']);
   });
 
@@ -78,12 +89,15 @@ describe('whose a resource is that comes through the FHIR door', () => {
     });
     const pump = { resourceType: 'Device', patient: { reference: `Patient/${olga}` } };
     const done = await transaction(create(pump, device), create(glucose({ subject: { reference: device } })));
-    expect(entriesOf(done).map(({ response }) => response.status)).toEqual(['201 Created', '201 Created']);
+    expect(responseEntries(done).map(({ response }) => response.status)).toEqual([
+      '201 Created',
+      '201 Created',
+    ]);
   });
 
   it('does not follow a number to somebody who was born on another day', async () => {
     const patient = `urn:uuid:${crypto.randomUUID()}`;
-    const sent = (birthDate: string): Promise<Answer> =>
+    const sent = (birthDate: string): Promise<FhirTestResponse> =>
       transaction(
         {
           fullUrl: patient,
@@ -95,10 +109,10 @@ describe('whose a resource is that comes through the FHIR door', () => {
           request: { method: 'POST', url: 'Observation' },
         },
       );
-    expect((await refusal(sent('1970-05-01'))).issues[0]?.expression).toBe(
+    expect((await catchFhirError(sent('1970-05-01'))).issues[0]?.expression).toBe(
       'Bundle.entry[0].resource.birthDate',
     );
-    expect(entriesOf(await sent('1999-12-24'))).toHaveLength(2);
+    expect(responseEntries(await sent('1999-12-24'))).toHaveLength(2);
   });
 
   it('can not be changed into somebody who is not here', async () => {
@@ -106,13 +120,13 @@ describe('whose a resource is that comes through the FHIR door', () => {
       glucose({ subject: { reference: `Patient/${olga}` }, issued: '2026-01-01T00:00:00Z' }),
     );
     const moved = { ...body, subject: { reference: 'Patient/elsewhere' } };
-    const error = await refusal(door.call('PUT', `Observation/${body.id}`, { body: moved }));
+    const error = await catchFhirError(door.call('PUT', `Observation/${body.id}`, { body: moved }));
     expect([error.status, error.issues[0]?.expression]).toEqual([422, 'Observation.subject']);
   });
 });
 
 describe('deletions through the FHIR door', () => {
-  const create = (value: number): Promise<Answer> =>
+  const create = (value: number): Promise<FhirTestResponse> =>
     post(
       glucose({
         subject: { reference: `Patient/${olga}` },
@@ -126,9 +140,9 @@ describe('deletions through the FHIR door', () => {
     const address = `Observation/${body.id}`;
     await door.call('PUT', address, { body: { ...body, status: 'amended' } });
     const headers = { 'if-match': 'W/"1"' };
-    expect((await refusal(door.call('DELETE', address, { headers }))).status).toBe(412);
+    expect((await catchFhirError(door.call('DELETE', address, { headers }))).status).toBe(412);
     const request = { method: 'DELETE', url: address, ifMatch: 'W/"1"' };
-    expect((await refusal(transaction({ request }))).status).toBe(412);
+    expect((await catchFhirError(transaction({ request }))).status).toBe(412);
     expect((await door.call('GET', address)).body.status).toBe('amended');
   });
 
@@ -139,6 +153,6 @@ describe('deletions through the FHIR door', () => {
     const remove = { request: { method: 'DELETE', url: address } };
     await transaction(remove, { resource, request: { method: 'POST', url: 'Observation' } });
     expect((await door.call('GET', address)).status).toBe(200);
-    expect((await refusal(transaction(remove, remove))).issues[0]?.code).toBe('duplicate');
+    expect((await catchFhirError(transaction(remove, remove))).issues[0]?.code).toBe('duplicate');
   });
 });

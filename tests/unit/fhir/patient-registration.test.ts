@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { derivePersonKeys, rootFromRecoveryCode, toHex } from '#crypto';
-import { PatientRegistration, PersonAccount, Router } from '#client/fhir';
+import { PatientRegistration, PersonAccount, FhirRouter } from '#client/fhir';
 import type { RegisteredPatient } from '#client/fhir';
-import { callerOf, entriesOf, openDoor, refusal } from './router-fixture.ts';
-import type { Answer, Door } from './router-fixture.ts';
+import { createRouterCaller, responseEntries, openFhirFixture, catchFhirError } from './router-fixture.ts';
+import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 
 const JOHN = {
   resourceType: 'Patient',
@@ -12,15 +12,15 @@ const JOHN = {
   birthDate: '1974-12-25',
 };
 
-let door: Door;
-let router: Router;
-let call: Door['call'];
+let door: FhirFixture;
+let router: FhirRouter;
+let call: FhirFixture['call'];
 const codes: RegisteredPatient[] = [];
 const failures: unknown[] = [];
 const onFailure = (error: unknown): void => void failures.push(error);
 
 beforeAll(async () => {
-  door = await openDoor([]);
+  door = await openFhirFixture([]);
   const { administrators, alice, network } = door;
   const others = network.administrators.slice(1).map(([keys], i) => network.client(keys, { node: i + 1 }));
   for (const other of others) await other.identities.publishKey();
@@ -31,11 +31,11 @@ beforeAll(async () => {
     keep: (patient) => void codes.push(patient),
   });
   const account = new PersonAccount(alice, onFailure, registration);
-  router = new Router({ version: '1', account, onFailure });
-  call = callerOf(router);
+  router = new FhirRouter({ version: '1', account, onFailure });
+  call = createRouterCaller(router);
 }, 60_000);
 
-const post = (resource: { resourceType: string }): Promise<Answer> =>
+const post = (resource: { resourceType: string }): Promise<FhirTestResponse> =>
   call('POST', resource.resourceType, { body: resource });
 
 describe('a program that creates patients', () => {
@@ -57,8 +57,8 @@ describe('a program that creates patients', () => {
       derivePersonKeys(door.alice.backend, rootFromRecoveryCode(recoveryCode)),
     );
     expect(toHex(john.keys.id)).toBe(id);
-    const own = callerOf(
-      new Router({ version: '1', account: new PersonAccount(john, onFailure), onFailure }),
+    const own = createRouterCaller(
+      new FhirRouter({ version: '1', account: new PersonAccount(john, onFailure), onFailure }),
     );
     expect((await own('GET', 'Observation')).body.total).toBe(1);
     expect(failures).toEqual([]);
@@ -71,7 +71,7 @@ describe('a program that creates patients', () => {
       { resource: { resourceType: 'Condition', code: { text: 'Asthma' }, subject: { reference: patient } } },
     ].map((one) => ({ ...one, request: { method: 'POST', url: one.resource.resourceType } }));
     const done = await call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
-    const [ana, asthma] = entriesOf(done);
+    const [ana, asthma] = responseEntries(done);
     expect([ana?.response.status, asthma?.response.status]).toEqual(['201 Created', '201 Created']);
     expect(asthma?.resource.subject.reference).toBe(`Patient/${ana?.resource.id}`);
   });
@@ -89,15 +89,15 @@ describe('a program that creates patients', () => {
   it('has one patient when the rest of the Bundle was refused at first', async () => {
     const before = codes.length;
     const patient = `urn:uuid:${crypto.randomUUID()}`;
-    const send = async (reference: string): Promise<Answer> => {
+    const send = async (reference: string): Promise<FhirTestResponse> => {
       const entry = [
         { fullUrl: patient, resource: { resourceType: 'Patient', name: [{ family: 'Iva' }] } },
         { resource: { resourceType: 'Condition', code: { text: 'Asthma' }, subject: { reference } } },
       ].map((one) => ({ ...one, request: { method: 'POST', url: one.resource.resourceType } }));
       return await call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
     };
-    expect((await refusal(send('Group/1'))).status).toBe(422);
-    expect(entriesOf(await send(patient)).map(({ response }) => response.status)).toEqual([
+    expect((await catchFhirError(send('Group/1'))).status).toBe(422);
+    expect(responseEntries(await send(patient)).map(({ response }) => response.status)).toEqual([
       '201 Created',
       '201 Created',
     ]);
@@ -106,19 +106,19 @@ describe('a program that creates patients', () => {
 
   it('is told of a duplicate without the account number, and of a missing name', async () => {
     const again = { ...JOHN, telecom: [{ system: 'phone', value: '555' }] };
-    const duplicate = await refusal(post(again));
+    const duplicate = await catchFhirError(post(again));
     expect(duplicate).toMatchObject({ status: 409, issues: [{ code: 'duplicate' }] });
     expect(JSON.stringify(duplicate)).toContain('registered already');
     expect(JSON.stringify(duplicate)).not.toMatch(/[0-9a-f]{16}/);
     const nameless = { resourceType: 'Patient', gender: 'male' };
-    expect((await refusal(post(nameless))).issues[0]?.expression).toBe('Patient.name');
+    expect((await catchFhirError(post(nameless))).issues[0]?.expression).toBe('Patient.name');
   });
 
   it('creates none with a token for one patient', async () => {
     const before = codes.length;
-    const app = callerOf(router, door.patient);
+    const app = createRouterCaller(router, door.patient);
     const body = { ...JOHN, birthDate: '1975-01-01' };
-    const refused = await refusal(app('POST', 'Patient', { body, scopes: 'patient/*.cruds' }));
+    const refused = await catchFhirError(app('POST', 'Patient', { body, scopes: 'patient/*.cruds' }));
     expect([refused.status, codes.length]).toEqual([422, before]);
   });
 });

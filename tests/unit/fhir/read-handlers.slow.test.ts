@@ -1,22 +1,22 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { FhirError } from '#client/fhir';
 import {
-  callerOf,
-  entriesOf,
+  createRouterCaller,
+  responseEntries,
   lunaRecords,
-  openDoor,
-  recordOf,
-  resourcesOf,
-  routerOf,
+  openFhirFixture,
+  fhirUploadRecord,
+  responseResources,
+  createTestRouter,
 } from './router-fixture.ts';
-import type { Answer, Door } from './router-fixture.ts';
+import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 import { until } from '../../until.ts';
 
 const LABORATORY = 'http://terminology.hl7.org/CodeSystem/observation-category';
 
 /** Four results of a day each, so that every bound of a date has something on both sides. */
 const results = [1, 2, 3, 4].map((day) =>
-  recordOf({
+  fhirUploadRecord({
     resourceType: 'Observation',
     id: `hba1c-${day}`,
     identifier: [{ system: 'urn:laboratory', value: `order-${day}` }],
@@ -29,9 +29,10 @@ const results = [1, 2, 3, 4].map((day) =>
   }),
 );
 
-let door: Door;
-const get = (address: string, headers = {}): Promise<Answer> => door.call('GET', address, { headers });
-const idsOf = (answer: Answer): string[] => resourcesOf(answer).map(({ id }) => id);
+let door: FhirFixture;
+const get = (address: string, headers = {}): Promise<FhirTestResponse> =>
+  door.call('GET', address, { headers });
+const idsOf = (answer: FhirTestResponse): string[] => responseResources(answer).map(({ id }) => id);
 const refusal = async (address: string): Promise<FhirError> => {
   try {
     await get(address);
@@ -47,7 +48,7 @@ beforeAll(async () => {
   const luna = lunaRecords().filter(({ resource }) =>
     wanted.has((JSON.parse(new TextDecoder().decode(resource)) as { resourceType: string }).resourceType),
   );
-  door = await openDoor([...luna.slice(0, 16), ...results]);
+  door = await openFhirFixture([...luna.slice(0, 16), ...results]);
 });
 
 describe('a record behind the FHIR door', () => {
@@ -61,7 +62,8 @@ describe('a record behind the FHIR door', () => {
     });
     const found = await get(`Observation?patient=${door.patient}`);
     expect(found.body.total).toBe(results.length);
-    for (const { subject } of resourcesOf(found)) expect(subject.reference).toBe(`Patient/${door.patient}`);
+    for (const { subject } of responseResources(found))
+      expect(subject.reference).toBe(`Patient/${door.patient}`);
     expect(found.body.meta.tag).toMatchObject([{ code: 'complete' }]);
   });
 
@@ -93,9 +95,9 @@ describe('a record behind the FHIR door', () => {
     ['encounter:missing=false', []],
   ])('finds by %s', async (question, days) => {
     const found = await get(`Observation?_sort=-date&${question}`);
-    expect(resourcesOf(found).map(({ effectiveDateTime }) => Number(effectiveDateTime.slice(8, 10)))).toEqual(
-      days,
-    );
+    expect(
+      responseResources(found).map(({ effectiveDateTime }) => Number(effectiveDateTime.slice(8, 10))),
+    ).toEqual(days);
     expect(found.body.total).toBe(days.length);
   });
 
@@ -106,7 +108,11 @@ describe('a record behind the FHIR door', () => {
       const page = await get(address);
       pages.push(...idsOf(page));
       if (i === 0) {
-        const late = recordOf({ resourceType: 'Observation', status: 'final', code: { text: 'Late' } });
+        const late = fhirUploadRecord({
+          resourceType: 'Observation',
+          status: 'final',
+          code: { text: 'Late' },
+        });
         await door.maria.records.upload({ patient: door.maria.keys.id, records: [late] });
       }
       address = page.body.link.find(({ relation }) => relation === 'next')?.url ?? '';
@@ -118,7 +124,7 @@ describe('a record behind the FHIR door', () => {
 
   it('includes what matches refer to and what refers to them', async () => {
     const encounters = await get('Condition?_include=Condition:encounter&_count=1');
-    const [condition, encounter] = entriesOf(encounters);
+    const [condition, encounter] = responseEntries(encounters);
     expect(encounter).toMatchObject({ resource: { resourceType: 'Encounter' }, search: { mode: 'include' } });
     expect(condition?.resource.encounter.reference).toBe(`Encounter/${encounter?.resource.id}`);
     const back = await get(`Encounter?_id=${encounter?.resource.id}&_revinclude=Condition:encounter`);
@@ -151,17 +157,17 @@ describe('a record behind the FHIR door', () => {
     const since = new Date(Date.parse(one.body.meta.lastUpdated) + 1).toISOString();
     expect((await get(`_history?_since=${since}`)).body.total).toBe(1);
     const part = await get(`Observation?_id=${id}&_elements=status`);
-    expect(resourcesOf(part)[0]).toMatchObject({
+    expect(responseResources(part)[0]).toMatchObject({
       status: 'final',
       meta: { tag: [{ code: 'SUBSETTED' }] },
     });
-    expect(resourcesOf(part)[0]?.code).toBeUndefined();
+    expect(responseResources(part)[0]?.code).toBeUndefined();
   });
 
   it('hands over everything of a patient', async () => {
     const all = await get(`Patient/${door.patient}/$everything`);
     expect(all.body.entry).toHaveLength(all.body.total);
-    const types = new Set(resourcesOf(all).map(({ resourceType }) => resourceType));
+    const types = new Set(responseResources(all).map(({ resourceType }) => resourceType));
     expect(types).toEqual(new Set(['Patient', 'Practitioner', 'Encounter', 'Condition', 'Observation']));
     const conditions = await get(`Patient/${door.patient}/$everything?_type=Condition`);
     expect(conditions.body.total).toBe((await get(`Patient/${door.patient}/Condition`)).body.total);
@@ -211,7 +217,7 @@ describe('a record behind the FHIR door', () => {
     expect(found.body.total).toBe(conditions.body.total + encounters.body.total);
     expect((await get(`Patient/${door.patient}/*?_id=${door.patient}`)).body.total).toBe(1);
     const last = await get(`Observation/$lastn?patient=${door.patient}&category=laboratory&max=2`);
-    expect(resourcesOf(last).map(({ effectiveDateTime }) => effectiveDateTime.slice(0, 10))).toEqual([
+    expect(responseResources(last).map(({ effectiveDateTime }) => effectiveDateTime.slice(0, 10))).toEqual([
       '2026-11-04',
       '2026-11-03',
     ]);
@@ -219,14 +225,14 @@ describe('a record behind the FHIR door', () => {
       `Patient/${door.patient}/$everything?_type=Observation&start=2026-11-03&end=2026-11-03`,
     );
     expect(
-      resourcesOf(cared).filter(({ effectiveDateTime }) => effectiveDateTime !== undefined),
+      responseResources(cared).filter(({ effectiveDateTime }) => effectiveDateTime !== undefined),
     ).toHaveLength(1);
   });
 
   it('summarises a patient as a document of the international guide', async () => {
     const { body } = await get(`Patient/${door.patient}/$summary`);
     expect(body.type).toBe('document');
-    const [composition, patient] = resourcesOf({ body });
+    const [composition, patient] = responseResources({ body });
     expect([composition?.resourceType, patient?.id]).toEqual(['Composition', door.patient]);
     expect(composition?.subject.reference).toBe(`http://fhir.test/fhir/Patient/${door.patient}`);
   });
@@ -255,16 +261,16 @@ describe('a record behind the FHIR door', () => {
   });
 
   it('shows a doctor of another patient nothing', async () => {
-    const call = callerOf(routerOf(door.bob));
+    const call = createRouterCaller(createTestRouter(door.bob));
     expect((await call('GET', 'Observation')).body).toMatchObject({ total: 0 });
     await expect(call('GET', `Patient/${door.patient}`)).rejects.toMatchObject({ status: 404 });
   });
 
   it('shows a caller with some scopes nothing else, by no way round', async () => {
     const scopes = 'user/Condition.rs user/Patient.r';
-    const ask = (address: string): Promise<Answer> => door.call('GET', address, { scopes });
+    const ask = (address: string): Promise<FhirTestResponse> => door.call('GET', address, { scopes });
     const typesIn = async (address: string): Promise<string[]> => [
-      ...new Set(resourcesOf(await ask(address)).map(({ resourceType }) => resourceType)),
+      ...new Set(responseResources(await ask(address)).map(({ resourceType }) => resourceType)),
     ];
     expect(await typesIn('Condition?_include=Condition:encounter&_include=Condition:patient')).toEqual([
       'Condition',
@@ -294,13 +300,13 @@ describe('a record behind the FHIR door', () => {
   it('reads parameters as other servers do', async () => {
     const lasting = { start: '2014-08-09T12:18:29-04:00', end: '2015-02-01' };
     const add = [
-      recordOf({ resourceType: 'CarePlan', status: 'active', intent: 'plan', period: lasting }),
-      recordOf({
+      fhirUploadRecord({ resourceType: 'CarePlan', status: 'active', intent: 'plan', period: lasting }),
+      fhirUploadRecord({
         resourceType: 'Media',
         status: 'completed',
         subject: { reference: 'Location/1' },
       }),
-      recordOf({
+      fhirUploadRecord({
         resourceType: 'Consent',
         status: 'active',
         sourceReference: { reference: 'DocumentReference/1' },

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { toHex } from '#crypto';
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf, parseBundle } from '#client/clinical';
-import { Access, FhirError, PersonAccount, Router } from '#client/fhir';
-import type { RouterInit } from '#client/fhir';
+import { AccessScopes, FhirError, PersonAccount, FhirRouter } from '#client/fhir';
+import type { FhirRouterInit } from '#client/fhir';
 import { openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
 
@@ -12,7 +12,7 @@ const LUNA = new URL(
   import.meta.url,
 );
 
-export const recordOf = (
+export const fhirUploadRecord = (
   resource: unknown,
   bytes: Uint8Array = new TextEncoder().encode(JSON.stringify(resource)),
 ): UploadRecord => {
@@ -21,14 +21,14 @@ export const recordOf = (
 };
 
 export const lunaRecords = (): UploadRecord[] =>
-  parseBundle(readFileSync(LUNA)).entries.map(({ bytes, resource }) => recordOf(resource, bytes));
+  parseBundle(readFileSync(LUNA)).entries.map(({ bytes, resource }) => fhirUploadRecord(resource, bytes));
 
 interface Reference {
   readonly reference: string;
 }
 
 /** What tests read of resources; which of it is there depends on the type. */
-export interface Seen {
+export interface TestResource {
   readonly resourceType: string;
   readonly id: string;
   readonly meta: {
@@ -43,13 +43,13 @@ export interface Seen {
   readonly code?: object;
 }
 
-export interface SeenBundle extends Seen {
+export interface TestBundle extends TestResource {
   readonly type: string;
   readonly total: number;
   readonly link: readonly { readonly relation: string; readonly url: string }[];
   readonly entry?: readonly {
     readonly fullUrl: string;
-    readonly resource: Seen;
+    readonly resource: TestResource;
     readonly response: { readonly status: string; readonly location: string; readonly etag: string };
   }[];
   /** Of a CapabilityStatement. */
@@ -61,21 +61,21 @@ export interface SeenBundle extends Seen {
   }[];
 }
 
-export interface Answer {
+export interface FhirTestResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body: SeenBundle;
+  readonly body: TestBundle;
   /** What is no resource. */
   readonly text: string;
 }
 
-export const entriesOf = ({ body }: Pick<Answer, 'body'>): NonNullable<SeenBundle['entry']> =>
+export const responseEntries = ({ body }: Pick<FhirTestResponse, 'body'>): NonNullable<TestBundle['entry']> =>
   body.entry ?? [];
-export const resourcesOf = (answer: Pick<Answer, 'body'>): Seen[] =>
-  entriesOf(answer).map(({ resource }) => resource);
+export const responseResources = (answer: Pick<FhirTestResponse, 'body'>): TestResource[] =>
+  responseEntries(answer).map(({ resource }) => resource);
 
 /** Why the door refused. */
-export async function refusal(run: Promise<unknown>): Promise<FhirError> {
+export async function catchFhirError(run: Promise<unknown>): Promise<FhirError> {
   const error: unknown = await run.then(
     () => undefined,
     (cause: unknown) => cause,
@@ -84,18 +84,18 @@ export async function refusal(run: Promise<unknown>): Promise<FhirError> {
   throw new Error('nothing was refused', { cause: error });
 }
 
-export interface Door extends Clinic {
+export interface FhirFixture extends Clinic {
   readonly patient: string;
-  readonly router: Router;
+  readonly router: FhirRouter;
   call(
     method: string,
     address: string,
     more?: { body?: unknown; headers?: Record<string, string>; scopes?: string },
-  ): Promise<Answer>;
+  ): Promise<FhirTestResponse>;
 }
 
 /** A router at a client, called without HTTP. */
-export function callerOf(router: Router, patient?: string): Door['call'] {
+export function createRouterCaller(router: FhirRouter, patient?: string): FhirFixture['call'] {
   return async (method, address, { body, headers = {}, scopes = 'system/*.cruds' } = {}) => {
     const url = new URL(address, 'http://fhir.test/fhir/');
     const answer = await router.answer({
@@ -108,29 +108,31 @@ export function callerOf(router: Router, patient?: string): Door['call'] {
       base: 'http://fhir.test/fhir',
       publicBase: 'http://fhir.test/fhir',
       signal: new AbortController().signal,
-      access: new Access(scopes, patient),
+      access: new AccessScopes(scopes, patient),
       header: (name) => headers[name],
     });
     return {
       status: answer.status,
       headers: answer.headers ?? {},
-      body: answer.resource as unknown as SeenBundle,
+      body: answer.resource as unknown as TestBundle,
       text: Buffer.from(answer.text?.content ?? '').toString(),
     };
   };
 }
 
 /** Maria with the record of a synthetic patient, and the door of Alice, who is in charge of her. */
-export async function openDoor(records: readonly UploadRecord[] = lunaRecords()): Promise<Door> {
+export async function openFhirFixture(
+  records: readonly UploadRecord[] = lunaRecords(),
+): Promise<FhirFixture> {
   const clinic = await openClinic();
   const patient = clinic.maria.keys.id;
   if (records.length > 0) await clinic.maria.records.upload({ patient, records });
-  const router = routerOf(clinic.alice);
-  return { ...clinic, patient: toHex(patient), router, call: callerOf(router) };
+  const router = createTestRouter(clinic.alice);
+  return { ...clinic, patient: toHex(patient), router, call: createRouterCaller(router) };
 }
 
 const onFailure = (error: unknown): never => {
   throw error;
 };
-export const routerOf = (client: PhrClient, notify: RouterInit['notify'] = {}): Router =>
-  new Router({ version: '1', account: new PersonAccount(client, onFailure), notify, onFailure });
+export const createTestRouter = (client: PhrClient, notify: FhirRouterInit['notify'] = {}): FhirRouter =>
+  new FhirRouter({ version: '1', account: new PersonAccount(client, onFailure), notify, onFailure });

@@ -1,8 +1,15 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { admit } from '../sdk/support/clinic.ts';
-import { callerOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
-import type { Answer, Door, SeenBundle } from './router-fixture.ts';
+import { registerAndApprove } from '../sdk/support/clinic.ts';
+import {
+  createRouterCaller,
+  openFhirFixture,
+  fhirUploadRecord,
+  catchFhirError,
+  responseResources,
+  createTestRouter,
+} from './router-fixture.ts';
+import type { FhirTestResponse, FhirFixture, TestBundle } from './router-fixture.ts';
 
 const NUMBER = { system: 'urn:hospital', value: 'MRN-7' };
 const glucose = (value: number, more = {}) => ({
@@ -14,10 +21,10 @@ const glucose = (value: number, more = {}) => ({
   ...more,
 });
 
-let door: Door;
+let door: FhirFixture;
 beforeAll(async () => {
   const patient = { resourceType: 'Patient', id: 'x', identifier: [NUMBER], name: [{ family: 'Berg' }] };
-  door = await openDoor([recordOf(patient)]);
+  door = await openFhirFixture([fhirUploadRecord(patient)]);
 }, 30_000);
 
 const count = async (question: string): Promise<number> =>
@@ -26,7 +33,7 @@ const count = async (question: string): Promise<number> =>
 /** What uploaders and apps do at public servers, where they are alone. */
 describe('programs written for another server', () => {
   it('keeps an id that a program chose, for as long as the resource is there', async () => {
-    const put = (value: number, more = {}): Promise<Answer> =>
+    const put = (value: number, more = {}): Promise<FhirTestResponse> =>
       door.call('PUT', 'Observation/mine-1', { body: glucose(value, { id: 'mine-1', ...more }) });
     const seen = async (): Promise<unknown[]> => {
       const { body, headers } = await door.call('GET', 'Observation/mine-1');
@@ -39,7 +46,7 @@ describe('programs written for another server', () => {
     expect([await count('value-quantity=2.1'), await count('_id=mine-1')]).toEqual([0, 1]);
 
     expect(await door.call('DELETE', 'Observation/mine-1')).toMatchObject({ status: 204 });
-    expect((await refusal(seen())).status).toBe(410);
+    expect((await catchFhirError(seen())).status).toBe(410);
     expect(await count('_id=mine-1')).toBe(0);
     const past = await door.call('GET', 'Observation/mine-1/_history');
     expect(past.body.entry?.[0]).toMatchObject({ request: { method: 'DELETE' } });
@@ -71,16 +78,16 @@ describe('programs written for another server', () => {
     const done = await door.call('POST', '', {
       body: { resourceType: 'Bundle', type: 'transaction', entry },
     });
-    expect(resourcesOf(done).map(({ id }) => id)).toEqual([door.patient, 'e-1', 'o-1']);
-    expect(resourcesOf(done)[2]).toMatchObject({
+    expect(responseResources(done).map(({ id }) => id)).toEqual([door.patient, 'e-1', 'o-1']);
+    expect(responseResources(done)[2]).toMatchObject({
       subject: { reference: `Patient/${door.patient}` },
       encounter,
     });
   });
 
   it('learns from a patient who she is, when her record does not say it', async () => {
-    const nina = await admit(door.network, 'nina', 'patient');
-    const call = callerOf(routerOf(nina));
+    const nina = await registerAndApprove(door.network, 'nina', 'patient');
+    const call = createRouterCaller(createTestRouter(nina));
     const patient = `urn:uuid:${crypto.randomUUID()}`;
     const name = [{ family: 'Dahl', given: ['Nina'] }];
     const entry = [
@@ -101,19 +108,19 @@ describe('programs written for another server', () => {
     const answer = await call('POST', '', {
       body: { resourceType: 'Bundle', type: 'batch', entry: question },
     });
-    const [found] = resourcesOf(answer) as unknown as SeenBundle[];
-    expect(resourcesOf({ body: found! })).toMatchObject([
+    const [found] = responseResources(answer) as unknown as TestBundle[];
+    expect(responseResources({ body: found! })).toMatchObject([
       { performer: [{ display: 'Laboratory' }] },
       { id: toHex(nina.keys.id) },
     ]);
   });
 
   it('writes what is about nobody into every record, and nothing else', async () => {
-    const olga = await admit(door.network, 'olga', 'patient');
+    const olga = await registerAndApprove(door.network, 'olga', 'patient');
     const { alice, administrators } = door;
     await administrators[0]?.care.assign(olga.keys.id, alice.keys.id);
     await olga.care.acceptAssignment(alice.keys.id);
-    const call = callerOf(routerOf(alice));
+    const call = createRouterCaller(createTestRouter(alice));
     const { body } = await call('POST', 'Practitioner', {
       body: { resourceType: 'Practitioner', name: [{ family: 'House' }] },
     });
@@ -129,7 +136,7 @@ describe('programs written for another server', () => {
     expect([found.body.total, found.body.entry?.length]).toEqual([2, 4]);
     expect((await call('GET', 'Practitioner?name=house')).body.total).toBe(1);
     const nobodys = call('POST', 'Observation', { body: glucose(2.7, { subject: undefined }) });
-    expect((await refusal(nobodys)).issues[0]?.expression).toBe('Observation.subject');
+    expect((await catchFhirError(nobodys)).issues[0]?.expression).toBe('Observation.subject');
     // Nor is it about everybody whom the others of its Bundle are about.
     const subjects = [toHex(olga.keys.id), door.patient].map((id) => ({ reference: `Patient/${id}` }));
     const entry = [...subjects, undefined].map((subject, i) => ({
@@ -137,6 +144,6 @@ describe('programs written for another server', () => {
       request: { method: 'POST', url: 'Observation' },
     }));
     const mixed = call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
-    expect((await refusal(mixed)).issues[0]?.expression).toContain('.subject');
+    expect((await catchFhirError(mixed)).issues[0]?.expression).toContain('.subject');
   });
 });

@@ -3,11 +3,11 @@ import { createLocalJWKSet, exportJWK, generateKeyPair, jwtVerify, SignJWT } fro
 import type { JSONWebKeySet } from 'jose';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { jsonOfXml } from '#client/clinical';
-import { FhirServer, parseClients } from '#client/fhir';
+import { convertFhirXml } from '#client/clinical';
+import { FhirServer, parseRegisteredClients } from '#client/fhir';
 import { until } from '../../until.ts';
-import { openDoor, recordOf } from './router-fixture.ts';
-import type { Door, SeenBundle } from './router-fixture.ts';
+import { openFhirFixture, fhirUploadRecord } from './router-fixture.ts';
+import type { FhirFixture, TestBundle } from './router-fixture.ts';
 
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const RESULT = {
@@ -19,7 +19,7 @@ const RESULT = {
 
 const { privateKey, publicKey } = await generateKeyPair('ES384');
 const SECRET = 'a secret + 32 characters: or more';
-const CLIENTS = parseClients([
+const CLIENTS = parseRegisteredClients([
   {
     client_id: 'laboratory',
     scope: 'system/Observation.cruds system/Patient.r',
@@ -33,13 +33,13 @@ const CLIENTS = parseClients([
   },
 ]);
 
-let [door, server, origin]: [Door?, FhirServer?, string?] = [];
+let [door, server, origin]: [FhirFixture?, FhirServer?, string?] = [];
 const failures: unknown[] = [];
 const call = (path: string, init: Omit<RequestInit, 'headers'> & { headers?: Record<string, string> } = {}) =>
   fetch(`${origin}${path}`, { ...init, headers: { authorization: `Bearer ${TOKEN}`, ...init.headers } });
 
 beforeAll(async () => {
-  door = await openDoor([recordOf(RESULT)]);
+  door = await openFhirFixture([fhirUploadRecord(RESULT)]);
   server = new FhirServer({
     router: door.router,
     port: 0,
@@ -67,7 +67,7 @@ describe('the FHIR door over HTTP', () => {
 
   it('takes the token in the address from programs that can be told no more', async () => {
     const base = `${origin}/${TOKEN}/fhir`;
-    const found = (await (await fetch(`${base}/Patient`)).json()) as SeenBundle;
+    const found = (await (await fetch(`${base}/Patient`)).json()) as TestBundle;
     expect(found.entry?.[0]?.fullUrl).toBe(`${base}/Patient/${door?.patient}`);
     expect((await fetch(`${origin}/${TOKEN.replace('a', 'b')}/fhir/metadata`)).status).toBe(401);
   });
@@ -127,9 +127,9 @@ describe('the FHIR door over HTTP', () => {
     // The control: our own reader of XML finds the same resource in it.
     const id = /<id value="([^"]+)"/.exec(text)?.[1] ?? '';
     const json = (await (await call(`/fhir/Observation/${id}`)).json()) as object;
-    expect(JSON.parse(new TextDecoder().decode(await jsonOfXml([new TextEncoder().encode(text)])))).toEqual(
-      json,
-    );
+    expect(
+      JSON.parse(new TextDecoder().decode(await convertFhirXml([new TextEncoder().encode(text)]))),
+    ).toEqual(json);
     const found = await (await call('/fhir/Observation?_format=xml', { headers: { accept: '*/*' } })).text();
     expect(found).toMatch(/^<\?xml[^>]+><Bundle xmlns="http:\/\/hl7.org\/fhir"><id value=.+<\/Bundle>$/);
     const refused = await call('/fhir/Observation?colour=red', { headers });

@@ -2,15 +2,15 @@ import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Access, FhirServer, parseClients } from '#client/fhir';
-import type { Router } from '#client/fhir';
-import { callerOf, openDoor, recordOf, routerOf } from './router-fixture.ts';
-import type { Door, SeenBundle } from './router-fixture.ts';
+import { AccessScopes, FhirServer, parseRegisteredClients } from '#client/fhir';
+import type { FhirRouter } from '#client/fhir';
+import { createRouterCaller, openFhirFixture, fhirUploadRecord, createTestRouter } from './router-fixture.ts';
+import type { FhirFixture, TestBundle } from './router-fixture.ts';
 import { until } from '../../until.ts';
 
 const GUIDE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
 const result = (text: string) =>
-  recordOf({
+  fhirUploadRecord({
     resourceType: 'Observation',
     id: text,
     status: 'final',
@@ -39,9 +39,9 @@ const receiver = createServer((request, response) => {
   })();
 });
 
-let [door, endpoint]: [Door?, string?] = [];
+let [door, endpoint]: [FhirFixture?, string?] = [];
 beforeAll(async () => {
-  door = await openDoor([result('old')]);
+  door = await openFhirFixture([result('old')]);
   await new Promise<void>((done) => receiver.listen(0, '127.0.0.1', done));
   endpoint = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/hook`;
 });
@@ -63,9 +63,9 @@ const subscription = (changes: object = {}, filter = 'Observation?code:text=new'
 });
 
 /** A router without a server, whose subscribers all keep their access. */
-function notifying(...args: Parameters<typeof routerOf>): Router {
-  const router = routerOf(...args);
-  router.startNotifying({ owner: Access.whole, remaining: (granted) => granted });
+function notifying(...args: Parameters<typeof createTestRouter>): FhirRouter {
+  const router = createTestRouter(...args);
+  router.startNotifying({ owner: AccessScopes.whole, remaining: (granted) => granted });
   return router;
 }
 
@@ -80,7 +80,7 @@ it('tells a subscriber what others wrote, once, also when she was away and over 
   const write = async (text: string): Promise<void> =>
     void (await maria.records.upload({ patient: maria.keys.id, records: [result(text)] }));
   const first = notifying(alice, { store, pollMs: 10 });
-  const created = await callerOf(first)('POST', 'Subscription', { body: subscription() });
+  const created = await createRouterCaller(first)('POST', 'Subscription', { body: subscription() });
   expect(created).toMatchObject({ status: 201, body: { status: 'active' } });
   expect(JSON.stringify(created.body)).not.toContain('Bearer receiver');
   expect(heard).toMatchObject([{ authorization: 'Bearer receiver' }]);
@@ -93,7 +93,7 @@ it('tells a subscriber what others wrote, once, also when she was away and over 
   await write('new 2');
   const address = `Subscription/${created.body.id}`;
   await until(async () =>
-    expect((await callerOf(first)('GET', address)).body).toMatchObject({ status: 'error' }),
+    expect((await createRouterCaller(first)('GET', address)).body).toMatchObject({ status: 'error' }),
   );
   await first.close();
   isAway = false;
@@ -106,7 +106,7 @@ it('tells a subscriber what others wrote, once, also when she was away and over 
   ]);
   expect(JSON.stringify(told[1]?.entry[0])).toContain('"event-number","valueString":"2"');
 
-  const call = callerOf(second);
+  const call = createRouterCaller(second);
   expect((await call('GET', `${address}/$status`)).body.total).toBe(1);
   expect(await call('DELETE', address)).toMatchObject({ status: 204 });
   expect((await call('GET', 'Subscription')).body.total).toBe(0);
@@ -119,7 +119,7 @@ it('calls nowhere but on this machine and where the hospital allows', async () =
   // Nothing could leave, even if the guard failed.
   const send = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
   const router = notifying(door.alice, { origins: ['https://lab.hospital.example'] });
-  const call = callerOf(router);
+  const call = createRouterCaller(router);
   const refused = [
     subscription({ endpoint: 'https://elsewhere.example/hook' }),
     subscription({ endpoint: 'https://lab.hospital.example.elsewhere.example/hook' }),
@@ -164,8 +164,18 @@ describe('subscriptions at a server with registered programs', () => {
       read: (): unknown => JSON.parse(saved),
       write: (value: unknown) => void (saved = JSON.stringify(value)),
     };
-    const router = routerOf(door!.alice, { store, pollMs: 10, onOff: (_, why) => void reasons.push(why) });
-    const server = new FhirServer({ router, port: 0, token, clients: parseClients(clients), onFailure() {} });
+    const router = createTestRouter(door!.alice, {
+      store,
+      pollMs: 10,
+      onOff: (_, why) => void reasons.push(why),
+    });
+    const server = new FhirServer({
+      router,
+      port: 0,
+      token,
+      clients: parseRegisteredClients(clients),
+      onFailure() {},
+    });
     origin = `http://127.0.0.1:${await server.start()}`;
     stop = async () => {
       stop = undefined;
@@ -213,7 +223,7 @@ describe('subscriptions at a server with registered programs', () => {
   const call = (token: string, path: string, init?: RequestInit) =>
     fetch(`${origin}/${token}/fhir/${path}`, init);
   const listed = async (token: string) =>
-    ((await (await call(token, 'Subscription')).json()) as SeenBundle).entry?.map(
+    ((await (await call(token, 'Subscription')).json()) as TestBundle).entry?.map(
       ({ resource }) => resource,
     ) ?? [];
   async function subscribe(token: string, name: string): Promise<{ id: string; end: string }> {

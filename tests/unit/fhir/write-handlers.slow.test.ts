@@ -1,7 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { callerOf, entriesOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
-import type { Answer, Door } from './router-fixture.ts';
+import {
+  createRouterCaller,
+  responseEntries,
+  openFhirFixture,
+  fhirUploadRecord,
+  catchFhirError,
+  responseResources,
+  createTestRouter,
+} from './router-fixture.ts';
+import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 
 const NUMBER = { system: 'urn:hospital', value: 'MRN-7' };
 const glucose = (value: number, more = {}) => ({
@@ -14,13 +22,13 @@ const glucose = (value: number, more = {}) => ({
   ...more,
 });
 
-let door: Door;
+let door: FhirFixture;
 beforeAll(async () => {
   const patient = { resourceType: 'Patient', id: 'x', identifier: [NUMBER], name: [{ family: 'Berg' }] };
-  door = await openDoor([recordOf(patient)]);
+  door = await openFhirFixture([fhirUploadRecord(patient)]);
 });
 
-const post = (address: string, body: unknown, headers = {}): Promise<Answer> =>
+const post = (address: string, body: unknown, headers = {}): Promise<FhirTestResponse> =>
   door.call('POST', address, { body, headers });
 const count = async (question: string): Promise<number> =>
   (await door.call('GET', `Observation?_summary=count&${question}`)).body.total;
@@ -57,7 +65,7 @@ describe('writing through the FHIR door', () => {
     const again = await post('Observation', glucose(4.1));
     expect([again.status, again.body.id]).toEqual([200, created.body.id]);
     // Another process of the same account has the ledger alone to go by.
-    const other = callerOf(routerOf(door.network.client(door.network.person('alice'))));
+    const other = createRouterCaller(createTestRouter(door.network.client(door.network.person('alice'))));
     const third = await other('POST', 'Observation', { body: glucose(4.1) });
     expect([third.status, third.body.id]).toEqual([200, created.body.id]);
     expect(await count('value-quantity=4.1')).toBe(1);
@@ -74,15 +82,15 @@ describe('writing through the FHIR door', () => {
   it('stores a transaction whole, with its references, and a second time not at all', async () => {
     const first = await post('', laboratoryBundle([6.1, 6.2, 6.3]));
     expect(first.body.type).toBe('transaction-response');
-    expect(entriesOf(first).map(({ response }) => response.status.slice(0, 3))).toEqual([
+    expect(responseEntries(first).map(({ response }) => response.status.slice(0, 3))).toEqual([
       '200',
       '201',
       '201',
       '201',
       '201',
     ]);
-    const [person, result] = resourcesOf(first);
-    const laboratory = resourcesOf(first).at(-1);
+    const [person, result] = responseResources(first);
+    const laboratory = responseResources(first).at(-1);
     expect(person?.id).toBe(door.patient);
     expect(result).toMatchObject({
       subject: { reference: `Patient/${door.patient}` },
@@ -90,7 +98,9 @@ describe('writing through the FHIR door', () => {
     });
     const { height } = door.network;
     const second = await post('', laboratoryBundle([6.1, 6.2, 6.3]));
-    expect(resourcesOf(second).map(({ id }) => id)).toEqual(resourcesOf(first).map(({ id }) => id));
+    expect(responseResources(second).map(({ id }) => id)).toEqual(
+      responseResources(first).map(({ id }) => id),
+    );
     expect(door.network.height).toBe(height);
     expect(await count('value-quantity=ge6,le7&performer.name=Laboratory')).toBe(3);
   });
@@ -105,20 +115,20 @@ describe('writing through the FHIR door', () => {
       if (network.height > lastHeight) throw new TypeError('the process is gone');
       return await wire(input, init);
     };
-    const router = routerOf(network.clientOver(network.person('alice'), dying));
+    const router = createTestRouter(network.clientOver(network.person('alice'), dying));
     // What it opened is reported before, so that the next block is a part of the Bundle.
-    await callerOf(router)('GET', 'Observation');
+    await createRouterCaller(router)('GET', 'Observation');
     await router.close();
     lastHeight = network.height;
-    await expect(callerOf(router)('POST', '', { body: bundle })).rejects.toMatchObject({
+    await expect(createRouterCaller(router)('POST', '', { body: bundle })).rejects.toMatchObject({
       code: 'unreachable',
     });
     const written = await count('value-quantity=ge600');
     expect([written > 0, written < 70]).toEqual([true, true]);
-    const next = callerOf(routerOf(network.client(network.person('alice'))));
+    const next = createRouterCaller(createTestRouter(network.client(network.person('alice'))));
     await next('POST', '', { body: bundle });
     expect(await count('value-quantity=ge600')).toBe(70);
-    const all = resourcesOf(await door.call('GET', 'Observation?value-quantity=ge600&_count=100'));
+    const all = responseResources(await door.call('GET', 'Observation?value-quantity=ge600&_count=100'));
     expect(new Set(all.map((one) => /"value":(\d+)/.exec(JSON.stringify(one))?.[1])).size).toBe(70);
   });
 
@@ -138,19 +148,19 @@ describe('writing through the FHIR door', () => {
       request: { method: 'POST', url: resource.resourceType },
     }));
     const done = await post('', { resourceType: 'Bundle', type: 'transaction', entry });
-    const [letter, kept] = resourcesOf(done);
+    const [letter, kept] = responseResources(done);
     expect(letter).toMatchObject({ content: [{ attachment: { url: `Binary/${kept?.id}` } }] });
   });
 
   it('lets a system write that may not read, and tells it nothing', async () => {
     const scopes = 'system/Observation.c system/Patient.c system/Organization.c';
-    const post = (address: string, body: unknown, headers = {}): Promise<Answer> =>
+    const post = (address: string, body: unknown, headers = {}): Promise<FhirTestResponse> =>
       door.call('POST', address, { body, headers, scopes });
     expect(await post('Observation', glucose(4.3))).toMatchObject({ status: 201, body: undefined });
     const all = await post('', laboratoryBundle([4.4]));
-    expect(entriesOf(all).map(({ resource }) => resource)).toEqual([undefined, undefined, undefined]);
+    expect(responseEntries(all).map(({ resource }) => resource)).toEqual([undefined, undefined, undefined]);
     const asked = post('Observation', glucose(4.5), { 'if-none-exist': 'value-quantity=4.3' });
-    expect((await refusal(asked)).status).toBe(403);
+    expect((await catchFhirError(asked)).status).toBe(403);
     expect(await count('value-quantity=4.3,4.4,4.5')).toBe(2);
   });
 
@@ -158,12 +168,12 @@ describe('writing through the FHIR door', () => {
     const bundle = laboratoryBundle([7.1]) as { entry: { resource: Record<string, unknown> }[] };
     const [, result] = bundle.entry;
     if (result) result.resource['status'] = 'done';
-    const error = await refusal(post('', bundle));
+    const error = await catchFhirError(post('', bundle));
     expect(error.status).toBe(422);
     expect(error.issues[0]).toMatchObject({ code: 'value', expression: 'Bundle.entry[1].resource.status' });
     expect(await count('value-quantity=7.1')).toBe(0);
     const batch = await post('', { ...bundle, type: 'batch' });
-    expect(entriesOf(batch).map(({ response }) => response.status.slice(0, 3))).toEqual([
+    expect(responseEntries(batch).map(({ response }) => response.status.slice(0, 3))).toEqual([
       '200',
       '422',
       '200',
@@ -173,9 +183,9 @@ describe('writing through the FHIR door', () => {
   it('updates as a new version, for who knows the one before', async () => {
     const { body } = await post('Observation', glucose(8.1));
     const changed = { ...glucose(8.2), id: body.id, status: 'corrected' };
-    const put = (headers = {}): Promise<Answer> =>
+    const put = (headers = {}): Promise<FhirTestResponse> =>
       door.call('PUT', `Observation/${body.id}`, { body: changed, headers });
-    expect((await refusal(put({ 'if-match': 'W/"7"' }))).status).toBe(412);
+    expect((await catchFhirError(put({ 'if-match': 'W/"7"' }))).status).toBe(412);
     const updated = await put({ 'if-match': 'W/"1"' });
     expect(updated).toMatchObject({
       status: 200,
@@ -190,7 +200,7 @@ describe('writing through the FHIR door', () => {
 
   it('patches what is there, and nothing else', async () => {
     const { body } = await post('Observation', glucose(8.4, { note: [{ text: 'a' }, { text: 'b' }] }));
-    const patch = (operations: unknown, headers = {}): Promise<Answer> =>
+    const patch = (operations: unknown, headers = {}): Promise<FhirTestResponse> =>
       door.call('PATCH', `Observation/${body.id}`, { body: operations, headers });
     const patched = await patch([
       { op: 'test', path: '/valueQuantity/value', value: 8.4 },
@@ -216,8 +226,8 @@ describe('writing through the FHIR door', () => {
       [{ status: 'final' }, 400],
     ] as const;
     for (const [operations, status] of refusals)
-      expect((await refusal(patch(operations))).status).toBe(status);
-    expect((await refusal(patch([], { 'if-match': 'W/"1"' }))).status).toBe(412);
+      expect((await catchFhirError(patch(operations))).status).toBe(status);
+    expect((await catchFhirError(patch([], { 'if-match': 'W/"1"' }))).status).toBe(412);
   });
 
   it('creates and updates by a condition', async () => {
@@ -229,9 +239,9 @@ describe('writing through the FHIR door', () => {
     const address = 'Observation?identifier=urn:order|1';
     const changed = await door.call('PUT', address, { body: glucose(9.3, order) });
     expect(changed).toMatchObject({ status: 200, body: { id: created.body.id, meta: { versionId: '2' } } });
-    expect((await refusal(post('Observation', glucose(9), { 'if-none-exist': 'code=2339-0' }))).status).toBe(
-      412,
-    );
+    expect(
+      (await catchFhirError(post('Observation', glucose(9), { 'if-none-exist': 'code=2339-0' }))).status,
+    ).toBe(412);
   });
 
   it('keeps decimals as they were written', async () => {
@@ -251,7 +261,7 @@ describe('writing through the FHIR door', () => {
     [{ ...glucose(1), resourceType: 'Condition' }, 400, 'Observation.resourceType'],
     ['{"resourceType":', 400, undefined],
   ])('refuses %j', async (body, status, expression) => {
-    const error = await refusal(post('Observation', body));
+    const error = await catchFhirError(post('Observation', body));
     expect([error.status, error.issues[0]?.expression]).toEqual([status, expression]);
   });
 
@@ -270,8 +280,8 @@ describe('writing through the FHIR door', () => {
 
   it('lets the patient alone erase, and says afterwards that it is gone', async () => {
     const { body } = await post('Observation', glucose(3.3));
-    expect((await refusal(door.call('DELETE', `Patient/${door.patient}`))).status).toBe(403);
-    const maria = callerOf(routerOf(door.maria));
+    expect((await catchFhirError(door.call('DELETE', `Patient/${door.patient}`))).status).toBe(403);
+    const maria = createRouterCaller(createTestRouter(door.maria));
     const data = btoa(JSON.stringify([{ op: 'replace', path: '/status', value: 'amended' }]));
     const other = (await post('Observation', glucose(3.4))).body;
     const without = (url: string) => ({
@@ -285,14 +295,14 @@ describe('writing through the FHIR door', () => {
         },
       ],
     });
-    expect((await refusal(post('', without(`Patient/${door.patient}`)))).status).toBe(403);
+    expect((await catchFhirError(post('', without(`Patient/${door.patient}`)))).status).toBe(403);
     expect((await door.call('GET', `Observation/${other.id}`)).body.status).toBe('final');
-    const done = entriesOf(await maria('POST', '', { body: without(`Observation/${body.id}`) }));
+    const done = responseEntries(await maria('POST', '', { body: without(`Observation/${body.id}`) }));
     expect(done.map(({ response }) => response.status.slice(0, 3))).toEqual(['204', '200']);
     expect(done[1]?.resource.status).toBe('amended');
     expect(await maria('DELETE', `Observation/${body.id}`)).toMatchObject({ status: 204 });
-    expect((await refusal(maria('GET', `Observation/${body.id}`))).status).toBe(410);
-    expect((await refusal(door.call('GET', `Observation/${body.id}`))).status).toBe(410);
+    expect((await catchFhirError(maria('GET', `Observation/${body.id}`))).status).toBe(410);
+    expect((await catchFhirError(door.call('GET', `Observation/${body.id}`))).status).toBe(410);
     expect((await maria('GET', 'Observation?value-quantity=3.3')).body.total).toBe(0);
   });
 });

@@ -1,15 +1,21 @@
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
-import { QueueFile } from '#client/gateway';
+import { QueueDatabase } from '#client/gateway';
 import type { Gateway } from '#client/gateway';
-import { Looks } from '../../../node/services/viewer-presence.ts';
+import { ViewerPresence } from '../../../node/services/viewer-presence.ts';
 import { until } from '../../until.ts';
-import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
+import {
+  expectedPulseLines,
+  GATEWAY_NOW_MS,
+  pulseReadings,
+  readBack,
+  GatewayFixture,
+} from './gateway-fixture.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-let ward: Ward;
+let ward: GatewayFixture;
 afterEach(async () => {
   await ward.close();
 });
@@ -19,11 +25,11 @@ const sent = async (gateway: Gateway): Promise<void> =>
 
 describe('a gateway that writes seldom', () => {
   it('sends what waits when somebody looks, and at once what is unusual', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { network, maria } = ward;
     const patient = maria.keys.id;
     let asked = 0;
-    const looks = new Looks({
+    const looks = new ViewerPresence({
       now: () => ward.time.wallMs,
       // The first question is answered soon, the second waits for a look.
       setTimeout: (run) => {
@@ -43,7 +49,7 @@ describe('a gateway that writes seldom', () => {
     };
     const { gateway, url } = await ward.gateway({ segmentMs: 2 * MINUTE_MS, quietMs: 6 * HOUR_MS });
     await until(() => expect(asked).toBe(2));
-    const first = pulse(50);
+    const first = pulseReadings(50);
     await ward.post(url, 'watch-1', first);
     ward.pass(HOUR_MS);
     gateway.segmentDue();
@@ -63,17 +69,21 @@ describe('a gateway that writes seldom', () => {
     expect(gateway.status().messages).toBe(1);
     expect((await reader.records.search(list)).hits).toEqual([]);
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 1 }));
-    expect((await readBack(reader, patient)).readings).toEqual(linesOfPulse('watch-1', first));
+    expect((await readBack(reader, patient)).readings).toEqual(expectedPulseLines('watch-1', first));
     const unusual = [{ n: 51, timeMs: ward.time.wallMs, code: '85354-9', values: [180, 110] }];
     await ward.post(url, 'watch-1', unusual);
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 2 }));
   });
 
   it('makes one segment of what a stream has while the node is away', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
     ward.wire = () => Promise.reject(new TypeError('fetch failed'));
-    const parts = [pulse(20), pulse(20, 21, NOW_MS + MINUTE_MS), pulse(20, 41, NOW_MS + 2 * MINUTE_MS)];
+    const parts = [
+      pulseReadings(20),
+      pulseReadings(20, 21, GATEWAY_NOW_MS + MINUTE_MS),
+      pulseReadings(20, 41, GATEWAY_NOW_MS + 2 * MINUTE_MS),
+    ];
     for (const part of parts) {
       ward.pass(MINUTE_MS);
       await ward.post(url, 'watch-1', part);
@@ -85,13 +95,13 @@ describe('a gateway that writes seldom', () => {
     await sent(gateway);
     expect(gateway.status().anchored).toBe(1);
     const { readings } = await readBack(ward.maria, ward.maria.keys.id);
-    expect(readings).toEqual(linesOfPulse('watch-1', parts.flat()));
+    expect(readings).toEqual(expectedPulseLines('watch-1', parts.flat()));
   });
 
   it('puts what is left of a day into its object alone, and counts it as sent then', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
-    const parts = [pulse(20), pulse(20, 21, NOW_MS + MINUTE_MS)];
+    const parts = [pulseReadings(20), pulseReadings(20, 21, GATEWAY_NOW_MS + MINUTE_MS)];
     await ward.post(url, 'watch-1', parts[0]);
     gateway.segment();
     await sent(gateway);
@@ -100,10 +110,10 @@ describe('a gateway that writes seldom', () => {
     gateway.compact();
     await sent(gateway);
     const { readings, objects } = await readBack(ward.maria, ward.maria.keys.id);
-    expect(readings).toEqual(linesOfPulse('watch-1', parts.flat()));
+    expect(readings).toEqual(expectedPulseLines('watch-1', parts.flat()));
     expect(objects.flatMap(({ tags }) => tags)).toEqual(['day']);
     await ward.stopAll();
-    const file = new QueueFile(join(ward.directory, 'queue.sqlite'));
+    const file = new QueueDatabase(join(ward.directory, 'queue.sqlite'));
     expect(file.waitingReadings).toEqual({ readings: 0, sources: 0 });
     file.close();
   });

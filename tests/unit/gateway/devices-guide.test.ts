@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { sealMessage } from '#client/gateway';
-import { decodeMessage, signsOf } from '../../../client/gateway/intake/device-reading.ts';
+import { authenticateMqttMessage } from '#client/gateway';
+import { decodeDeviceMessage, vitalSignsForCode } from '../../../client/gateway/intake/device-reading.ts';
 import { BLOOD_PRESSURE_PANEL, MEASURED } from '#client/clinical';
 
 const text = readFileSync(new URL('../../../docs/DEVICES.md', import.meta.url), 'utf8');
@@ -18,13 +18,14 @@ it('docs/DEVICES.md has an authenticated message to check code against that is r
       .map((line) => [line.slice(0, 9).trim(), line.slice(9)]),
   );
   const { secret = '', topic = '', message = '', payload } = said;
-  const payloadOf = (at: string): string => Buffer.from(sealMessage(secret, at, bytes(message))).toString();
+  const payloadOf = (at: string): string =>
+    Buffer.from(authenticateMqttMessage(secret, at, bytes(message))).toString();
   expect(payloadOf(topic)).toBe(payload);
   expect(payloadOf('phr/watch-2/readings')).not.toBe(payload);
 });
 
 it('the message and the table of docs/DEVICES.md are what the gateway takes', () => {
-  const readings = decodeMessage(bytes(blockOf('json', 'readings')), '');
+  const readings = decodeDeviceMessage(bytes(blockOf('json', 'readings')), '');
   expect(readings.map(({ values }) => values.map((value) => Number(value.toFixed(3))))).toEqual([
     [66],
     [121, 79],
@@ -34,11 +35,11 @@ it('the message and the table of docs/DEVICES.md are what the gateway takes', ()
   const codes = [...MEASURED.map(({ code }) => code), BLOOD_PRESSURE_PANEL.code];
   expect(rows.map(([, code]) => code).toSorted()).toEqual(codes.toSorted());
   for (const [, code = '', own, others = ''] of rows) {
-    expect(signsOf(code)?.[0]?.ucum).toBe(own);
+    expect(vitalSignsForCode(code)?.[0]?.ucum).toBe(own);
     const values = code === BLOOD_PRESSURE_PANEL.code ? { values: [20, 10] } : { value: 1 };
     for (const unit of [own, ...others.split(', ').filter(Boolean)]) {
       const message = JSON.stringify({ readings: [{ n: 1, timeMs: 1, code, unit, ...values }] });
-      expect(decodeMessage(bytes(message), '')).toHaveLength(1);
+      expect(decodeDeviceMessage(bytes(message), '')).toHaveLength(1);
     }
   }
 });

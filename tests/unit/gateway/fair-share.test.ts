@@ -3,12 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sha256 } from '#crypto';
-import { DiskSeal, Intake, Queue, QueueFile, SendLine, SourceLimits } from '#client/gateway';
-import { NOW_MS, pulse } from './gateway-fixture.ts';
+import {
+  DiskCipher,
+  Intake,
+  EnrolmentQueue,
+  QueueDatabase,
+  RoundRobin,
+  SourceRateLimiter,
+} from '#client/gateway';
+import { GATEWAY_NOW_MS, pulseReadings } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const MESSAGE = (n: number, count = 1): Uint8Array =>
-  new TextEncoder().encode(JSON.stringify({ readings: pulse(count, n) }));
+  new TextEncoder().encode(JSON.stringify({ readings: pulseReadings(count, n) }));
 
 describe('the line of those who send', () => {
   it('gives one with much one turn for every turn of those with little', async () => {
@@ -17,13 +24,13 @@ describe('the line of those who send', () => {
       ...Array.from({ length: 8 }, (_, i): [string, number] => [`quiet-${i}`, 1]),
     ]);
     const turns: string[] = [];
-    const line = new SendLine<string>((one) => {
+    const line = new RoundRobin<string>((one) => {
       turns.push(one);
       const more = (left.get(one) ?? 0) - 1;
       left.set(one, more);
       return Promise.resolve(more > 0);
     });
-    for (const one of left.keys()) line.ask(one);
+    for (const one of left.keys()) line.enqueue(one);
     await until(() => expect(turns).toHaveLength(14));
     // Every quiet one has had its turn before the noisy one has its third.
     const third = turns.flatMap((one, i) => (one === 'noisy' ? [i] : []))[2] ?? 0;
@@ -34,11 +41,11 @@ describe('the line of those who send', () => {
   it('goes on past one whose turn does not end', async () => {
     const turns: string[] = [];
     const never = Promise.withResolvers<boolean>();
-    const line = new SendLine<string>((one) => {
+    const line = new RoundRobin<string>((one) => {
       turns.push(one);
       return one === 'stuck' ? never.promise : Promise.resolve(false);
     });
-    for (const one of ['stuck', 'a', 'b', 'c', 'd', 'e', 'f']) line.ask(one);
+    for (const one of ['stuck', 'a', 'b', 'c', 'd', 'e', 'f']) line.enqueue(one);
     await until(() => expect(turns).toHaveLength(7));
     never.resolve(false);
     await line.stop();
@@ -48,7 +55,7 @@ describe('the line of those who send', () => {
 describe('what one source may send', () => {
   it('ends at its allowance, comes back with time, and touches nobody else’s', async () => {
     let nowMs = 0;
-    const limits = new SourceLimits(() => nowMs);
+    const limits = new SourceRateLimiter(() => nowMs);
     const work = (): Promise<string> => Promise.resolve('taken');
     await limits.within('noisy', 16 * 1024 * 1024, work);
     await expect(limits.within('noisy', 65_536, work)).rejects.toMatchObject({
@@ -62,7 +69,7 @@ describe('what one source may send', () => {
   });
 
   it('has few messages on their way at once', async () => {
-    const limits = new SourceLimits(() => 0);
+    const limits = new SourceRateLimiter(() => 0);
     const slow = Promise.withResolvers<number>();
     const waiting = Array.from({ length: 16 }, () => limits.within('noisy', 10, () => slow.promise));
     await expect(limits.within('noisy', 10, () => slow.promise)).rejects.toMatchObject({ code: 'too-fast' });
@@ -74,12 +81,16 @@ describe('what one source may send', () => {
 
 describe('the disk', () => {
   let directory: string;
-  let file: QueueFile;
-  const queueOf = (name: string, key: number): Queue =>
-    new Queue(file, { name, seal: new DiskSeal(new Uint8Array(32).fill(key)), recordIdOf: sha256 });
+  let file: QueueDatabase;
+  const queueOf = (name: string, key: number): EnrolmentQueue =>
+    new EnrolmentQueue(file, {
+      name,
+      seal: new DiskCipher(new Uint8Array(32).fill(key)),
+      recordIdOf: sha256,
+    });
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'phr-share-'));
-    file = new QueueFile(join(directory, 'queue.sqlite'));
+    file = new QueueDatabase(join(directory, 'queue.sqlite'));
   });
   afterEach(() => {
     file.close();
@@ -87,7 +98,7 @@ describe('the disk', () => {
   });
 
   it('is filled by one device to its share, and the others go on', async () => {
-    const intake = new Intake({ file, now: () => NOW_MS, bytesMax: 2 * 1024 * 1024 });
+    const intake = new Intake({ file, now: () => GATEWAY_NOW_MS, bytesMax: 2 * 1024 * 1024 });
     const [a, b] = [
       { patient: 'a', queue: queueOf('a', 1) },
       { patient: 'b', queue: queueOf('b', 2) },
@@ -108,7 +119,9 @@ describe('the disk', () => {
 
   it('gives up of a lane whose keys are gone, and of no other', () => {
     const [a, b] = [queueOf('a', 1), queueOf('b', 2)];
-    const readings = [{ n: 7, timeMs: NOW_MS, code: '8867-4', values: [70], claimedMs: null, flags: [] }];
+    const readings = [
+      { n: 7, timeMs: GATEWAY_NOW_MS, code: '8867-4', values: [70], claimedMs: null, flags: [] },
+    ];
     for (const queue of [a, b])
       file.transaction(() => queue.accept({ source: 'watch', readings }, { last: 7, gaps: [[1, 6]] }));
     // The same name with other keys is another lane.

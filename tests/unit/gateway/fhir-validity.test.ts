@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { linkOf } from '#crypto';
-import { observationOf } from '../../../client/gateway/upload/stream.ts';
+import { streamObservation } from '../../../client/gateway/upload/stream.ts';
 import type { StreamObject } from '../../../client/gateway/upload/stream.ts';
-import { faultsByFhir, faultsByMedplum } from '../clinical/fhir-validators.ts';
+import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts';
 
 const START_MS = Date.UTC(2026, 10, 22, 8);
 const id = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
@@ -48,10 +48,10 @@ describe('what a gateway writes is FHIR R4 by the word of two outside validators
       { ...segment, kind: 'day', covers: [id(1), id(2)], amends: { recordId: id(3), header } },
     ],
   ] as [string, StreamObject][])('%s', (_what, object) => {
-    const observation = observationOf(object, id(7), id(8));
-    expect(faultsByFhir(observation)).toEqual([]);
-    expect(faultsByMedplum(observation).filter((fault) => !PERIOD.test(fault))).toEqual([]);
+    const observation = streamObservation(object, id(7), id(8));
+    expect(fhirPackageErrors(observation)).toEqual([]);
+    expect(medplumErrors(observation).filter((fault) => !PERIOD.test(fault))).toEqual([]);
     // And the validators are awake.
-    expect(faultsByMedplum({ ...observation, status: undefined })).not.toEqual([]);
+    expect(medplumErrors({ ...observation, status: undefined })).not.toEqual([]);
   });
 });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { Pace } from '../../../client/gateway/upload/flush-policy.ts';
-import type { JudgedReading } from '../../../client/gateway/intake/device-reading.ts';
+import { FlushPolicy } from '../../../client/gateway/upload/flush-policy.ts';
+import type { FlaggedReading } from '../../../client/gateway/intake/device-reading.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const PULSE = '8867-4';
 const SECONDS = 1000;
 
-const reading = (value: number, flags: JudgedReading['flags'] = []): JudgedReading => ({
+const reading = (value: number, flags: FlaggedReading['flags'] = []): FlaggedReading => ({
   n: 1,
   timeMs: 0,
   code: PULSE,
@@ -22,14 +22,14 @@ function segments(
   valueAt: (minute: number) => number,
   isWatched: (minute: number) => boolean = () => false,
 ) {
-  const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
-  pace.run(0, () => undefined);
+  const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+  pace.flush(0, () => undefined);
   const cut: number[] = [];
   for (let minute = 1; minute <= hours * 60; minute += 1) {
     pace.isWatched = isWatched(minute);
-    pace.take([reading(valueAt(minute))], minute * MINUTE);
+    pace.addReadings([reading(valueAt(minute))], minute * MINUTE);
     if (!pace.isDue(minute * MINUTE)) continue;
-    pace.run(minute * MINUTE, () => cut.push(minute));
+    pace.flush(minute * MINUTE, () => cut.push(minute));
   }
   return cut;
 }
@@ -45,8 +45,8 @@ describe('readings are sealed', () => {
   });
 
   it('every two minutes as long as nobody knows whether somebody looks', () => {
-    const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
-    pace.take([reading(70)], 0);
+    const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    pace.addReadings([reading(70)], 0);
     expect(pace.isDue(0)).toBe(true);
   });
 
@@ -59,21 +59,21 @@ describe('readings are sealed', () => {
   });
 
   it('not for a value that cannot be true', () => {
-    const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     pace.isWatched = false;
-    pace.take([reading(600, ['implausible'])], 0);
+    pace.addReadings([reading(600, ['implausible'])], 0);
     expect(pace.isDue(MINUTE)).toBe(false);
-    pace.take([reading(180)], MINUTE);
+    pace.addReadings([reading(180)], MINUTE);
     expect(pace.isDue(MINUTE)).toBe(true);
   });
 
   it('again soon when the disk did not take them, and not every second', () => {
-    const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
-    pace.take([reading(180)], 0);
+    const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    pace.addReadings([reading(180)], 0);
     const full = (): void => {
       throw new Error('full');
     };
-    expect(() => pace.run(0, full)).toThrow('full');
+    expect(() => pace.flush(0, full)).toThrow('full');
     expect([pace.isDue(SECONDS), pace.isDue(15 * SECONDS)]).toEqual([false, true]);
   });
 });

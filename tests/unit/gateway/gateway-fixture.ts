@@ -2,36 +2,40 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toHex } from '#crypto';
-import { encodeEnrolmentCode, inviteDevice, readAnswer } from '#client/sdk';
+import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { enrolGateway, Gateway, openGatewayHome, SourceSecrets } from '#client/gateway';
+import { enrolGateway, Gateway, openGatewayEnrolment, SourceSecrets } from '#client/gateway';
 import type { EnrolmentEvent, GatewayInit } from '#client/gateway';
 import { decodeSamples, type encodeSamples } from '#client/clinical';
-import type { GatewayHome } from '#client/gateway';
-import { admit, openClinic } from '../sdk/support/clinic.ts';
-import { urlOf } from '../sdk/support/fake-responses.ts';
+import type { GatewayEnrolment } from '#client/gateway';
+import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
+import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import type { FakeNetwork } from '../sdk/support/fake-network.ts';
 
-export const PASSPHRASE = 'a gateway in the hall';
-export const NOW_MS = Date.UTC(2026, 10, 22, 9);
-export const MONTHS = ['2026-10', '2026-11', '2026-12'];
+export const GATEWAY_FIXTURE_PASSPHRASE = 'a gateway in the hall';
+export const GATEWAY_NOW_MS = Date.UTC(2026, 10, 22, 9);
+export const GATEWAY_MONTHS = ['2026-10', '2026-11', '2026-12'];
 
 /** Maria, her doctor, and a gateway that her client has admitted. Time stands still until a test moves it. */
-export class Ward {
+export class GatewayFixture {
   readonly network: FakeNetwork;
   readonly maria: PhrClient;
   readonly alice: PhrClient;
   readonly directory: string;
-  readonly home: GatewayHome;
+  readonly home: GatewayEnrolment;
   /** Patients beside Maria, by the name of their enrolment. */
-  readonly others = new Map<string, { client: PhrClient; home: GatewayHome; secrets: SourceSecrets }>();
+  readonly others = new Map<string, { client: PhrClient; home: GatewayEnrolment; secrets: SourceSecrets }>();
   readonly secrets: SourceSecrets;
-  readonly time = { wallMs: NOW_MS, monotonicMs: 0 };
+  readonly time = { wallMs: GATEWAY_NOW_MS, monotonicMs: 0 };
   /** What is done to the gateway's requests on their way. */
   wire: (path: string, send: () => Promise<Response>) => Promise<Response> = (_path, send) => send();
   #gateways: Gateway[] = [];
 
-  private constructor(clinic: Awaited<ReturnType<typeof openClinic>>, directory: string, home: GatewayHome) {
+  private constructor(
+    clinic: Awaited<ReturnType<typeof openClinic>>,
+    directory: string,
+    home: GatewayEnrolment,
+  ) {
     this.network = clinic.network;
     this.maria = clinic.maria;
     this.alice = clinic.alice;
@@ -40,19 +44,24 @@ export class Ward {
     this.secrets = new SourceSecrets(home.keys.root);
   }
 
-  static async open(months: readonly string[] = MONTHS): Promise<Ward> {
+  static async open(months: readonly string[] = GATEWAY_MONTHS): Promise<GatewayFixture> {
     const clinic = await openClinic();
     const { network, maria } = clinic;
-    network.timeMs = NOW_MS;
+    network.timeMs = GATEWAY_NOW_MS;
     const directory = mkdtempSync(join(tmpdir(), 'phr-gateway-'));
     const home = await enrol(network, { client: maria, directory, months });
-    return new Ward(clinic, directory, home);
+    return new GatewayFixture(clinic, directory, home);
   }
 
   /** Another patient at the same gateway. */
   async enrol(name: string, person = name): Promise<void> {
-    const client = await admit(this.network, person, 'patient');
-    const home = await enrol(this.network, { client, directory: this.directory, months: MONTHS, name });
+    const client = await registerAndApprove(this.network, person, 'patient');
+    const home = await enrol(this.network, {
+      client,
+      directory: this.directory,
+      months: GATEWAY_MONTHS,
+      name,
+    });
     this.others.set(name, { client, home, secrets: new SourceSecrets(home.keys.root) });
   }
 
@@ -64,7 +73,13 @@ export class Ward {
     const { backend } = this.network;
     const gateway = new Gateway({
       homes: [this.home, ...[...this.others.values()].map(({ home }) => home)],
-      open: (name) => openGatewayHome({ backend, directory: this.directory, passphrase: PASSPHRASE, name }),
+      open: (name) =>
+        openGatewayEnrolment({
+          backend,
+          directory: this.directory,
+          passphrase: GATEWAY_FIXTURE_PASSPHRASE,
+          name,
+        }),
       onEnrolment: (event) => this.events.push(event),
       backend,
       port: 0,
@@ -74,7 +89,7 @@ export class Ward {
       graceMs: 60_000,
       ...init,
       clock: { wall: () => this.time.wallMs, monotonic: () => this.time.monotonicMs },
-      fetch: (input, options) => this.wire(new URL(urlOf(input)).pathname, () => send(input, options)),
+      fetch: (input, options) => this.wire(new URL(fetchUrl(input)).pathname, () => send(input, options)),
     });
     const url = `http://127.0.0.1:${await gateway.start()}`;
     this.#gateways.push(gateway);
@@ -108,7 +123,7 @@ export class Ward {
       headers: { 'phr-source': source, authorization: `Bearer ${secret}` },
       body: typeof readings === 'string' ? readings : JSON.stringify({ readings }),
     });
-    return { status: response.status, body: (await response.json()) as Answer };
+    return { status: response.status, body: (await response.json()) as IntakeTestResponse };
   }
 }
 
@@ -116,7 +131,7 @@ export class Ward {
 async function enrol(
   network: FakeNetwork,
   init: { client: PhrClient; directory: string; months: readonly string[]; name?: string },
-): Promise<GatewayHome> {
+): Promise<GatewayEnrolment> {
   const { client, directory, months } = init;
   const { backend } = network;
   const code = inviteDevice(backend, {
@@ -124,26 +139,26 @@ async function enrol(
     chainId: client.chainId,
     nodeId: network.nodes[0]!.id,
     nodeUrl: 'https://node.test',
-    nowMs: NOW_MS,
+    nowMs: GATEWAY_NOW_MS,
   });
   const place = {
     backend,
     directory,
-    passphrase: PASSPHRASE,
+    passphrase: GATEWAY_FIXTURE_PASSPHRASE,
     ...(init.name === undefined ? {} : { name: init.name }),
   };
   const answer = await enrolGateway({
     ...place,
     code: encodeEnrolmentCode(code),
-    nowMs: NOW_MS,
+    nowMs: GATEWAY_NOW_MS,
     fetch: network.fetchOf(),
   });
-  const device = readAnswer(backend, { code, answer, nowMs: NOW_MS });
+  const device = readDeviceAnswer(backend, { code, answer, nowMs: GATEWAY_NOW_MS });
   await client.care.enrolDevice({ ...device, categories: ['vital-signs'], months });
-  return await openGatewayHome(place);
+  return await openGatewayEnrolment(place);
 }
 
-export interface Answer {
+export interface IntakeTestResponse {
   accepted?: number;
   flagged?: number;
   next?: number;
@@ -151,7 +166,7 @@ export interface Answer {
 }
 
 /** A heart rate reading a second. */
-export const pulse = (count: number, firstN = 1, startMs = NOW_MS - 60_000) =>
+export const pulseReadings = (count: number, firstN = 1, startMs = GATEWAY_NOW_MS - 60_000) =>
   Array.from({ length: count }, (_, i) => ({
     n: firstN + i,
     timeMs: startMs + i * 1000,
@@ -183,7 +198,7 @@ export async function readBack(
   client: PhrClient,
   patient: Uint8Array,
   keywords = '*',
-  months: readonly string[] = MONTHS,
+  months: readonly string[] = GATEWAY_MONTHS,
 ): Promise<ReadBack> {
   const selection = { patient, categories: ['vital-signs'], months, keywords };
   const { hits } = await client.records.search(selection);
@@ -215,5 +230,5 @@ function linesOf(resource: Authored): string[] {
   });
 }
 
-export const linesOfPulse = (source: string, readings: ReturnType<typeof pulse>): string[] =>
+export const expectedPulseLines = (source: string, readings: ReturnType<typeof pulseReadings>): string[] =>
   readings.map(({ code, timeMs, value }) => [source, code, timeMs, value].join(' ')).toSorted();

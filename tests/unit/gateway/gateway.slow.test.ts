@@ -7,15 +7,21 @@ import { decodeTransaction } from '#consensus/ledger';
 import type { DecodedTransaction } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { Gateway } from '#client/gateway';
-import { clientOf } from '#client/gateway';
-import { admit, failure } from '../sdk/support/clinic.ts';
-import { runAhead } from '../sdk/support/front-runner.ts';
+import { createGatewayClient } from '#client/gateway';
+import { registerAndApprove, failureCode } from '../sdk/support/clinic.ts';
+import { frontRunAnchors } from '../sdk/support/front-runner.ts';
 import { DEVICE_RECORDS_MAX } from '../../../client/sdk/search/record-log.ts';
-import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
+import {
+  expectedPulseLines,
+  GATEWAY_NOW_MS,
+  pulseReadings,
+  readBack,
+  GatewayFixture,
+} from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const DAY_MS = 24 * 3_600_000;
-let ward: Ward;
+let ward: GatewayFixture;
 afterEach(async () => {
   await ward.close();
 });
@@ -25,15 +31,20 @@ const sent = async (gateway: Gateway): Promise<void> =>
 
 describe('from a wearable to the doctor', () => {
   it('the patient and the doctor open every reading as it was sent, and find it by code and flag', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
-    const readings = pulse(50);
-    const pressure = [{ n: 51, timeMs: NOW_MS - 5000, code: '85354-9', values: [162, 98], unit: 'mm[Hg]' }];
+    const readings = pulseReadings(50);
+    const pressure = [
+      { n: 51, timeMs: GATEWAY_NOW_MS - 5000, code: '85354-9', values: [162, 98], unit: 'mm[Hg]' },
+    ];
     expect(await ward.post(url, 'watch-1', readings)).toMatchObject({ status: 200, body: { next: 51 } });
     expect((await ward.post(url, 'watch-1', pressure)).body.accepted).toBe(1);
     gateway.segment();
     await sent(gateway);
-    const expected = [...linesOfPulse('watch-1', readings), `watch-1 85354-9 ${NOW_MS - 5000} 162/98`];
+    const expected = [
+      ...expectedPulseLines('watch-1', readings),
+      `watch-1 85354-9 ${GATEWAY_NOW_MS - 5000} 162/98`,
+    ];
     const patient = ward.maria.keys.id;
     expect((await readBack(ward.maria, patient)).readings).toEqual(expected.toSorted());
     await ward.alice.care.fetchKeys(patient);
@@ -42,15 +53,15 @@ describe('from a wearable to the doctor', () => {
   });
 
   it('goes on in the new generation, and keeps what has no kit yet until the patient gives one', async () => {
-    ward = await Ward.open(['2026-11']);
+    ward = await GatewayFixture.open(['2026-11']);
     const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch-1', pulse(5));
+    await ward.post(url, 'watch-1', pulseReadings(5));
     gateway.segment();
     await sent(gateway);
     await ward.maria.care.startGeneration(ward.maria.keys.id);
     ward.pass(9 * DAY_MS);
-    await ward.post(url, 'watch-1', pulse(5, 6, NOW_MS + 1000));
-    await ward.post(url, 'watch-1', pulse(5, 11, Date.UTC(2026, 11, 1, 8)));
+    await ward.post(url, 'watch-1', pulseReadings(5, 6, GATEWAY_NOW_MS + 1000));
+    await ward.post(url, 'watch-1', pulseReadings(5, 11, Date.UTC(2026, 11, 1, 8)));
     gateway.segment();
     await until(() => expect(gateway.status()).toMatchObject({ waiting: 1, failure: 'no-access' }));
     const device = ward.home.keys.id;
@@ -69,9 +80,13 @@ describe('from a wearable to the doctor', () => {
   });
 
   it('makes one object of a day, and a new version of it when late data comes', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
-    const all = [pulse(20), pulse(20, 21, NOW_MS + 60_000), pulse(20, 41, NOW_MS + 3_600_000)];
+    const all = [
+      pulseReadings(20),
+      pulseReadings(20, 21, GATEWAY_NOW_MS + 60_000),
+      pulseReadings(20, 41, GATEWAY_NOW_MS + 3_600_000),
+    ];
     for (const part of all.slice(0, 2)) {
       await ward.post(url, 'watch-1', part);
       gateway.segment();
@@ -81,7 +96,7 @@ describe('from a wearable to the doctor', () => {
     gateway.compact();
     await sent(gateway);
     const before = await readBack(ward.maria, ward.maria.keys.id);
-    expect(before.readings).toEqual(linesOfPulse('watch-1', all.slice(0, 2).flat()));
+    expect(before.readings).toEqual(expectedPulseLines('watch-1', all.slice(0, 2).flat()));
     expect(before.objects.filter(({ tags }) => tags.includes('day'))).toHaveLength(1);
     // The wearable was out of reach: its last hour of that day comes now.
     await ward.post(url, 'watch-1', all[2]);
@@ -91,7 +106,7 @@ describe('from a wearable to the doctor', () => {
     gateway.compact();
     await sent(gateway);
     const after = await readBack(ward.maria, ward.maria.keys.id);
-    expect(after.readings).toEqual(linesOfPulse('watch-1', all.flat()));
+    expect(after.readings).toEqual(expectedPulseLines('watch-1', all.flat()));
     const days = after.objects.filter(({ tags }) => tags.includes('day'));
     expect(days.map(({ amended, resource }) => [amended, resource.status]).toSorted()).toEqual([
       [false, 'amended'],
@@ -104,11 +119,11 @@ describe('from a wearable to the doctor', () => {
 
 describe('a search for a range of values', () => {
   it('finds the day that holds such a sample, as segments and compacted, and not the quiet day', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
     const patient = ward.maria.keys.id;
     const send = async (firstN: number, top: number): Promise<void> => {
-      const readings = pulse(20, firstN, ward.time.wallMs - 60_000).map((one, i) =>
+      const readings = pulseReadings(20, firstN, ward.time.wallMs - 60_000).map((one, i) =>
         i === 12 ? { ...one, value: top } : one,
       );
       await ward.post(url, 'watch-1', readings);
@@ -144,7 +159,7 @@ describe('a search for a range of values', () => {
 
 describe('a device that has written for years', () => {
   it('goes on behind its own words with a new client, and each record is found by them', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { network, maria, home } = ward;
     const patient = maria.keys.id;
     const write = async (device: PhrClient, month: string, count: number): Promise<void> => {
@@ -152,20 +167,20 @@ describe('a device that has written for years', () => {
       const record = { resource, category: 'vital-signs', month, keywords: ['heart', 'rate'] };
       await device.records.upload({ patient, records: Array.from({ length: count }, () => record) });
     };
-    const first = clientOf(home, network.backend, network.fetchOf());
+    const first = createGatewayClient(home, network.backend, network.fetchOf());
     await write(first, '2026-11', DEVICE_RECORDS_MAX - 1);
     await write(first, '2026-12', 3);
-    await write(clientOf(home, network.backend, network.fetchOf()), '2026-12', 2);
+    await write(createGatewayClient(home, network.backend, network.fetchOf()), '2026-12', 2);
     const search = { patient, categories: ['vital-signs'], months: ['2026-12'] };
     const { hits, complete, matched } = await maria.records.search({ ...search, keywords: 'heart rate' });
     expect([hits.length, complete, matched]).toEqual([5, true, 'questions']);
   });
 
   it('writes what several streams have in one transaction, with few tags', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch-1', pulse(50));
-    await ward.post(url, 'bed', pulse(50));
+    await ward.post(url, 'watch-1', pulseReadings(50));
+    await ward.post(url, 'bed', pulseReadings(50));
     const { height } = ward.network;
     gateway.segment();
     await sent(gateway);
@@ -181,9 +196,9 @@ describe('a device that has written for years', () => {
 
 describe('the keys of a gateway', () => {
   it('write, and can neither open nor search: not other lanes and not their own', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch-1', pulse(5));
+    await ward.post(url, 'watch-1', pulseReadings(5));
     gateway.segment();
     await sent(gateway);
     await ward.maria.records.upload({
@@ -198,7 +213,7 @@ describe('the keys of a gateway', () => {
       ],
     });
     const patient = ward.maria.keys.id;
-    const client = clientOf(ward.home, ward.network.backend, ward.network.fetchOf());
+    const client = createGatewayClient(ward.home, ward.network.backend, ward.network.fetchOf());
     const keyring = await client.care.fetchKeys(patient);
     expect(keyring).toEqual({ categories: [], kits: 3 });
     for (const { kits, seeds } of client.vault.keyrings) {
@@ -206,18 +221,18 @@ describe('the keys of a gateway', () => {
       for (const kit of kits) expect(kit.writer).toEqual(client.keys.id);
     }
     const selection = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
-    expect(await failure(client.records.search(selection))).toBe('no-access');
+    expect(await failureCode(client.records.search(selection))).toBe('no-access');
     const { hits } = await ward.maria.records.search(selection);
     expect(hits).toHaveLength(2);
-    for (const hit of hits) expect(await failure(client.records.open(hit))).toBe('no-access');
+    for (const hit of hits) expect(await failureCode(client.records.open(hit))).toBe('no-access');
   });
 
   it('leave no reading, name of a source or key on the disk in the clear', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
-    const marked = [{ n: 1, timeMs: NOW_MS, code: '8867-4', value: 123.456789 }];
+    const marked = [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8867-4', value: 123.456789 }];
     await ward.post(url, 'watch-in-the-hall', marked);
-    const needles = ['watch-in-the-hall', '8867-4', '123.45', String(NOW_MS)].map((text) =>
+    const needles = ['watch-in-the-hall', '8867-4', '123.45', String(GATEWAY_NOW_MS)].map((text) =>
       Buffer.from(text),
     );
     const float = Buffer.alloc(8);
@@ -239,10 +254,10 @@ describe('the keys of a gateway', () => {
   });
 
   it('stop writing when the patient revokes the device, and nothing that was accepted is thrown away', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const { gateway, url } = await ward.gateway();
     await ward.maria.care.revokeDevice(ward.home.keys.id);
-    await ward.post(url, 'watch-1', pulse(5));
+    await ward.post(url, 'watch-1', pulseReadings(5));
     gateway.segment();
     await until(() => expect(gateway.status().failure).toMatch(/forbidden|sender-not-active/));
     expect(gateway.status().waiting).toBe(1);
@@ -251,7 +266,7 @@ describe('the keys of a gateway', () => {
 
 describe('exactly once', () => {
   it('when the node is away, when answers are lost, and over a restart', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     const first = await ward.gateway();
     // The node takes the anchor, and the answer never arrives.
     let lost = 0;
@@ -261,7 +276,7 @@ describe('exactly once', () => {
       lost += 1;
       throw new TypeError('connection reset');
     };
-    const readings = pulse(30);
+    const readings = pulseReadings(30);
     await ward.post(first.url, 'watch-1', readings.slice(0, 10));
     first.gateway.segment();
     await until(() => expect(lost).toBeGreaterThan(0));
@@ -277,7 +292,7 @@ describe('exactly once', () => {
     const third = await ward.gateway();
     await sent(third.gateway);
     const { readings: seen, objects } = await readBack(ward.maria, ward.maria.keys.id);
-    expect(seen).toEqual(linesOfPulse('watch-1', readings));
+    expect(seen).toEqual(expectedPulseLines('watch-1', readings));
     expect(new Set(objects.map(({ id }) => id)).size).toBe(objects.length);
     expect((await ward.post(third.url, 'watch-1', readings)).body).toMatchObject({
       error: { code: 'replayed', facts: { next: 31 } },
@@ -285,11 +300,11 @@ describe('exactly once', () => {
   });
 
   it('also when somebody saw the ids on their way and anchored something else under them', async () => {
-    ward = await Ward.open();
-    const mallory = await admit(ward.network, 'mallory', 'patient', 2);
-    const seen = runAhead(ward.network, mallory, 2);
+    ward = await GatewayFixture.open();
+    const mallory = await registerAndApprove(ward.network, 'mallory', 'patient', 2);
+    const seen = frontRunAnchors(ward.network, mallory, 2);
     const { gateway, url } = await ward.gateway();
-    const readings = pulse(20);
+    const readings = pulseReadings(20);
     await ward.post(url, 'watch-1', readings.slice(0, 10));
     gateway.segment();
     await until(() => expect(seen.taken).toBeGreaterThan(0));
@@ -298,12 +313,12 @@ describe('exactly once', () => {
     gateway.segment();
     await sent(gateway);
     const { readings: found, objects } = await readBack(ward.maria, ward.maria.keys.id);
-    expect(found).toEqual(linesOfPulse('watch-1', readings));
+    expect(found).toEqual(expectedPulseLines('watch-1', readings));
     expect(objects).toHaveLength(2);
   });
 
   it('two gateways on one directory: the second does not start', async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     await ward.gateway();
     await expect(ward.gateway()).rejects.toMatchObject({ code: 'already-running' });
   });

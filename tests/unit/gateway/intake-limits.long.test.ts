@@ -1,19 +1,26 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { DiskSeal, GatewayError, MESSAGE_BYTES_MAX, Queue, QueueFile } from '#client/gateway';
+import {
+  DiskCipher,
+  GatewayError,
+  DEVICE_MESSAGE_BYTES_MAX,
+  EnrolmentQueue,
+  QueueDatabase,
+} from '#client/gateway';
 import { overHttp, overMqtt } from './transports.ts';
-import type { Transport } from './transports.ts';
-import { linesOfPulse, pulse, readBack, Ward } from './gateway-fixture.ts';
+import type { DeviceTransport } from './transports.ts';
+import { expectedPulseLines, pulseReadings, readBack, GatewayFixture } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 /** What a device may send at once, in its largest messages. */
 const BURST_MESSAGES = 64;
 const SOURCES_MAX = 4_096;
-let ward: Ward;
+let ward: GatewayFixture;
 
 /** A reading in as many bytes as a message may have. */
-const large = (n: number): string => JSON.stringify({ readings: pulse(1, n) }).padEnd(MESSAGE_BYTES_MAX, ' ');
-const small = (n: number): string => JSON.stringify({ readings: pulse(1, n) });
+const large = (n: number): string =>
+  JSON.stringify({ readings: pulseReadings(1, n) }).padEnd(DEVICE_MESSAGE_BYTES_MAX, ' ');
+const small = (n: number): string => JSON.stringify({ readings: pulseReadings(1, n) });
 const arrived = async (source: string): Promise<string[]> =>
   (await readBack(ward.maria, ward.maria.keys.id, `source:${source}`)).readings;
 
@@ -21,7 +28,7 @@ describe.each([
   ['HTTP', overHttp],
   ['MQTT', overMqtt],
 ])('over %s', (name, open) => {
-  let transport: Transport;
+  let transport: DeviceTransport;
   const device = (what: string): string => `${what}-${name.toLowerCase()}`;
   const sent = async (): Promise<void> => {
     const { gateway } = transport;
@@ -29,7 +36,7 @@ describe.each([
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, failure: null }));
   };
   beforeAll(async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
   });
   afterEach(async () => {
     vi.restoreAllMocks();
@@ -63,8 +70,8 @@ describe.each([
     ward.pass(retryMs / 2);
     expect((await transport.send(noisy, large(BURST_MESSAGES + 1))).next).toBe(BURST_MESSAGES + 2);
     await sent();
-    const expected = Array.from({ length: BURST_MESSAGES + 1 }, (_, i) => pulse(1, i + 1)).flat();
-    expect((await arrived(noisy)).toSorted()).toEqual(linesOfPulse(noisy, expected));
+    const expected = Array.from({ length: BURST_MESSAGES + 1 }, (_, i) => pulseReadings(1, i + 1)).flat();
+    expect((await arrived(noisy)).toSorted()).toEqual(expectedPulseLines(noisy, expected));
     expect(await arrived(quiet)).toHaveLength(1);
   });
 
@@ -73,8 +80,11 @@ describe.each([
     const source = device('patient-one');
     const { gateway } = transport;
     let failures = 0;
-    const transaction = Reflect.get(QueueFile.prototype, 'transaction');
-    vi.spyOn(QueueFile.prototype, 'transaction').mockImplementation(function fails(this: QueueFile, work) {
+    const transaction = Reflect.get(QueueDatabase.prototype, 'transaction');
+    vi.spyOn(QueueDatabase.prototype, 'transaction').mockImplementation(function fails(
+      this: QueueDatabase,
+      work,
+    ) {
       failures += 1;
       if (failures === 1) throw new GatewayError('queue-failed');
       return transaction.call(this, work) as never;
@@ -97,9 +107,9 @@ describe.each([
   });
 
   it('a new device is refused when the gateway has counters of as many as it keeps, and the known ones go on', async () => {
-    const file = new QueueFile(join(ward.directory, 'queue.sqlite'));
-    const seal = new DiskSeal(ward.home.keys.root);
-    const { lane } = new Queue(file, { name: 'default', seal, recordIdOf: (nonce) => nonce });
+    const file = new QueueDatabase(join(ward.directory, 'queue.sqlite'));
+    const seal = new DiskCipher(ward.home.keys.root);
+    const { lane } = new EnrolmentQueue(file, { name: 'default', seal, recordIdOf: (nonce) => nonce });
     const known = device('known');
     const names = [seal.pseudonym(known), ...Array.from({ length: SOURCES_MAX }, (_, i) => `other-${i}`)];
     file.transaction(() => {

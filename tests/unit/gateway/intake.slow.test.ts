@@ -7,18 +7,24 @@ import { connectAsync } from 'mqtt';
 import type { MqttClient } from 'mqtt';
 import {
   GatewayError,
-  MESSAGE_BYTES_MAX,
+  DEVICE_MESSAGE_BYTES_MAX,
   MESSAGE_READINGS_MAX,
   readingsTopic,
-  sealMessage,
+  authenticateMqttMessage,
 } from '#client/gateway';
 import type { Gateway } from '#client/gateway';
-import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
-import type { Answer } from './gateway-fixture.ts';
+import {
+  expectedPulseLines,
+  GATEWAY_NOW_MS,
+  pulseReadings,
+  readBack,
+  GatewayFixture,
+} from './gateway-fixture.ts';
+import type { IntakeTestResponse } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const YEAR_MS = 365 * 24 * 3_600_000;
-let ward: Ward;
+let ward: GatewayFixture;
 let gateway: Gateway;
 let url: string;
 
@@ -29,7 +35,7 @@ const sent = async (): Promise<void> => {
 
 describe('a message that is refused', () => {
   beforeAll(async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     ({ gateway, url } = await ward.gateway());
   });
   afterAll(() => ward.close());
@@ -39,40 +45,50 @@ describe('a message that is refused', () => {
     ['no readings', '{"readings": []}', 400, 'message-malformed'],
     [
       'a value that is no number',
-      [{ n: 1, timeMs: NOW_MS, code: '8867-4', value: '71' }],
+      [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8867-4', value: '71' }],
       400,
       'message-malformed',
     ],
     [
       'a value beyond all bounds',
-      [{ n: 1, timeMs: NOW_MS, code: '8867-4', value: 1e300 }],
+      [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8867-4', value: 1e300 }],
       400,
       'message-malformed',
     ],
     [
       'an unknown member',
-      [{ n: 1, timeMs: NOW_MS, code: '8867-4', value: 71, note: 'x' }],
+      [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8867-4', value: 71, note: 'x' }],
       400,
       'message-malformed',
     ],
     [
       'one value where two belong',
-      [{ n: 1, timeMs: NOW_MS, code: '85354-9', value: 120 }],
+      [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '85354-9', value: 120 }],
       400,
       'message-malformed',
     ],
-    ['a code without bounds', [{ n: 1, timeMs: NOW_MS, code: '1234-5', value: 71 }], 422, 'code-unknown'],
+    [
+      'a code without bounds',
+      [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '1234-5', value: 71 }],
+      422,
+      'code-unknown',
+    ],
     [
       'a unit of another quantity',
-      [{ n: 1, timeMs: NOW_MS, code: '8310-5', value: 98, unit: 'kg' }],
+      [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8310-5', value: 98, unit: 'kg' }],
       422,
       'unit-mismatch',
     ],
-    ['counters that do not rise', [...pulse(2), ...pulse(1, 2)], 422, 'out-of-order'],
-    ['more readings than a message may hold', pulse(MESSAGE_READINGS_MAX + 1), 413, 'message-too-large'],
+    ['counters that do not rise', [...pulseReadings(2), ...pulseReadings(1, 2)], 422, 'out-of-order'],
+    [
+      'more readings than a message may hold',
+      pulseReadings(MESSAGE_READINGS_MAX + 1),
+      413,
+      'message-too-large',
+    ],
     [
       'more bytes than a message may have',
-      `{"readings": "${'x'.repeat(MESSAGE_BYTES_MAX)}"}`,
+      `{"readings": "${'x'.repeat(DEVICE_MESSAGE_BYTES_MAX)}"}`,
       413,
       'message-too-large',
     ],
@@ -87,26 +103,26 @@ describe('a message that is refused', () => {
         refusals: { [code]: (before.refusals[code] ?? 0) + 1 },
       });
       // And the counter has not moved.
-      expect((await ward.post(url, source, pulse(1))).status).toBe(200);
+      expect((await ward.post(url, source, pulseReadings(1))).status).toBe(200);
     },
   );
 });
 
 describe('over HTTP', () => {
   beforeEach(async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     ({ gateway, url } = await ward.gateway());
   });
   afterEach(() => ward.close());
 
   it('refuses what a stranger or another source makes', async () => {
     const foreign = ward.secrets.secretOf('watch-2');
-    expect(await ward.post(url, 'watch-1', pulse(1), foreign)).toMatchObject({
+    expect(await ward.post(url, 'watch-1', pulseReadings(1), foreign)).toMatchObject({
       status: 401,
       body: { error: { code: 'forged' } },
     });
-    expect((await ward.post(url, 'watch-1', pulse(1), '')).status).toBe(401);
-    expect((await ward.post(url, 'Watch 1', pulse(1))).status).toBe(401);
+    expect((await ward.post(url, 'watch-1', pulseReadings(1), '')).status).toBe(401);
+    expect((await ward.post(url, 'Watch 1', pulseReadings(1))).status).toBe(401);
     const asPage = await fetch(`${url}/v1/readings`, {
       method: 'POST',
       headers: {
@@ -114,18 +130,18 @@ describe('over HTTP', () => {
         authorization: `Bearer ${ward.secrets.secretOf('watch-1')}`,
         origin: 'https://elsewhere.example',
       },
-      body: JSON.stringify({ readings: pulse(1) }),
+      body: JSON.stringify({ readings: pulseReadings(1) }),
     });
     expect(asPage.status).toBe(401);
     expect(gateway.status()).toMatchObject({ messages: 0, refusals: { forged: 4 } });
   });
 
   it('refuses a message that was taken before, and says where to go on', async () => {
-    const readings = pulse(10);
+    const readings = pulseReadings(10);
     expect((await ward.post(url, 'watch-1', readings)).body).toEqual({ accepted: 10, flagged: 0, next: 11 });
     const replayed = { status: 409, body: { error: { code: 'replayed', facts: { next: 11 } } } };
     expect(await ward.post(url, 'watch-1', readings)).toMatchObject(replayed);
-    expect(await ward.post(url, 'watch-1', pulse(5, 8))).toMatchObject(replayed);
+    expect(await ward.post(url, 'watch-1', pulseReadings(5, 8))).toMatchObject(replayed);
     // Counters of one source say nothing about another's.
     expect((await ward.post(url, 'watch-2', readings)).status).toBe(200);
     await sent();
@@ -134,11 +150,11 @@ describe('over HTTP', () => {
 
   it('flags what no body has and what no clock shows, and loses neither', async () => {
     const readings = [
-      { n: 1, timeMs: NOW_MS - 1000, code: '8867-4', value: 999 },
-      { n: 2, timeMs: NOW_MS + YEAR_MS, code: '8867-4', value: 70 },
+      { n: 1, timeMs: GATEWAY_NOW_MS - 1000, code: '8867-4', value: 999 },
+      { n: 2, timeMs: GATEWAY_NOW_MS + YEAR_MS, code: '8867-4', value: 70 },
       { n: 3, timeMs: 0, code: '8867-4', value: 71 },
-      { n: 4, timeMs: NOW_MS, code: '85354-9', values: [60, 90] },
-      { n: 5, timeMs: NOW_MS - 24 * 3_600_000, code: '8867-4', value: 72 },
+      { n: 4, timeMs: GATEWAY_NOW_MS, code: '85354-9', values: [60, 90] },
+      { n: 5, timeMs: GATEWAY_NOW_MS - 24 * 3_600_000, code: '8867-4', value: 72 },
     ];
     expect((await ward.post(url, 'watch-1', readings)).body).toEqual({ accepted: 5, flagged: 4, next: 6 });
     await sent();
@@ -146,15 +162,15 @@ describe('over HTTP', () => {
     const { readings: seen, objects } = await readBack(ward.maria, patient);
     expect(seen).toEqual(
       [
-        `watch-1 8867-4 ${NOW_MS - 1000} 999 implausible`,
-        `watch-1 8867-4 ${NOW_MS} 70 clock`,
-        `watch-1 8867-4 ${NOW_MS} 71 clock`,
-        `watch-1 85354-9 ${NOW_MS} 60/90 implausible`,
-        `watch-1 8867-4 ${NOW_MS - 24 * 3_600_000} 72`,
+        `watch-1 8867-4 ${GATEWAY_NOW_MS - 1000} 999 implausible`,
+        `watch-1 8867-4 ${GATEWAY_NOW_MS} 70 clock`,
+        `watch-1 8867-4 ${GATEWAY_NOW_MS} 71 clock`,
+        `watch-1 85354-9 ${GATEWAY_NOW_MS} 60/90 implausible`,
+        `watch-1 8867-4 ${GATEWAY_NOW_MS - 24 * 3_600_000} 72`,
       ].toSorted(),
     );
     const claimed = objects.find(({ tags }) => tags.includes('clock'))?.resource.extension?.[0]?.valueString;
-    expect(claimed).toBe(`${NOW_MS + YEAR_MS} 0`);
+    expect(claimed).toBe(`${GATEWAY_NOW_MS + YEAR_MS} 0`);
     expect((await readBack(ward.maria, patient, 'flag:clock')).readings).toHaveLength(2);
     // An artefact is no finding: it is not in the doctor's list of abnormal values.
     expect((await readBack(ward.maria, patient, 'flag:abnormal')).readings).toEqual([]);
@@ -162,8 +178,10 @@ describe('over HTTP', () => {
 
   it('takes many messages at once, each once', async () => {
     const sources = Array.from({ length: 20 }, (_, i) => `watch-${i}`);
-    await Promise.all(sources.map((source) => ward.post(url, source, pulse(10))));
-    await Promise.all(sources.map((source) => ward.post(url, source, pulse(10, 11, NOW_MS - 30_000))));
+    await Promise.all(sources.map((source) => ward.post(url, source, pulseReadings(10))));
+    await Promise.all(
+      sources.map((source) => ward.post(url, source, pulseReadings(10, 11, GATEWAY_NOW_MS - 30_000))),
+    );
     await sent();
     const { readings } = await readBack(ward.maria, ward.maria.keys.id);
     expect(readings).toHaveLength(400);
@@ -179,14 +197,16 @@ describe('over MQTT', () => {
   let server: Server | undefined;
   let device: MqttClient;
   let mqttUrl: string;
-  const answers: Answer[] = [];
+  const answers: IntakeTestResponse[] = [];
 
   beforeEach(async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     mqttUrl = BROKER ?? (await bringBroker());
     device = await connectAsync(mqttUrl);
     answers.length = 0;
-    device.on('message', (_topic, payload) => answers.push(JSON.parse(payload.toString()) as Answer));
+    device.on('message', (_topic, payload) =>
+      answers.push(JSON.parse(payload.toString()) as IntakeTestResponse),
+    );
     await device.subscribeAsync('phr/watch-1/answers');
   });
   afterEach(async () => {
@@ -208,14 +228,14 @@ describe('over MQTT', () => {
   const publish = async (readings: unknown, source = 'watch-1', secretOf = source): Promise<void> => {
     const topic = readingsTopic(source);
     const message = new TextEncoder().encode(JSON.stringify({ readings }));
-    const payload = sealMessage(ward.secrets.secretOf(secretOf), topic, message);
+    const payload = authenticateMqttMessage(ward.secrets.secretOf(secretOf), topic, message);
     await device.publishAsync(topic, Buffer.from(payload), { qos: 1 });
   };
   const connected = async (): Promise<void> => {
     ({ gateway, url } = await ward.gateway({ mqttUrl }));
     await until(() => expect(gateway.status().mqtt).toBe('connected'));
     await until(async () => {
-      await publish([{ n: 1, timeMs: NOW_MS, code: 'probe', value: 1 }]);
+      await publish([{ n: 1, timeMs: GATEWAY_NOW_MS, code: 'probe', value: 1 }]);
       expect(answers.some(({ error }) => error?.code === 'code-unknown')).toBe(true);
     });
     answers.length = 0;
@@ -223,29 +243,29 @@ describe('over MQTT', () => {
 
   it('takes readings of a source that proves itself, and tells it what became of others', async () => {
     await connected();
-    const readings = pulse(10);
+    const readings = pulseReadings(10);
     await publish(readings);
     await until(() => expect(answers).toContainEqual({ accepted: 10, flagged: 0, next: 11 }));
     await publish(readings);
     await until(() => expect(answers.at(-1)?.error).toMatchObject({ code: 'replayed', facts: { next: 11 } }));
-    await publish(pulse(1, 11), 'watch-1', 'watch-2');
+    await publish(pulseReadings(1, 11), 'watch-1', 'watch-2');
     await device.publishAsync(readingsTopic('watch-1'), 'no authentication code', { qos: 1 });
-    await device.publishAsync(readingsTopic('watch-1'), Buffer.alloc(MESSAGE_BYTES_MAX + 100, 0x78), {
+    await device.publishAsync(readingsTopic('watch-1'), Buffer.alloc(DEVICE_MESSAGE_BYTES_MAX + 100, 0x78), {
       qos: 1,
     });
     await until(() => expect(gateway.status().refusals).toMatchObject({ forged: 2, 'message-too-large': 1 }));
     await sent();
     expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toEqual(
-      linesOfPulse('watch-1', readings),
+      expectedPulseLines('watch-1', readings),
     );
   });
 
   it('gets what was sent while it was away, from a broker that keeps it', async () => {
     await connected();
-    await publish(pulse(5));
+    await publish(pulseReadings(5));
     await until(() => expect(answers).toContainEqual({ accepted: 5, flagged: 0, next: 6 }));
     await ward.stop(gateway);
-    await publish(pulse(5, 6, NOW_MS - 30_000));
+    await publish(pulseReadings(5, 6, GATEWAY_NOW_MS - 30_000));
     ({ gateway, url } = await ward.gateway({ mqttUrl }));
     await until(() => expect(answers.at(-1)).toMatchObject({ accepted: 5, next: 11 }));
     await sent();

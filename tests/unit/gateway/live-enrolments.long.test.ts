@@ -4,12 +4,18 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toBase64Url } from '#crypto';
 import { listEnrolments, openEnrolments, withdrawEnrolment } from '#client/gateway';
 import type { Gateway } from '#client/gateway';
-import { linesOfPulse, PASSPHRASE, pulse, readBack, Ward } from './gateway-fixture.ts';
+import {
+  expectedPulseLines,
+  GATEWAY_FIXTURE_PASSPHRASE,
+  pulseReadings,
+  readBack,
+  GatewayFixture,
+} from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-let ward: Ward;
+let ward: GatewayFixture;
 beforeEach(async () => {
-  ward = await Ward.open();
+  ward = await GatewayFixture.open();
 });
 afterEach(() => ward.close());
 
@@ -40,7 +46,7 @@ const restarted = async (): Promise<{ gateway: Gateway; url: string }> => {
   const { homes, leftOut } = await openEnrolments({
     backend: ward.network.backend,
     directory: ward.directory,
-    passphrase: PASSPHRASE,
+    passphrase: GATEWAY_FIXTURE_PASSPHRASE,
   });
   return await ward.gateway({ homes, leftOut: leftOut.map(({ name }) => name) });
 };
@@ -48,15 +54,17 @@ const restarted = async (): Promise<{ gateway: Gateway; url: string }> => {
 describe('an enrolment that is new', () => {
   it('counts in a gateway that runs, and disturbs nobody', async () => {
     const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch', pulse(3));
+    await ward.post(url, 'watch', pulseReadings(3));
     await ward.enrol('bed-2');
     // By itself: nobody asks the gateway to look.
     await eventually(() => expect(served(gateway)).toEqual(['default', 'bed-2']));
     expect(kinds('bed-2')).toEqual(['taken-up']);
-    expect((await post(url, 'bed-2', pulse(5))).status).toBe(200);
-    expect((await ward.post(url, 'watch', pulse(3, 4))).status).toBe(200);
+    expect((await post(url, 'bed-2', pulseReadings(5))).status).toBe(200);
+    expect((await ward.post(url, 'watch', pulseReadings(3, 4))).status).toBe(200);
     gateway.segment();
-    await eventually(async () => expect(await seenOf('bed-2')).toEqual(linesOfPulse('watch', pulse(5))));
+    await eventually(async () =>
+      expect(await seenOf('bed-2')).toEqual(expectedPulseLines('watch', pulseReadings(5))),
+    );
     await eventually(async () =>
       expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toHaveLength(6),
     );
@@ -73,17 +81,17 @@ describe('an enrolment that is new', () => {
     writeFileSync(homeFile('bed-3'), '{}');
     writeFileSync(homeFile('bed-4'), sound.replace(genesis, `${genesis.slice(0, -4)}AAAA`));
     mkdirSync(join(ward.directory, 'enrolments', 'Somebody’s Name'));
-    await gateway.look();
-    await gateway.look();
+    await gateway.scanEnrolments();
+    await gateway.scanEnrolments();
     expect(ward.events).toMatchObject([
       { kind: 'left-out', enrolment: 'bed-3', error: { code: 'disk-damaged' } },
       { kind: 'left-out', enrolment: 'bed-4', error: { code: 'other-network' } },
     ]);
     expect(gateway.leftOut).toEqual(['bed-3', 'bed-4']);
-    expect((await ward.post(url, 'watch', pulse(1))).status).toBe(200);
-    expect((await ward.post(url, 'bed-4/watch', pulse(1))).body.error?.code).toBe('source-unknown');
+    expect((await ward.post(url, 'watch', pulseReadings(1))).status).toBe(200);
+    expect((await ward.post(url, 'bed-4/watch', pulseReadings(1))).body.error?.code).toBe('source-unknown');
     writeFileSync(homeFile('bed-4'), sound);
-    await gateway.look();
+    await gateway.scanEnrolments();
     expect(served(gateway)).toEqual(['default', 'bed-4']);
     expect(gateway.leftOut).toEqual(['bed-3']);
     expect(ward.events.map(({ kind }) => kind)).toEqual(['left-out', 'left-out', 'taken-up']);
@@ -93,8 +101,8 @@ describe('an enrolment that is new', () => {
     await ward.enrol('bed-2');
     const { gateway, url } = await ward.gateway({ enrolmentsMax: 2 });
     await ward.enrol('bed-3');
-    await gateway.look();
-    await gateway.look();
+    await gateway.scanEnrolments();
+    await gateway.scanEnrolments();
     expect(ward.events).toMatchObject([
       {
         kind: 'left-out',
@@ -102,37 +110,37 @@ describe('an enrolment that is new', () => {
         error: { code: 'sources-full', facts: { enrolmentsMax: 2 } },
       },
     ]);
-    expect(await post(url, 'bed-3', pulse(1))).toMatchObject({
+    expect(await post(url, 'bed-3', pulseReadings(1))).toMatchObject({
       status: 401,
       body: { error: { code: 'source-unknown' } },
     });
     withdrawEnrolment(ward.directory, 'bed-2');
     await eventually(async () => {
-      await gateway.look();
+      await gateway.scanEnrolments();
       expect(served(gateway)).toEqual(['default', 'bed-3']);
     });
-    expect((await post(url, 'bed-3', pulse(1))).status).toBe(200);
+    expect((await post(url, 'bed-3', pulseReadings(1))).status).toBe(200);
   });
 
   it('has lanes and counters of its own when it has the name of one that ended', async () => {
     await ward.enrol('bed-2');
     const { gateway, url } = await ward.gateway();
     const before = other('bed-2');
-    await post(url, 'bed-2', pulse(5));
+    await post(url, 'bed-2', pulseReadings(5));
     withdrawEnrolment(ward.directory, 'bed-2');
     await eventually(async () => {
-      await gateway.look();
+      await gateway.scanEnrolments();
       expect(kinds('bed-2')).toEqual(['withdrawn', 'ended']);
     });
     await ward.enrol('bed-2', 'who comes after');
-    await gateway.look();
+    await gateway.scanEnrolments();
     const old = before.secrets.secretOf('watch');
-    expect((await ward.post(url, 'bed-2/watch', pulse(1, 9), old)).body.error?.code).toBe('forged');
-    expect((await post(url, 'bed-2', pulse(2))).body.next).toBe(3);
+    expect((await ward.post(url, 'bed-2/watch', pulseReadings(1, 9), old)).body.error?.code).toBe('forged');
+    expect((await post(url, 'bed-2', pulseReadings(2))).body.next).toBe(3);
     gateway.segment();
     await eventually(async () => expect(await seenOf('bed-2')).toHaveLength(2));
     const { readings } = await readBack(before.client, before.client.keys.id);
-    expect(readings).toEqual(linesOfPulse('watch', pulse(5)));
+    expect(readings).toEqual(expectedPulseLines('watch', pulseReadings(5)));
   });
 });
 
@@ -141,9 +149,9 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     await ward.enrol('bed-2');
     cutOff();
     const running = await ward.gateway();
-    await post(running.url, 'bed-2', pulse(5));
+    await post(running.url, 'bed-2', pulseReadings(5));
     running.gateway.segment();
-    await post(running.url, 'bed-2', pulse(7).slice(5));
+    await post(running.url, 'bed-2', pulseReadings(7).slice(5));
     await eventually(() => expect(running.gateway.status().failure).toBe('unreachable'));
     return running;
   };
@@ -151,8 +159,8 @@ describe('an enrolment that is withdrawn before all is sent', () => {
   it('takes nothing more, sends what it has when the node is back, and only then loses its keys', async () => {
     const { gateway, url } = await stuck();
     expect(withdrawEnrolment(ward.directory, 'bed-2')).toEqual({ kind: 'running' });
-    expect((await post(url, 'bed-2', pulse(1, 8))).body.error?.code).toBe('source-unknown');
-    await gateway.look();
+    expect((await post(url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
+    await gateway.scanEnrolments();
     expect(ward.events).toEqual([{ kind: 'withdrawn', enrolment: 'bed-2', readings: 7 }]);
     expect(existsSync(homeFile('bed-2'))).toBe(true);
     expect(listEnrolments(ward.directory)).toMatchObject([
@@ -161,10 +169,10 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     ]);
     connect();
     await eventually(async () => {
-      await gateway.look();
+      await gateway.scanEnrolments();
       expect(ward.events.slice(1)).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 0 }]);
     });
-    expect(await seenOf('bed-2')).toEqual(linesOfPulse('watch', pulse(7)));
+    expect(await seenOf('bed-2')).toEqual(expectedPulseLines('watch', pulseReadings(7)));
     expect(existsSync(dirname(homeFile('bed-2')))).toBe(false);
     expect(served(gateway)).toEqual(['default']);
   });
@@ -176,13 +184,13 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     // Once more, while none runs: it says what waits.
     expect(withdrawEnrolment(ward.directory, 'bed-2')).toEqual({ kind: 'waits', readings: 7 });
     const second = await restarted();
-    expect((await post(second.url, 'bed-2', pulse(1, 8))).body.error?.code).toBe('source-unknown');
+    expect((await post(second.url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
     connect();
     await eventually(async () => {
-      await second.gateway.look();
+      await second.gateway.scanEnrolments();
       expect(ward.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'bed-2', givenUp: 0 });
     });
-    expect(await seenOf('bed-2')).toEqual(linesOfPulse('watch', pulse(7)));
+    expect(await seenOf('bed-2')).toEqual(expectedPulseLines('watch', pulseReadings(7)));
     expect(existsSync(homeFile('bed-2'))).toBe(false);
   });
 
@@ -193,14 +201,14 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     connect();
     withdrawEnrolment(ward.directory, 'bed-2');
     await eventually(async () => {
-      await gateway.look();
+      await gateway.scanEnrolments();
       expect(gateway.status().enrolments['bed-2']).toMatch(/forbidden|sender-not-active/);
     });
     expect(kinds('bed-2')).toEqual(['withdrawn']);
     expect(existsSync(homeFile('bed-2'))).toBe(true);
     expect(withdrawEnrolment(ward.directory, 'bed-2', 'give-up')).toEqual({ kind: 'running' });
     await eventually(async () => {
-      await gateway.look();
+      await gateway.scanEnrolments();
       expect(ward.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'bed-2', givenUp: 7 });
     });
     expect(existsSync(homeFile('bed-2'))).toBe(false);
@@ -209,7 +217,7 @@ describe('an enrolment that is withdrawn before all is sent', () => {
 
   it('is given up at once while no gateway runs, and everybody else’s stays', async () => {
     const first = await stuck();
-    await ward.post(first.url, 'watch', pulse(3));
+    await ward.post(first.url, 'watch', pulseReadings(3));
     await ward.stop(first.gateway);
     expect(withdrawEnrolment(ward.directory, 'bed-2', 'give-up')).toEqual({ kind: 'ended', givenUp: 7 });
     expect(withdrawEnrolment(ward.directory, 'default')).toEqual({ kind: 'waits', readings: 3 });
@@ -217,7 +225,7 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     connect();
     const second = await restarted();
     await eventually(async () => {
-      await second.gateway.look();
+      await second.gateway.scanEnrolments();
       expect(ward.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'default', givenUp: 0 });
     });
     expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toHaveLength(3);
@@ -240,11 +248,11 @@ describe('an enrolment that is withdrawn before all is sent', () => {
     ward.others.clear();
     const { gateway } = await ward.gateway({ leftOut: ['bed-2'] });
     expect(withdrawEnrolment(ward.directory, 'bed-2')).toEqual({ kind: 'running' });
-    await gateway.look();
+    await gateway.scanEnrolments();
     expect(gateway.leftOut).toEqual(['bed-2']);
     expect(existsSync(homeFile('bed-2'))).toBe(true);
     withdrawEnrolment(ward.directory, 'bed-2', 'give-up');
-    await gateway.look();
+    await gateway.scanEnrolments();
     expect(ward.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
     expect(gateway.leftOut).toEqual([]);
     expect(existsSync(homeFile('bed-2'))).toBe(false);

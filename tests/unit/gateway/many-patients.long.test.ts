@@ -10,19 +10,25 @@ import {
   listEnrolments,
   openEnrolments,
   readingsTopic,
-  sealMessage,
+  authenticateMqttMessage,
   withdrawEnrolment,
 } from '#client/gateway';
 import type { Gateway } from '#client/gateway';
-import { linesOfPulse, PASSPHRASE, pulse, readBack, Ward } from './gateway-fixture.ts';
+import {
+  expectedPulseLines,
+  GATEWAY_FIXTURE_PASSPHRASE,
+  pulseReadings,
+  readBack,
+  GatewayFixture,
+} from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 /** One ward for all, since each passphrase costs a second; every test has a device of its own. */
-let ward: Ward;
+let ward: GatewayFixture;
 let device: string;
 let devices = 0;
 beforeAll(async () => {
-  ward = await Ward.open();
+  ward = await GatewayFixture.open();
   await ward.enrol('bed-2');
   await ward.enrol('bed-3');
 });
@@ -54,7 +60,7 @@ describe('a gateway of several patients', () => {
   it('writes each patient’s readings to that patient alone, once, over a restart with the node away', async () => {
     const first = await ward.gateway();
     ward.wire = () => Promise.reject(new TypeError('no route'));
-    const readings = pulse(10);
+    const readings = pulseReadings(10);
     await ward.post(first.url, device, readings);
     await post(first.url, 'bed-2', readings.slice(0, 4));
     await post(first.url, 'bed-3', readings.slice(0, 7));
@@ -70,23 +76,23 @@ describe('a gateway of several patients', () => {
       [other('bed-3').client, 7],
     ] as const) {
       const { readings: seen } = await readBack(client, client.keys.id, `source:${device}`);
-      expect(seen).toEqual(linesOfPulse(device, readings.slice(0, count)));
+      expect(seen).toEqual(expectedPulseLines(device, readings.slice(0, count)));
     }
     // Counters are of a source in a lane: the same name in another lane has its own.
-    expect((await post(second.url, 'bed-2', pulse(1, 5))).status).toBe(200);
-    expect((await post(second.url, 'bed-3', pulse(1, 5))).body.error?.code).toBe('replayed');
+    expect((await post(second.url, 'bed-2', pulseReadings(1, 5))).status).toBe(200);
+    expect((await post(second.url, 'bed-3', pulseReadings(1, 5))).body.error?.code).toBe('replayed');
   });
 
   it('lets a device write to its own patient alone: not with its secret to another’s, not with another’s name in it', async () => {
     const { gateway, url } = await ward.gateway();
     const secret = secretIn('bed-2');
     for (const address of [`bed-3/${device}`, device, `default/${device}`])
-      expect(await ward.post(url, address, pulse(1), secret), address).toMatchObject({
+      expect(await ward.post(url, address, pulseReadings(1), secret), address).toMatchObject({
         status: 401,
         body: { error: { code: 'forged' } },
       });
     const named = (patient: Uint8Array): string =>
-      JSON.stringify({ readings: pulse(1), patient: toHex(patient) });
+      JSON.stringify({ readings: pulseReadings(1), patient: toHex(patient) });
     expect(await post(url, 'bed-2', named(ward.maria.keys.id))).toMatchObject({
       status: 403,
       body: { error: { code: 'other-patient' } },
@@ -97,18 +103,18 @@ describe('a gateway of several patients', () => {
 
   it('says of a device that nobody enrolled that it is unknown', async () => {
     const { gateway, url } = await ward.gateway();
-    expect(await ward.post(url, `bed-9/${device}`, pulse(1))).toMatchObject({
+    expect(await ward.post(url, `bed-9/${device}`, pulseReadings(1))).toMatchObject({
       status: 401,
       body: { error: { code: 'source-unknown' } },
     });
     for (const address of ['bed-2/', '/watch-1', 'bed-2/watch-1/x', '../bed-2', ''])
-      expect((await ward.post(url, address, pulse(1), 'x')).body.error?.code, address).toBe('forged');
+      expect((await ward.post(url, address, pulseReadings(1), 'x')).body.error?.code, address).toBe('forged');
     expect(gateway.status().refusals).toMatchObject({ 'source-unknown': 1, forged: 5 });
   });
 
   it('shows a device nothing of another patient’s lane', async () => {
     const { url } = await ward.gateway();
-    await ward.post(url, device, pulse(3));
+    await ward.post(url, device, pulseReadings(3));
     const headers = { 'phr-source': `bed-2/${device}`, authorization: `Bearer ${secretIn('bed-2')}` };
     const status = (await (await fetch(`${url}/v1/status`, { headers })).json()) as object;
     expect(status).toMatchObject({ messages: 0 });
@@ -116,7 +122,11 @@ describe('a gateway of several patients', () => {
   });
 
   it('opens every enrolment with the passphrase, each with keys of its own, and leaves out one that is damaged', async () => {
-    const init = { backend: ward.network.backend, directory: ward.directory, passphrase: PASSPHRASE };
+    const init = {
+      backend: ward.network.backend,
+      directory: ward.directory,
+      passphrase: GATEWAY_FIXTURE_PASSPHRASE,
+    };
     const { homes, leftOut } = await openEnrolments(init);
     expect(homes.map(({ name }) => name)).toEqual(['default', 'bed-2', 'bed-3']);
     expect(leftOut).toEqual([]);
@@ -148,8 +158,8 @@ describe('over MQTT', () => {
     try {
       const { gateway } = await ward.gateway({ mqttUrl });
       const publish = async (address: string, bed: string, n: number, inside = address): Promise<void> => {
-        const message = new TextEncoder().encode(JSON.stringify({ readings: pulse(1, n) }));
-        const payload = sealMessage(secretIn(bed), readingsTopic(inside), message);
+        const message = new TextEncoder().encode(JSON.stringify({ readings: pulseReadings(1, n) }));
+        const payload = authenticateMqttMessage(secretIn(bed), readingsTopic(inside), message);
         await wearable.publishAsync(readingsTopic(address), Buffer.from(payload), { qos: 1 });
       };
       let n = 0;
@@ -180,7 +190,7 @@ describe('an enrolment that ends', () => {
     const { gateway, url } = await ward.gateway();
     const { client, home } = other('bed-2');
     await client.care.revokeDevice(home.keys.id);
-    for (const bed of ['bed-2', 'bed-3']) await post(url, bed, pulse(5));
+    for (const bed of ['bed-2', 'bed-3']) await post(url, bed, pulseReadings(5));
     gateway.segment();
     await until(() => expect(gateway.status().enrolments['bed-2']).toMatch(/forbidden|sender-not-active/));
     await arrived('bed-3', 5);
@@ -189,13 +199,13 @@ describe('an enrolment that ends', () => {
 
   it('stops taking for an enrolment that is withdrawn, sends what it had, and forgets it', async () => {
     const { gateway, url } = await ward.gateway();
-    await post(url, 'bed-3', pulse(5));
+    await post(url, 'bed-3', pulseReadings(5));
     withdrawEnrolment(ward.directory, 'bed-3');
-    expect((await post(url, 'bed-3', pulse(5, 6))).body.error?.code).toBe('source-unknown');
+    expect((await post(url, 'bed-3', pulseReadings(5, 6))).body.error?.code).toBe('source-unknown');
     gateway.segment();
     await arrived('bed-3', 5);
     await until(async () => {
-      await gateway.look();
+      await gateway.scanEnrolments();
       expect(Object.keys(gateway.status().enrolments)).toEqual(['default', 'bed-2']);
     });
     expect(listEnrolments(ward.directory).map(({ name }) => name)).toEqual(['default', 'bed-2']);

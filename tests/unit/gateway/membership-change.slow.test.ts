@@ -2,17 +2,17 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { MEMBERS_TRUST_MS } from '#client/sdk';
 import { openEnrolments } from '#client/gateway';
 import { until } from '../../until.ts';
-import { fifthNode, joined } from '../sdk/support/membership-changes.ts';
-import { PASSPHRASE, pulse, Ward } from './gateway-fixture.ts';
+import { fifthNode, admitFifthNode } from '../sdk/support/membership-changes.ts';
+import { GATEWAY_FIXTURE_PASSPHRASE, pulseReadings, GatewayFixture } from './gateway-fixture.ts';
 
 it('a gateway takes the fingerprint of changed members once, and remembers them over a restart', async () => {
-  const ward = await Ward.open();
+  const ward = await GatewayFixture.open();
   onTestFinished(async () => {
     vi.useRealTimers();
     await ward.close();
   });
   const { network, directory } = ward;
-  await joined(ward, fifthNode(ward));
+  await admitFifthNode(ward, fifthNode(ward));
   const { fingerprint } = await ward.maria.consortium.view();
   ward.pass(MEMBERS_TRUST_MS + 3_600_000);
   network.commit([]);
@@ -20,10 +20,10 @@ it('a gateway takes the fingerprint of changed members once, and remembers them 
 
   /** Starts the gateway from its files, gives it a reading, and waits for the expected status. */
   const run = async (source: string, members: string | undefined, status: object): Promise<void> => {
-    const place = { backend: network.backend, directory, passphrase: PASSPHRASE };
+    const place = { backend: network.backend, directory, passphrase: GATEWAY_FIXTURE_PASSPHRASE };
     const { homes } = await openEnrolments({ ...place, members });
     const { gateway, url } = await ward.gateway({ homes });
-    expect((await ward.post(url, source, pulse(1, 1, network.timeMs - 60_000))).status).toBe(200);
+    expect((await ward.post(url, source, pulseReadings(1, 1, network.timeMs - 60_000))).status).toBe(200);
     gateway.segment();
     await until(() => expect(gateway.status()).toMatchObject(status));
     await ward.stop(gateway);

@@ -3,16 +3,16 @@ import type { AddressInfo, Server } from 'node:net';
 import { Aedes } from 'aedes';
 import type { Client } from 'aedes';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { pulse, readBack, Ward } from './gateway-fixture.ts';
+import { pulseReadings, readBack, GatewayFixture } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-let ward: Ward;
+let ward: GatewayFixture;
 let broker: Aedes;
 let server: Server;
 let mqttUrl: string;
 
 beforeEach(async () => {
-  ward = await Ward.open();
+  ward = await GatewayFixture.open();
   broker = await Aedes.createBroker();
   server = createServer(broker.handle);
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -65,7 +65,7 @@ it('has a name that the strictest broker takes', async () => {
 
 it('takes what a broker dropped when it comes later, once, and tells the device what is missing, over a restart too', async () => {
   const first = await ward.gateway();
-  const all = pulse(30);
+  const all = pulseReadings(30);
   const part = (from: number, to: number) => all.slice(from - 1, to);
   const answerTo = async (url: string, readings: unknown) => (await ward.post(url, 'watch-1', readings)).body;
   expect(await answerTo(first.url, part(1, 5))).toEqual({ accepted: 5, flagged: 0, next: 6 });

@@ -4,26 +4,32 @@ import { decodeBlock } from '#consensus';
 import { decodeTransaction, readProvisional, readRecord, readStanding } from '#consensus/ledger';
 import type { Hit, PhrClient } from '#client/sdk';
 import type { Gateway } from '#client/gateway';
-import { RecordRegister } from '#node/replication';
-import { retentionsOf } from '../../../node/retention/retention-rules.ts';
-import { failure } from '../sdk/support/clinic.ts';
+import { RecordNumbering } from '#node/replication';
+import { retentionEffects } from '../../../node/retention/retention-rules.ts';
+import { failureCode } from '../sdk/support/clinic.ts';
 import { MemoryRows } from '../sdk/support/fake-record-log.ts';
 import { until } from '../../until.ts';
-import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
+import {
+  expectedPulseLines,
+  GATEWAY_NOW_MS,
+  pulseReadings,
+  readBack,
+  GatewayFixture,
+} from './gateway-fixture.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const SEGMENTS = 5;
 const READINGS = 6;
 
 describe('a day that somebody watched', () => {
-  let ward: Ward;
+  let ward: GatewayFixture;
   let gateway: Gateway;
   let url: string;
   let n = 1;
   const all = { categories: ['vital-signs'], keywords: '*' };
 
   beforeEach(async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     ({ gateway, url } = await ward.gateway());
     n = 1;
   });
@@ -35,16 +41,16 @@ describe('a day that somebody watched', () => {
     await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
   /** Readings of two minutes, sent at once. */
   const segment = async (source = 'watch-1') => {
-    const readings = pulse(READINGS, n, ward.time.wallMs - 60_000);
+    const readings = pulseReadings(READINGS, n, ward.time.wallMs - 60_000);
     n += READINGS;
     expect((await ward.post(url, source, readings)).status).toBe(200);
     gateway.segment();
     await settled();
     ward.pass(120_000);
-    return linesOfPulse(source, readings);
+    return expectedPulseLines(source, readings);
   };
   const dayIsOver = async (): Promise<void> => {
-    ward.pass(NOW_MS + DAY_MS - ward.time.wallMs);
+    ward.pass(GATEWAY_NOW_MS + DAY_MS - ward.time.wallMs);
     gateway.compact();
     await settled();
   };
@@ -88,12 +94,12 @@ describe('a day that somebody watched', () => {
 
     // What somebody still has on the screen closes no list.
     expect(await alice.records.openAll(segments)).toEqual([]);
-    expect(await failure(alice.records.open(segments[0]!))).toBe('not-found');
+    expect(await failureCode(alice.records.open(segments[0]!))).toBe('not-found');
   });
 
   it('is kept by nodes as its object alone', async () => {
     const { network, maria } = ward;
-    const register = new RecordRegister({
+    const register = new RecordNumbering({
       store: new MemoryRows(network.chain),
       height: () => network.height,
       state: () => network.state,
@@ -121,7 +127,7 @@ describe('a day that somebody watched', () => {
     // Each is to go, and its number is asked for when it does.
     const { transactions } = decodeBlock(network.chain.at(-1)!.block);
     const { transaction, hash } = decodeTransaction(transactions[0]!);
-    const going = retentionsOf(transaction, hash, network.state).filter(({ kind }) => kind === 'release');
+    const going = retentionEffects(transaction, hash, network.state).filter(({ kind }) => kind === 'release');
     expect(going.map((one) => 'owner' in one && one.owner && register.numberOf(one.owner))).toEqual(
       segments.flatMap((_, i) => (i === 1 ? [] : i)),
     );
@@ -185,7 +191,7 @@ describe('a day that somebody watched', () => {
       months: ['2026-12'],
     });
     ward.pass(Date.UTC(2026, 11, 1, 8) - ward.time.wallMs);
-    const later = pulse(READINGS, n, ward.time.wallMs - 60_000);
+    const later = pulseReadings(READINGS, n, ward.time.wallMs - 60_000);
     await ward.post(url, 'watch-1', later);
     gateway.segment();
     gateway.compact();
@@ -194,7 +200,7 @@ describe('a day that somebody watched', () => {
     gateway.compact();
     await until(() => expect(gateway.status()).toMatchObject({ waiting: 1, failure: 'no-access' }));
     expect((await readBack(maria, patient)).readings).toEqual(
-      [...lines, ...linesOfPulse('watch-1', later)].toSorted(),
+      [...lines, ...expectedPulseLines('watch-1', later)].toSorted(),
     );
     expect(readProvisional(get, patient, home.keys.id)).toEqual({ from: null, replaced: 0 });
   });

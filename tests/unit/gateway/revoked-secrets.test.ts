@@ -3,16 +3,16 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SourceEpochs, SourceSecrets } from '#client/gateway';
 import type { Gateway } from '#client/gateway';
-import { pulse, Ward } from './gateway-fixture.ts';
+import { pulseReadings, GatewayFixture } from './gateway-fixture.ts';
 
 describe('the secret of a lost wearable', () => {
-  let ward: Ward;
+  let ward: GatewayFixture;
   let gateway: Gateway;
   let url: string;
   let epochs: SourceEpochs;
   let secrets: SourceSecrets;
   beforeAll(async () => {
-    ward = await Ward.open();
+    ward = await GatewayFixture.open();
     ({ gateway, url } = await ward.gateway());
     // As "phr gateway withdraw" does it: another process, beside the one that runs.
     epochs = new SourceEpochs(ward.directory, ward.home.keys.root);
@@ -20,7 +20,7 @@ describe('the secret of a lost wearable', () => {
   });
   afterAll(() => ward.close());
   const withSecret = async (source: string, n: number, secret: string) =>
-    (await ward.post(url, source, pulse(1, n), secret)).status;
+    (await ward.post(url, source, pulseReadings(1, n), secret)).status;
 
   it('is refused from the next message on, in the gateway that runs; its new one is taken, and no other changes', async () => {
     const [old, others] = [secrets.secretOf('watch-1'), secrets.secretOf('watch-2')];

@@ -4,8 +4,15 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { nobleBackend, sha256 } from '#crypto';
 import { decodeSamples, encodeSamples, vitalSignOf } from '#client/clinical';
-import { DiskSeal, GatewayClock, Queue, QueueFile, Segmenter, simulateSource } from '#client/gateway';
-import { AHEAD_MS_MAX, BEHIND_MS_MAX, judge } from '#client/gateway';
+import {
+  DiskCipher,
+  GatewayClock,
+  EnrolmentQueue,
+  QueueDatabase,
+  Segmenter,
+  simulateSource,
+} from '#client/gateway';
+import { READING_AHEAD_MS_MAX, READING_BEHIND_MS_MAX, flagReading } from '#client/gateway';
 import { fc } from '../../seeded.ts';
 
 const HEART_RATE = vitalSignOf('8867-4')!;
@@ -54,14 +61,14 @@ describe('SampledData', () => {
 
 describe('judgement by the clock', () => {
   it.each([
-    [AHEAD_MS_MAX, false],
-    [AHEAD_MS_MAX + 1, true],
-    [-BEHIND_MS_MAX, false],
-    [-BEHIND_MS_MAX - 1, true],
+    [READING_AHEAD_MS_MAX, false],
+    [READING_AHEAD_MS_MAX + 1, true],
+    [-READING_BEHIND_MS_MAX, false],
+    [-READING_BEHIND_MS_MAX - 1, true],
   ])('a reading %i ms from now is flagged: %s', (offset, isFlagged) => {
     const reading = { n: 1, timeMs: START_MS + offset, code: '8867-4', values: [70] };
-    expect(judge(reading, START_MS).flags).toEqual(isFlagged ? ['clock'] : []);
-    expect(judge(reading, START_MS).claimedMs).toBe(isFlagged ? START_MS + offset : null);
+    expect(flagReading(reading, START_MS).flags).toEqual(isFlagged ? ['clock'] : []);
+    expect(flagReading(reading, START_MS).claimedMs).toBe(isFlagged ? START_MS + offset : null);
   });
 });
 
@@ -112,7 +119,7 @@ describe('simulated sources', () => {
     expect(messages.length).toBeLessThan(3_600);
     const readings = messages.flatMap((message) => message.readings);
     for (const [i, { n }] of readings.entries()) if (i > 0) expect(n).toBeGreaterThan(readings[i - 1]!.n);
-    const implausible = readings.filter((one) => judge(one, one.timeMs).flags.includes('implausible'));
+    const implausible = readings.filter((one) => flagReading(one, one.timeMs).flags.includes('implausible'));
     expect(implausible.length).toBeGreaterThan(0);
     expect(implausible.length).toBeLessThan(readings.length / 50);
     expect(new Set(readings.map(({ code }) => code)).size).toBe(4);
@@ -121,23 +128,23 @@ describe('simulated sources', () => {
 
 describe('the queue', () => {
   it('does not open a box under another key, in another place or with a flipped bit', () => {
-    const seal = new DiskSeal(new Uint8Array(32).fill(1));
+    const seal = new DiskCipher(new Uint8Array(32).fill(1));
     const box = seal.seal('intake', { a: 1 });
     expect(seal.open('intake', box)).toEqual({ a: 1 });
     const flipped = Uint8Array.from(box, (byte, i) => (i === 40 ? byte ^ 1 : byte));
     for (const open of [
       () => seal.open('object:1', box),
       () => seal.open('intake', flipped),
-      () => new DiskSeal(new Uint8Array(32).fill(2)).open('intake', box),
+      () => new DiskCipher(new Uint8Array(32).fill(2)).open('intake', box),
     ])
       expect(open).toThrow('disk-damaged');
   });
 
   it('keeps messages or segments, never both and never neither, whatever fails in between', () => {
     const directory = mkdtempSync(join(tmpdir(), 'phr-queue-'));
-    const file = new QueueFile(join(directory, 'queue.sqlite'));
-    const seal = new DiskSeal(new Uint8Array(32).fill(1));
-    const queue = new Queue(file, { name: 'default', seal, recordIdOf: sha256 });
+    const file = new QueueDatabase(join(directory, 'queue.sqlite'));
+    const seal = new DiskCipher(new Uint8Array(32).fill(1));
+    const queue = new EnrolmentQueue(file, { name: 'default', seal, recordIdOf: sha256 });
     const readings = [{ n: 1, timeMs: START_MS, code: '8867-4', values: [70], claimedMs: null, flags: [] }];
     queue.transaction(() => queue.accept({ source: 'watch-1', readings }, { last: 1, gaps: [] }));
     const failing = new Segmenter({

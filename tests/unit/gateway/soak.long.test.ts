@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
+import { GATEWAY_NOW_MS, pulseReadings, readBack, GatewayFixture } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const SOURCES = ['watch-1', 'watch-2', 'bed'];
 const STEPS = 60;
 /** Of the same patient for two weeks: each seed is another life of a gateway. */
 const SEEDS = [20_261_122, 7, 4_711];
-let ward: Ward;
+let ward: GatewayFixture;
 
 /** Mulberry32: the same steps for the same seed. */
 function randomOf(seed: number): (below: number) => number {
@@ -26,10 +26,12 @@ describe('two weeks of a gateway', () => {
     'every reading that was accepted is there once, over restarts, lost answers, replays and gaps (seed %i)',
     async (seed) => {
       const random = randomOf(seed);
-      ward = await Ward.open();
+      ward = await GatewayFixture.open();
       let { gateway, url } = await ward.gateway();
       const expected: string[] = [];
-      const messages = new Map<string, ReturnType<typeof pulse>[]>(SOURCES.map((source) => [source, []]));
+      const messages = new Map<string, ReturnType<typeof pulseReadings>[]>(
+        SOURCES.map((source) => [source, []]),
+      );
       const counts = { sent: 0, replayed: 0, restarts: 0, lost: 0, away: 0, days: 0 };
       const next = new Map<string, number>();
       const isTried = (): boolean => gateway.status().waiting === 0 || gateway.status().failure !== null;
@@ -37,7 +39,7 @@ describe('two weeks of a gateway', () => {
         const source = SOURCES[random(SOURCES.length)]!;
         const firstN = next.get(source) ?? 1;
         // A gap in the numbers is a message that the device never got out: what comes after it is taken.
-        const readings = pulse(1 + random(8), firstN + random(3), ward.time.wallMs - 30_000);
+        const readings = pulseReadings(1 + random(8), firstN + random(3), ward.time.wallMs - 30_000);
         const { status } = await ward.post(url, source, readings);
         expect(status).toBe(200);
         next.set(source, readings.at(-1)!.n + 1);
@@ -111,7 +113,7 @@ describe('two weeks of a gateway', () => {
       const months = ['2026-11', '2026-12'];
       const { readings } = await readBack(ward.maria, ward.maria.keys.id, '*', months);
       expect(readings).toEqual(expected.toSorted());
-      expect(ward.time.wallMs - NOW_MS).toBeGreaterThan(5 * 24 * 3_600_000);
+      expect(ward.time.wallMs - GATEWAY_NOW_MS).toBeGreaterThan(5 * 24 * 3_600_000);
       await ward.close();
       for (const [what, count] of Object.entries(counts)) totals.set(what, (totals.get(what) ?? 0) + count);
 

@@ -2,22 +2,22 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { Aedes } from 'aedes';
 import { connectAsync } from 'mqtt';
-import { answersTopic, readingsTopic, sealMessage } from '#client/gateway';
+import { answersTopic, readingsTopic, authenticateMqttMessage } from '#client/gateway';
 import type { Gateway, GatewayInit } from '#client/gateway';
-import type { Answer, Ward } from './gateway-fixture.ts';
+import type { IntakeTestResponse, GatewayFixture } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 /** One way from a device to a gateway. */
-export interface Transport {
+export interface DeviceTransport {
   readonly gateway: Gateway;
   /** Resolves with what the gateway tells the device. */
-  send(source: string, message: string): Promise<Answer>;
+  send(source: string, message: string): Promise<IntakeTestResponse>;
   /** Messages that the gateway acknowledged to the broker, each with the rows on its disk at that moment. */
   readonly acknowledged: readonly number[];
   close(): Promise<void>;
 }
 
-export async function overHttp(ward: Ward): Promise<Transport> {
+export async function overHttp(ward: GatewayFixture): Promise<DeviceTransport> {
   const { gateway, url } = await ward.gateway();
   return {
     gateway,
@@ -27,7 +27,10 @@ export async function overHttp(ward: Ward): Promise<Transport> {
   };
 }
 
-export async function overMqtt(ward: Ward, init: Partial<GatewayInit> = {}): Promise<Transport> {
+export async function overMqtt(
+  ward: GatewayFixture,
+  init: Partial<GatewayInit> = {},
+): Promise<DeviceTransport> {
   const broker = await Aedes.createBroker();
   const server = createServer(broker.handle);
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -43,9 +46,9 @@ export async function overMqtt(ward: Ward, init: Partial<GatewayInit> = {}): Pro
   });
   await subscribed;
   const device = await connectAsync(mqttUrl);
-  const answers = new Map<string, Answer[]>();
+  const answers = new Map<string, IntakeTestResponse[]>();
   device.on('message', (topic, payload) =>
-    answers.set(topic, [...(answers.get(topic) ?? []), JSON.parse(payload.toString()) as Answer]),
+    answers.set(topic, [...(answers.get(topic) ?? []), JSON.parse(payload.toString()) as IntakeTestResponse]),
   );
   await device.subscribeAsync('phr/+/answers');
   return {
@@ -53,7 +56,11 @@ export async function overMqtt(ward: Ward, init: Partial<GatewayInit> = {}): Pro
     acknowledged,
     async send(source, message) {
       const topic = readingsTopic(source);
-      const payload = sealMessage(ward.secrets.secretOf(source), topic, new TextEncoder().encode(message));
+      const payload = authenticateMqttMessage(
+        ward.secrets.secretOf(source),
+        topic,
+        new TextEncoder().encode(message),
+      );
       await device.publishAsync(topic, Buffer.from(payload), { qos: 1 });
       return await until(() => {
         const [first, ...more] = answers.get(answersTopic(source)) ?? [];

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { decodeMessage } from '../../../client/gateway/intake/device-reading.ts';
+import { decodeDeviceMessage } from '../../../client/gateway/intake/device-reading.ts';
 
 const decoded = (reading: object): readonly number[] | undefined => {
   const message = { readings: [{ n: 1, timeMs: 1_770_098_400_000, ...reading }] };
-  return decodeMessage(new TextEncoder().encode(JSON.stringify(message)), 'ab')[0]?.values;
+  return decodeDeviceMessage(new TextEncoder().encode(JSON.stringify(message)), 'ab')[0]?.values;
 };
 
 it.each([

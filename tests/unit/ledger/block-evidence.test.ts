@@ -14,7 +14,7 @@ import {
 } from '#consensus/ledger';
 import { encodeEvidence } from '#consensus/pbft';
 import type { SignedVote } from '#consensus/pbft';
-import { ProxyWorld } from '../node/proxy/proxy-fixture.ts';
+import { ProxyFixture } from '../node/proxy/proxy-fixture.ts';
 import { backend, id32, node, standardConsortium } from './consortium.ts';
 import type { Consortium, InstitutionName } from './consortium.ts';
 
@@ -84,7 +84,7 @@ describe('evidence that nodes put into a block', () => {
   });
 
   test('takes a false conversion as the transaction does, and not an honest one', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     const answer = await world.ask('east', access);
     if (typeof answer === 'string') throw new Error(answer);

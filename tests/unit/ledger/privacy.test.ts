@@ -10,7 +10,7 @@ import {
   REPORT_ACTIONS,
   TRANSACTION_KINDS,
 } from '#consensus/ledger';
-import { admit, everything, NOVEMBER, openClinic } from '../sdk/support/clinic.ts';
+import { registerAndApprove, selectAllRecords, NOVEMBER, openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
 import { verifyAudit } from '#client/sdk';
 import { AUDIT_FORMATS, countAudit, renderAudit } from '../../../cli/commands/audit/render.ts';
@@ -72,7 +72,7 @@ async function play(clinic: Clinic): Promise<void> {
   const categories = ['vital-signs'];
   const terms = { patient, delegate: bob.keys.id, categories, months: [NOVEMBER], expiresAtMs };
   await alice.sharing.grant({ ...terms, purpose: PURPOSE });
-  const { hits } = await alice.records.search({ ...everything(patient), keywords: DIAGNOSIS });
+  const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: DIAGNOSIS });
   expect(await alice.records.openAll(hits)).toHaveLength(2);
   await maria.emergencies.optIn({ patient });
   const request = {
@@ -120,7 +120,7 @@ describe('the whole ledger of a played scenario', () => {
   let rows: (readonly [Uint8Array, Uint8Array])[] = [];
   beforeAll(async () => {
     clinic = await openClinic();
-    await admit(clinic.network, NAME, 'patient', 2);
+    await registerAndApprove(clinic.network, NAME, 'patient', 2);
     await play(clinic);
     blocks = clinic.network.chain.map(({ block }) => block);
     rows = [...clinic.network.state.entries()];

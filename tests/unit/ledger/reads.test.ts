@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { utf8 } from '#crypto';
-import { passReadsOn, readsOf, restoreState } from '#consensus/ledger';
+import { carryOverReads, readsOf, restoreState } from '#consensus/ledger';
 
 it('what was read of a state stands after a block, but for what that block changed, and the former state stays as it was', () => {
   const [kept, changed, removed, added] = [1, 2, 3, 4].map((byte) => new Uint8Array(32).fill(byte)) as [
@@ -18,7 +18,7 @@ it('what was read of a state stands after a block, but for what that block chang
     [added, utf8('new')],
   ] as [Uint8Array, Uint8Array | null][];
   const after = before.with(changes);
-  passReadsOn(before, after, changes);
+  carryOverReads(before, after, changes);
   const next = readsOf(after);
   expect([kept, changed, removed, added].map(next)).toEqual([
     utf8('old'),

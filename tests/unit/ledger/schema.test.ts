@@ -12,7 +12,7 @@ import type { Bodies } from '#consensus/ledger';
 import { kind as declare } from '../../../consensus/ledger/schema/kind.ts';
 import { linkShape, listShape } from '../../../consensus/ledger/shape.ts';
 import { id32, link, person } from './consortium.ts';
-import { bodyOf, scene } from './permissions/matrix-fixture.ts';
+import { bodyOf, createMatrixFixture } from './permissions/matrix-fixture.ts';
 
 test('no two entries lie in one place', () => {
   const ids = ['a', 'b', 'c'].map(id32);
@@ -32,7 +32,7 @@ test('a key is the same when `map` asks for it, and stays when its id is changed
 });
 
 test('whatever a transaction links is kept by all and goes with its patient, headers of records aside', () => {
-  const played = scene();
+  const played = createMatrixFixture();
   const { chain } = played;
   const rows = TRANSACTION_KINDS.flatMap((kind) => {
     const body = bodyOf(chain, kind, 'alice', 'maria', played);

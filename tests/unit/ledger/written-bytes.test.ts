@@ -4,13 +4,13 @@ import { KINDS, MOVE_WINDOW_MS, TRANSACTION_KINDS } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { node, person, standardConsortium } from './consortium.ts';
 import type { Consortium } from './consortium.ts';
-import { ACTORS, bodyOf, newestScene, scene } from './permissions/matrix-fixture.ts';
-import type { Scene } from './permissions/matrix-fixture.ts';
+import { ACTORS, bodyOf, newestScene, createMatrixFixture } from './permissions/matrix-fixture.ts';
+import type { MatrixFixture } from './permissions/matrix-fixture.ts';
 
 const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
 
 /** The state root after each kind, sent by the first actor who may. */
-function rowsOf(played: Scene, kinds: readonly TransactionKind[]): string[] {
+function rowsOf(played: MatrixFixture, kinds: readonly TransactionKind[]): string[] {
   return kinds.flatMap((kind) => {
     for (const name of Object.values(ACTORS)) {
       const chain = played.chain.fork();
@@ -49,7 +49,7 @@ function later(): string[] {
  * changes here, so did a format, and that needs a version.
  */
 test('kinds write the bytes that they wrote when they were released', () => {
-  const rows = rowsOf(scene(), TRANSACTION_KINDS);
+  const rows = rowsOf(createMatrixFixture(), TRANSACTION_KINDS);
   expect(`\n${[...rows, ...later()].join('\n')}\n`).toMatchInlineSnapshot(`
     "
     person.register 5f17f00b3824cbbd

@@ -16,9 +16,9 @@ import type { CID } from '#crypto';
 import { decodeTransaction, genesisState } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { bodyBlocks } from '#node/network';
-import { BlockLinks, BlockRetention, ServingGate, systemClock } from '#node/runtime';
+import { BlockReferences, BlockRetention, ServingGate, systemClock } from '#node/runtime';
 import { openBlockstore, openLedgerStore } from '#storage';
-import { admit, openClinic, readings } from '../sdk/support/clinic.ts';
+import { registerAndApprove, openClinic, wearableReadings } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
 import { genesisOf } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -35,7 +35,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
   const faults = { deletes: 0 };
   const open = async () => {
     const store = openLedgerStore(join(directory, 'ledger'));
-    const links = new BlockLinks(store);
+    const links = new BlockReferences(store);
     const blocks = await openBlockstore(join(directory, 'blocks'), {
       isErased: (digest) => links.isErased(digest),
     });
@@ -108,12 +108,12 @@ describe('what a node keeps', () => {
 
   beforeAll(async () => {
     clinic = await openClinic();
-    tom = await admit(clinic.network, 'tom', 'patient');
+    tom = await registerAndApprove(clinic.network, 'tom', 'patient');
   });
 
   async function upload(): Promise<{ recordId: Uint8Array; header: CID; body: CID }> {
     const { maria, network } = clinic;
-    const [one] = await maria.records.upload({ patient: maria.keys.id, records: readings(1) });
+    const [one] = await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
     const { recordId, header } = one!;
     return { recordId, header, body: decodeRecordHeader(network.blocks.get(header.toString())!).bodyCid };
   }
@@ -125,7 +125,7 @@ describe('what a node keeps', () => {
     const recordId = recordIdOf(tom.keys.id, tom.keys.id, nonce);
     const [mine] = await tom.records.upload({
       patient: tom.keys.id,
-      records: readings(1, undefined, name.length),
+      records: wearableReadings(1, undefined, name.length),
     });
     const model = decodeRecordHeader(network.blocks.get(mine!.header.toString())!);
     const bytes = encodeRecordHeader({ ...model, recordId, bodyCid: body });
@@ -243,9 +243,9 @@ describe('what a node keeps', () => {
   test('an erased person takes all with her that was linked for her first, and nothing of others', async () => {
     const node = await openNode(clinic);
     const { network } = clinic;
-    const eve = await admit(network, 'eve', 'patient');
+    const eve = await registerAndApprove(network, 'eve', 'patient');
     const [before] = [new Set(network.blocks.keys())];
-    await eve.records.upload({ patient: eve.keys.id, records: readings(2, undefined, 9) });
+    await eve.records.upload({ patient: eve.keys.id, records: wearableReadings(2, undefined, 9) });
     await eve.emergencies.optIn({ patient: eve.keys.id });
     const hers = [...network.blocks.keys()].filter((name) => !before.has(name)).map(parseLink);
     // Tom links what is hers as his own: neither does that keep it, nor does he lose by it.
@@ -287,7 +287,7 @@ test('nothing is given out before the chain is done and a quorum has confirmed t
 
 test('records whose bodies are not here are looked at once after a crash, some at a time, and by no other erasure', async () => {
   const store = openLedgerStore(scratchDirectory());
-  const links = new BlockLinks(store);
+  const links = new BlockReferences(store);
   const id = (name: string | number): Uint8Array => sha256(utf8(String(name)));
   const asked = vi.fn(() => Promise.resolve(undefined));
   const ranges = vi.spyOn(store, 'range');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { uint64, utf8 } from '#crypto';
 import { openLedgerStore } from '#storage';
-import { ChainRows } from '../../../node/indexes/chain-indexer.ts';
+import { ChainIndexer } from '../../../node/indexes/chain-indexer.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -14,7 +14,7 @@ it('a node that is far behind lets others have the processor between a few block
     store.commit({ height, block: uint64(height), certificate: utf8('c'), changes: [] });
   const turns: (() => void)[] = [];
   let done = 0;
-  const rows = new ChainRows({
+  const rows = new ChainIndexer({
     store,
     logger,
     clock: { now: () => 0, setTimeout: (turn) => (turns.push(turn), () => undefined) },
@@ -49,8 +49,8 @@ it('blocks that give no rows cost no write each; after a crash the last of them 
     height += 1;
     store.commit({ height, block: uint64(height), certificate: utf8('c'), changes: [] });
   };
-  const open = (seen: number[]): ChainRows =>
-    new ChainRows({
+  const open = (seen: number[]): ChainIndexer =>
+    new ChainIndexer({
       store: {
         blockAt: (at) => store.blockAt(at),
         get: (room, key) => store.get(room, key),

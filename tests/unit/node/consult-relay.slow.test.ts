@@ -6,15 +6,15 @@ import { decode, encode, equalBytes, fromBase64Url, sha256, toHex, utf8 } from '
 import { readAuditCount } from '#consensus/ledger';
 import { ADVICE_BOX_BYTES_MAX, ADVICE_LENGTH_MAX, ADVICE_NOTES_MAX, API_PREFIX } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { AdvicePost, ServiceError } from '#node/services';
+import { ConsultRelay, ServiceError } from '#node/services';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
-import { adviceHandlers } from '../../../dashboard/api/consult-handlers.ts';
-import { ADVICE_NOTES_PER_HOUR } from '../../../node/services/consult-relay.ts';
-import { ADVICE_KEPT_MS } from '../../../node/services/consult-store.ts';
-import { admit, failure, NOVEMBER, openClinic } from '../sdk/support/clinic.ts';
+import { consultHandlers } from '../../../dashboard/api/consult-handlers.ts';
+import { CONSULT_NOTES_PER_HOUR } from '../../../node/services/consult-relay.ts';
+import { CONSULT_RETENTION_MS } from '../../../node/services/consult-store.ts';
+import { registerAndApprove, failureCode, NOVEMBER, openClinic } from '../sdk/support/clinic.ts';
 import type { Clinic } from '../sdk/support/clinic.ts';
-import { refusal } from '../sdk/support/fake-responses.ts';
+import { refusalResponse } from '../sdk/support/fake-responses.ts';
 
 const DAY_MS = 86_400_000;
 const CANARY = 'pheochromocytoma-canary';
@@ -24,7 +24,7 @@ type Note = { note: string; isOwn: boolean; box: string };
 let clinic: Clinic;
 let [alice, bob, maria]: [PhrClient, PhrClient, PhrClient] = [] as never;
 let stores: LedgerStore[];
-let posts: AdvicePost[];
+let posts: ConsultRelay[];
 /** What becomes of a note between two nodes, and of the notes that a node hands out. */
 let line: 'whole' | 'dead' | 'loses the answer' = 'whole';
 let handOut = (notes: Note[]): Note[] => notes;
@@ -32,10 +32,10 @@ let handOut = (notes: Note[]): Note[] => notes;
 /** Whom a node was to tell of a note. */
 const told: Uint8Array[] = [];
 
-function postAt(node: number): AdvicePost {
+function postAt(node: number): ConsultRelay {
   const { network } = clinic;
   const nodeId = network.nodes[node]!.id;
-  return new AdvicePost({
+  return new ConsultRelay({
     nodeId,
     clock: { now: () => network.timeMs },
     get: (key) => network.state.get(key),
@@ -56,7 +56,9 @@ function at(node: number, { keys }: PhrClient): PhrClient {
   const wire: typeof fetch = async (input, init = {}) => {
     const path = new URL(input as string).pathname.slice(API_PREFIX.length);
     if (!path.startsWith('/advice')) return await network.fetchOf(node)(input, init);
-    const handler = adviceHandlers({ advice: posts[node]! })[`${init.method} ${path}` as 'POST /advice/read'];
+    const handler = consultHandlers({ advice: posts[node]! })[
+      `${init.method} ${path}` as 'POST /advice/read'
+    ];
     const body: unknown = typeof init.body === 'string' ? JSON.parse(init.body) : undefined;
     try {
       const actor = { kind: 'account', account: { id: keys.id } };
@@ -65,7 +67,7 @@ function at(node: number, { keys }: PhrClient): PhrClient {
       const value = answer.value as { notes?: Note[] };
       return Response.json(value.notes === undefined ? value : { notes: handOut(value.notes) });
     } catch (error) {
-      if (error instanceof ServiceError) return refusal(403, error.code);
+      if (error instanceof ServiceError) return refusalResponse(403, error.code);
       throw error;
     }
   };
@@ -129,7 +131,7 @@ describe('notes under a grant', () => {
     // The control: what the node keeps is found there.
     expect(isOnDisk(posts[0]!.read(alice.keys.id, grant)[0]!.box.subarray(0, 64))).toBe(true);
     expect(await maria.advice.threads()).toEqual([]);
-    expect(await failure(maria.advice.read(grant))).toBe('not-found');
+    expect(await failureCode(maria.advice.read(grant))).toBe('not-found');
   });
 
   it('can not be forged by a node: not moved, not given to the other writer, not doubled', async () => {
@@ -148,7 +150,7 @@ describe('notes under a grant', () => {
     told.length = 0;
     for (const state of ['dead', 'loses the answer'] as const) {
       line = state;
-      expect(await failure(bob.advice.send(note))).toBe('unavailable');
+      expect(await failureCode(bob.advice.send(note))).toBe('unavailable');
       expect(await textsOf(bob, grant)).not.toContain('I: Once.');
     }
     line = 'whole';
@@ -167,7 +169,7 @@ describe('notes under a grant', () => {
     };
     expect((await textsOf(alice, grant)).at(-1)).toBe(text);
     handOut = (notes) => notes;
-    expect(await failure(bob.advice.send({ grant, text: `${text}.` }))).toBe('input-invalid');
+    expect(await failureCode(bob.advice.send({ grant, text: `${text}.` }))).toBe('input-invalid');
   });
 
   it('are taken from the home of the writer alone, well formed, and not without end', async () => {
@@ -182,7 +184,7 @@ describe('notes under a grant', () => {
     for (const junk of [utf8('junk'), encode({ ...note, note: 1 }), large])
       expect(northSays(1, junk)).toBe('malformed');
     expect(await unreadOf(alice, other)).toBeUndefined();
-    const answers = Array.from({ length: ADVICE_NOTES_PER_HOUR + 1 }, (_, i) =>
+    const answers = Array.from({ length: CONSULT_NOTES_PER_HOUR + 1 }, (_, i) =>
       northSays(1, encode(posted(other, `note ${i}`))),
     );
     expect(answers.filter((one) => one === null)).toHaveLength(ADVICE_NOTES_MAX);
@@ -196,10 +198,10 @@ describe('notes under a grant', () => {
     const hers = await share(maria, bob);
     await bob.advice.send({ grant: hers, text: 'Nothing to worry about.' });
     await maria.sharing.revoke(hers);
-    expect(await failure(bob.advice.send({ grant: hers, text: 'More.' }))).toBe('forbidden');
+    expect(await failureCode(bob.advice.send({ grant: hers, text: 'More.' }))).toBe('forbidden');
     expect(await textsOf(maria, hers)).toEqual(['Nothing to worry about.']);
-    const rita = at(0, await admit(clinic.network, 'rita', 'researcher'));
-    expect(await failure(rita.advice.send({ grant: await share(maria, rita), text: 'Who?' }))).toBe(
+    const rita = at(0, await registerAndApprove(clinic.network, 'rita', 'researcher'));
+    expect(await failureCode(rita.advice.send({ grant: await share(maria, rita), text: 'Who?' }))).toBe(
       'forbidden',
     );
   });
@@ -210,10 +212,10 @@ describe('notes under a grant', () => {
       for (const post of posts) post.committed([{ kind }]);
     };
     network.timeMs += 2 * DAY_MS;
-    expect(await failure(bob.advice.send({ grant, text: 'Late.' }))).toBe('forbidden');
+    expect(await failureCode(bob.advice.send({ grant, text: 'Late.' }))).toBe('forbidden');
     sweep('record.anchor');
     expect(await textsOf(alice, grant)).toContain(CANARY);
-    network.timeMs += ADVICE_KEPT_MS;
+    network.timeMs += CONSULT_RETENTION_MS;
     const later = await share(alice, bob);
     await bob.advice.send({ grant: later, text: 'Later.' });
     sweep('record.anchor');

@@ -16,7 +16,7 @@ import type { SignedVote } from '#consensus/pbft';
 import { verifyTwoCertificates } from '#client/sdk';
 import { LedgerApplication } from '#node/runtime';
 import { openLedgerStore } from '#storage';
-import { EVIDENCE_OF_NODE_MAX } from '../../../node/evidence/evidence-pool.ts';
+import { EVIDENCE_PER_NODE_MAX } from '../../../node/evidence/evidence-pool.ts';
 import { EvidenceRelay } from '../../../node/evidence/evidence-relay.ts';
 import { backend, Consortium, id32, node, START_MS } from '../ledger/consortium.ts';
 import type { InstitutionName } from '../ledger/consortium.ts';
@@ -193,8 +193,8 @@ describe('equivocation that a node finds', () => {
 
   test('of one node waits four at a time: it can not fill the others’ memory', () => {
     for (let height = 1; height <= 20; height += 1) finder.relay.equivocation(votesOf(height));
-    expect(finder.application.evidence.size).toBe(EVIDENCE_OF_NODE_MAX);
-    expect(finder.sent).toHaveLength(EVIDENCE_OF_NODE_MAX);
+    expect(finder.application.evidence.size).toBe(EVIDENCE_PER_NODE_MAX);
+    expect(finder.sent).toHaveLength(EVIDENCE_PER_NODE_MAX);
   });
 
   test('rubbish is refused, and evidence about what is not here yet is neither kept nor punished', () => {

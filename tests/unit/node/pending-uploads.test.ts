@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, sha256, toHex, utf8 } from '#crypto';
 import type { CID } from '#crypto';
-import { BlockLinks, UNFINISHED_KEPT_MS, UnfinishedBlocks } from '#node/runtime';
+import { BlockReferences, PENDING_UPLOAD_TTL_MS, PendingUploads } from '#node/runtime';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -20,15 +20,15 @@ const blockOf = (name: string, length = 1_000): { cid: CID; bytes: Uint8Array } 
 describe('blocks of uploads that nobody has finished', () => {
   let directory: string;
   let store: LedgerStore;
-  let links: BlockLinks;
+  let links: BlockReferences;
   let nowMs: number;
   let isSettled: boolean;
   let deleted: string[];
   let deletion: Promise<void>;
-  let unfinished: UnfinishedBlocks;
+  let unfinished: PendingUploads;
 
-  const open = (): UnfinishedBlocks =>
-    new UnfinishedBlocks({
+  const open = (): PendingUploads =>
+    new PendingUploads({
       store,
       links,
       logger,
@@ -54,7 +54,7 @@ describe('blocks of uploads that nobody has finished', () => {
   beforeEach(() => {
     directory = scratchDirectory();
     store = openLedgerStore(join(directory, 'ledger'));
-    links = new BlockLinks(store);
+    links = new BlockReferences(store);
     nowMs = 1_000_000;
     isSettled = true;
     deleted = [];
@@ -65,7 +65,7 @@ describe('blocks of uploads that nobody has finished', () => {
   it('go after a day, and not before', async () => {
     const block = blockOf('one');
     expect(unfinished.stage([block], maria)).toBe(true);
-    nowMs += UNFINISHED_KEPT_MS - 1;
+    nowMs += PENDING_UPLOAD_TTL_MS - 1;
     expect(await unfinished.sweep()).toBe(0);
     nowMs += 1;
     expect(await unfinished.sweep()).toBe(1);
@@ -78,20 +78,20 @@ describe('blocks of uploads that nobody has finished', () => {
     unfinished.stage([named!, again!, promised!, left!], maria);
     commit(maria, named!);
     await unfinished.promise([promised!.cid]);
-    nowMs += UNFINISHED_KEPT_MS - 10;
+    nowMs += PENDING_UPLOAD_TTL_MS - 10;
     unfinished.stage([again!], tom);
     nowMs += 10;
     expect(await unfinished.sweep()).toBe(1);
     expect(deleted).toEqual([digestOf(left!)]);
     // A receipt may be used at any time, so its blocks outlast every day.
-    nowMs += 1_000 * UNFINISHED_KEPT_MS;
+    nowMs += 1_000 * PENDING_UPLOAD_TTL_MS;
     await unfinished.sweep();
     expect(deleted).toEqual([digestOf(left!), digestOf(again!)]);
   });
 
   it('stay as long as this node has not gone through what was committed', async () => {
     unfinished.stage([blockOf('one')], maria);
-    nowMs += 2 * UNFINISHED_KEPT_MS;
+    nowMs += 2 * PENDING_UPLOAD_TTL_MS;
     isSettled = false;
     expect(await unfinished.sweep()).toBe(0);
     isSettled = true;
@@ -140,7 +140,7 @@ describe('blocks of uploads that nobody has finished', () => {
     const back = blockOf('back');
     unfinished.stage([back]);
     await store.allSynced();
-    nowMs += UNFINISHED_KEPT_MS;
+    nowMs += PENDING_UPLOAD_TTL_MS;
     await unfinished.sweep();
     unfinished.stage([back]);
     await unfinished.promise([back.cid]);
@@ -162,13 +162,13 @@ describe('blocks of uploads that nobody has finished', () => {
     const block = blockOf('known');
     commit(tom, block);
     unfinished.stage([block], maria);
-    nowMs += 2 * UNFINISHED_KEPT_MS;
+    nowMs += 2 * PENDING_UPLOAD_TTL_MS;
     expect(await unfinished.sweep()).toBe(0);
   });
 
   it('are not deleted while a receipt is being given, which waits for a deletion under way', async () => {
     unfinished.stage([blockOf('one')], maria);
-    nowMs += UNFINISHED_KEPT_MS;
+    nowMs += PENDING_UPLOAD_TTL_MS;
     const looking = Promise.withResolvers<void>();
     const receipt = unfinished.undisturbed(() => looking.promise);
     expect(await unfinished.sweep()).toBe(0);
@@ -191,7 +191,7 @@ describe('blocks of uploads that nobody has finished', () => {
 
   it('are tried again when the disk does not let them go', async () => {
     unfinished.stage([blockOf('one')], maria);
-    nowMs += UNFINISHED_KEPT_MS;
+    nowMs += PENDING_UPLOAD_TTL_MS;
     deletion = Promise.reject(new Error('busy'));
     await expect(unfinished.sweep()).rejects.toThrowError('busy');
     deletion = Promise.resolve();

@@ -1,16 +1,17 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { LedgerApplication } from '#node/runtime';
-import type { Member } from '../../../node/startup/node-context.ts';
-import { Roster } from '../../../node/network/roster.ts';
+import type { NodeContext } from '../../../node/startup/node-context.ts';
+import { PeerRoster } from '../../../node/network/roster.ts';
 import { Consortium } from '../ledger/consortium.ts';
 
 it('a member that has moved is looked for where the operator says, then where the ledger does', () => {
   const { state } = new Consortium();
   const application = { state, height: 0 } as unknown as LedgerApplication;
-  const rosterWith = (peers: Member['config']['peers']): Roster =>
-    new Roster({ config: { peers } } as Member, application);
-  const addressesOf = (roster: Roster): (readonly string[])[] => roster.peers().map((peer) => peer.addresses);
+  const rosterWith = (peers: NodeContext['config']['peers']): PeerRoster =>
+    new PeerRoster({ config: { peers } } as NodeContext, application);
+  const addressesOf = (roster: PeerRoster): (readonly string[])[] =>
+    roster.peers().map((peer) => peer.addresses);
   const [known] = addressesOf(rosterWith([]));
   const [first, ...others] = rosterWith([]).peers();
   if (first === undefined || known === undefined) throw new Error('nobody belongs');

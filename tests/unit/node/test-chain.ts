@@ -9,7 +9,7 @@ import { expect } from 'vitest';
 import { backend, Consortium, INSTITUTIONS, node, START_MS } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
-export const silent = {
+export const silentLogger = {
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,
@@ -17,7 +17,7 @@ export const silent = {
 };
 
 /** A node's ledger on disk, and what the others say of their programs; every block is certified by all. */
-export class Chain {
+export class TestChain {
   readonly signer = new Consortium();
   readonly said = new Map<string, number>();
   readonly directory: string;
@@ -39,7 +39,7 @@ export class Chain {
       chainId,
       store: this.store,
       now: () => this.nowMs,
-      logger: silent,
+      logger: silentLogger,
       rulesKnown,
       rulesKnownBy: (id) => this.said.get(toHex(id)),
     });

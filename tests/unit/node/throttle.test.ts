@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { withPause } from '../../../node/runtime/throttle.ts';
+import { throttle } from '../../../node/runtime/throttle.ts';
 import { ManualClock } from '../dashboard/harness.ts';
 
 it('a look through all sessions comes at once, and with many blocks a second only so often, the last one included', () => {
   const clock = new ManualClock();
   let looks = 0;
-  const look = withPause(clock, 250, () => void (looks += 1));
+  const look = throttle(clock, 250, () => void (looks += 1));
   for (let i = 0; i < 10; i += 1) look();
   expect(looks).toBe(1);
   clock.advance(250);
@@ -19,7 +19,7 @@ it('a look through all sessions comes at once, and with many blocks a second onl
 it('what is due does not wait for the pause, and begins it anew', () => {
   const clock = new ManualClock();
   let looks = 0;
-  const look = withPause(clock, 250, () => void (looks += 1));
+  const look = throttle(clock, 250, () => void (looks += 1));
   look();
   look();
   clock.advance(200);

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { stateKeys } from '#consensus/ledger';
-import { Looks } from '../../../node/services/viewer-presence.ts';
+import { ViewerPresence } from '../../../node/services/viewer-presence.ts';
 
 const MINUTE = 60_000;
 const MARIA = new Uint8Array(32).fill(1);
@@ -10,11 +10,11 @@ const look = (patient: Uint8Array): Uint8Array[] => [stateKeys.person(patient), 
 
 let nowMs: number;
 let timers: { run: () => void; atMs: number }[];
-let looks: Looks;
+let looks: ViewerPresence;
 
 beforeEach(() => {
   [nowMs, timers] = [0, []];
-  looks = new Looks({
+  looks = new ViewerPresence({
     now: () => nowMs,
     setTimeout: (run, ms) => {
       const timer = { run, atMs: nowMs + ms };

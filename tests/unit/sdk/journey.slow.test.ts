@@ -2,7 +2,15 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, toHex } from '#crypto';
 import { readKeyring, stateKeys } from '#consensus/ledger';
 import { deviceAnswer, verifyAudit } from '#client/sdk';
-import { admit, everything, failure, NOVEMBER, openClinic, readings, textsOf } from './support/clinic.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+  resourceTexts,
+} from './support/clinic.ts';
 import type { Clinic } from './support/clinic.ts';
 
 const HOUR_MS = 3_600_000;
@@ -19,36 +27,39 @@ describe('a patient, her doctor and what they do', () => {
     const home = network.nodes[0]!.id;
     const { person } = await eve.people.register({ role: 'doctor', home });
     expect(person.status).toBe('pending');
-    expect(await failure(eve.put([{ codec: 'raw', bytes: new Uint8Array(1) }]))).toBe('forbidden');
+    expect(await failureCode(eve.put([{ codec: 'raw', bytes: new Uint8Array(1) }]))).toBe('forbidden');
     const waiting = await administrators[0]!.people.waiting(home);
     expect(waiting.map(({ id }) => toHex(id))).toEqual([toHex(eve.keys.id)]);
     expect((await administrators[0]!.people.approve(eve.keys.id)).remaining).toBe(1);
     expect((await eve.people.myself())?.status).toBe('pending');
     await administrators[1]!.people.refuse(eve.keys.id, 'not known here');
     expect((await eve.people.myself())?.status).toBe('refused');
-    expect(await failure(eve.care.assign(clinic.maria.keys.id, eve.keys.id))).toBe('sender-not-active');
+    expect(await failureCode(eve.care.assign(clinic.maria.keys.id, eve.keys.id))).toBe('sender-not-active');
   });
 
   it('gives the doctor exactly what the patient put in', async () => {
     const { maria, alice } = clinic;
-    const records = readings(8);
+    const records = wearableReadings(8);
     const uploaded = await maria.records.upload({ patient: maria.keys.id, records });
     expect(uploaded.map(({ sequence }) => sequence)).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
     expect(uploaded.every(({ holders }) => holders === 3)).toBe(true);
-    const { hits, complete } = await alice.records.search({ ...everything(maria.keys.id), keywords: '*' });
+    const { hits, complete } = await alice.records.search({
+      ...selectAllRecords(maria.keys.id),
+      keywords: '*',
+    });
     expect(complete).toBe(true);
     expect(hits).toHaveLength(8);
     const opened = await alice.records.openAll(hits);
-    expect(textsOf(opened)).toEqual(textsOf(records));
+    expect(resourceTexts(opened)).toEqual(resourceTexts(records));
     expect(await alice.records.pendingReports()).toBe(0);
   });
 
   it('finds nothing where the patient has written nothing yet, and does not call it forbidden', async () => {
     const { network, maria } = clinic;
-    const tom = await admit(network, 'tom', 'patient');
+    const tom = await registerAndApprove(network, 'tom', 'patient');
     const wanted = { patient: tom.keys.id, categories: ['immunization'], keywords: '*' };
     expect(await tom.records.search(wanted)).toMatchObject({ hits: [], complete: true });
-    expect(await failure(maria.records.search(wanted))).toBe('no-access');
+    expect(await failureCode(maria.records.search(wanted))).toBe('no-access');
   });
 
   it('takes what the doctor writes into her own lane, and shows it to the patient', async () => {
@@ -56,7 +67,7 @@ describe('a patient, her doctor and what they do', () => {
     const note = new TextEncoder().encode('{"resourceType":"Observation","note":"by Alice"}');
     const record = { resource: note, category: 'document', month: NOVEMBER, keywords: ['Anamnese'] };
     await alice.records.upload({ patient: maria.keys.id, records: [record] });
-    const { hits } = await maria.records.search({ ...everything(maria.keys.id), keywords: 'ANAMNESE' });
+    const { hits } = await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: 'ANAMNESE' });
     expect(hits).toHaveLength(1);
     expect(toHex(hits[0]!.writer)).toBe(toHex(alice.keys.id));
     expect((await maria.records.open(hits[0]!)).resource).toEqual(note);
@@ -65,18 +76,22 @@ describe('a patient, her doctor and what they do', () => {
   it('finds by all of several words, by code and by flag, and nothing for a word that is nowhere', async () => {
     const { maria } = clinic;
     const find = async (keywords: string | string[]): Promise<number> =>
-      (await maria.records.search({ ...everything(maria.keys.id), keywords })).hits.length;
+      (await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords })).hits.length;
     expect(await find('Heart rate')).toBe(2);
     expect(await find('http://loinc.org|85354-9')).toBe(2);
     expect(await find(['systolic', 'diastolic'])).toBe(2);
     expect(await find(['heart', 'systolic'])).toBe(0);
     expect(await find('unicorn')).toBe(0);
-    expect(await failure(find('...'))).toBe('input-invalid');
+    expect(await failureCode(find('...'))).toBe('input-invalid');
   });
 
   it('says when it stopped at a limit instead of at proven misses', async () => {
     const { maria } = clinic;
-    const limited = await maria.records.search({ ...everything(maria.keys.id), keywords: '*', limit: 3 });
+    const limited = await maria.records.search({
+      ...selectAllRecords(maria.keys.id),
+      keywords: '*',
+      limit: 3,
+    });
     expect(limited.hits).toHaveLength(3);
     expect(limited.complete).toBe(false);
   });
@@ -91,7 +106,10 @@ describe('a patient, her doctor and what they do', () => {
       patient: maria.keys.id,
       records: [{ ...record, resource: text(2), amends }],
     });
-    const { hits } = await maria.records.search({ ...everything(maria.keys.id), keywords: 'penicillin' });
+    const { hits } = await maria.records.search({
+      ...selectAllRecords(maria.keys.id),
+      keywords: 'penicillin',
+    });
     expect(hits.map(({ amendedBy }) => amendedBy && toHex(amendedBy))).toEqual([
       toHex(second!.recordId),
       null,
@@ -111,36 +129,39 @@ describe('a patient, her doctor and what they do', () => {
     const gateway = network.client(keys, { node: 2 });
     const patient = maria.keys.id;
     expect(await gateway.care.fetchKeys(patient)).toEqual({ categories: [], kits: 1 });
-    const records = readings(4, Date.UTC(2026, 10, 23), 9);
+    const records = wearableReadings(4, Date.UTC(2026, 10, 23), 9);
     await gateway.records.upload({ patient, records });
-    expect(await failure(gateway.records.search({ ...everything(patient), keywords: '*' }))).toBe(
+    expect(await failureCode(gateway.records.search({ ...selectAllRecords(patient), keywords: '*' }))).toBe(
       'no-access',
     );
-    const october = readings(1, Date.UTC(2026, 9, 1));
-    expect(await failure(gateway.records.upload({ patient, records: october }))).toBe('no-access');
-    const { hits } = await alice.records.search({ ...everything(patient), keywords: 'category:vital-signs' });
+    const october = wearableReadings(1, Date.UTC(2026, 9, 1));
+    expect(await failureCode(gateway.records.upload({ patient, records: october }))).toBe('no-access');
+    const { hits } = await alice.records.search({
+      ...selectAllRecords(patient),
+      keywords: 'category:vital-signs',
+    });
     const fromDevice = hits.filter(({ writer }) => toHex(writer) === toHex(device));
-    expect(textsOf(await alice.records.openAll(fromDevice))).toEqual(textsOf(records));
+    expect(resourceTexts(await alice.records.openAll(fromDevice))).toEqual(resourceTexts(records));
     expect((await maria.care.devices(patient)).map(({ id }) => toHex(id))).toEqual([toHex(device)]);
   });
 
   it('gives everything back to a patient who has nothing left but her root key', async () => {
     const { network, maria } = clinic;
     const anew = network.client(network.person('maria'), { node: 3 });
-    const selection = { ...everything(maria.keys.id), keywords: '*' };
+    const selection = { ...selectAllRecords(maria.keys.id), keywords: '*' };
     const [before, after] = [await maria.records.search(selection), await anew.records.search(selection)];
     expect(after.hits.map(({ recordId }) => toHex(recordId))).toEqual(
       before.hits.map(({ recordId }) => toHex(recordId)),
     );
-    expect(textsOf(await anew.records.openAll(after.hits))).toEqual(
-      textsOf(await maria.records.openAll(before.hits)),
+    expect(resourceTexts(await anew.records.openAll(after.hits))).toEqual(
+      resourceTexts(await maria.records.openAll(before.hits)),
     );
   });
 
   it('shares one category and month, and nothing outside it opens', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(4, Date.UTC(2026, 9, 3), 5) });
+    await maria.records.upload({ patient, records: wearableReadings(4, Date.UTC(2026, 9, 3), 5) });
     const { request } = await bob.sharing.requestAccess({
       patient,
       to: alice.keys.id,
@@ -168,7 +189,7 @@ describe('a patient, her doctor and what they do', () => {
       months: [NOVEMBER],
       keywords: '*',
     });
-    expect(textsOf(shared.records)).toEqual(textsOf(await maria.records.openAll(own.hits)));
+    expect(resourceTexts(shared.records)).toEqual(resourceTexts(await maria.records.openAll(own.hits)));
     const october = await maria.records.search({
       patient,
       categories: ['vital-signs'],
@@ -176,16 +197,18 @@ describe('a patient, her doctor and what they do', () => {
       keywords: '*',
     });
     expect(october.hits).toHaveLength(4);
-    expect(await failure(bob.sharing.openShared({ grant, hits: october.hits }))).toBe('no-access');
-    expect(await failure(bob.sharing.search({ grant, keywords: '*', months: ['2026-10'] }))).toBe(
+    expect(await failureCode(bob.sharing.openShared({ grant, hits: october.hits }))).toBe('no-access');
+    expect(await failureCode(bob.sharing.search({ grant, keywords: '*', months: ['2026-10'] }))).toBe(
       'no-access',
     );
-    expect(await failure(bob.records.search({ ...everything(patient), keywords: '*' }))).toBe('no-access');
+    expect(await failureCode(bob.records.search({ ...selectAllRecords(patient), keywords: '*' }))).toBe(
+      'no-access',
+    );
     const stretched = october.hits.map((hit) => ({
       ...hit,
       compartment: { ...hit.compartment, period: NOVEMBER },
     }));
-    expect(await failure(bob.sharing.openShared({ grant, hits: stretched }))).toBe('no-access');
+    expect(await failureCode(bob.sharing.openShared({ grant, hits: stretched }))).toBe('no-access');
   });
 
   it('ends a grant at once and puts what comes later into a new generation', async () => {
@@ -194,10 +217,10 @@ describe('a patient, her doctor and what they do', () => {
     const [grant] = await bob.sharing.received();
     const before = await bob.sharing.search({ grant: grant!.id, keywords: '*' });
     await alice.sharing.revoke(grant!.id);
-    expect(await failure(bob.sharing.openShared({ grant: grant!.id, hits: before.hits }))).toBe(
+    expect(await failureCode(bob.sharing.openShared({ grant: grant!.id, hits: before.hits }))).toBe(
       'grant-revoked',
     );
-    const later = readings(2, Date.UTC(2026, 10, 28), 3);
+    const later = wearableReadings(2, Date.UTC(2026, 10, 28), 3);
     await maria.records.upload({ patient, records: later });
     const own = await maria.records.search({
       patient,
@@ -223,7 +246,7 @@ describe('a patient, her doctor and what they do', () => {
     const gateway = network.client(derivePersonKeys(network.backend, new Uint8Array(32).fill(77)), {
       node: 2,
     });
-    await gateway.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 29), 4) });
+    await gateway.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 29), 4) });
     const { hits } = await maria.records.search({
       patient,
       categories: ['vital-signs'],
@@ -239,7 +262,7 @@ describe('a patient, her doctor and what they do', () => {
   it('ends an assignment so that later records are out of the former doctor’s reach', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
-    const dana = await admit(network, 'dana', 'doctor');
+    const dana = await registerAndApprove(network, 'dana', 'doctor');
     await clinic.administrators[0]!.care.assign(patient, dana.keys.id);
     await maria.care.acceptAssignment(dana.keys.id);
     const [assignment] = await dana.care.patients(dana.keys.id);
@@ -252,12 +275,14 @@ describe('a patient, her doctor and what they do', () => {
       keywords: ['afterwards'],
     };
     await maria.records.upload({ patient, records: [record] });
-    expect((await dana.records.search({ ...everything(patient), keywords: 'afterwards' })).hits).toEqual([]);
-    const { hits } = await dana.records.search({ ...everything(patient), keywords: 'anamnese' });
-    expect(await failure(dana.records.open(hits[0]!))).toBe('not-permitted');
+    expect(
+      (await dana.records.search({ ...selectAllRecords(patient), keywords: 'afterwards' })).hits,
+    ).toEqual([]);
+    const { hits } = await dana.records.search({ ...selectAllRecords(patient), keywords: 'anamnese' });
+    expect(await failureCode(dana.records.open(hits[0]!))).toBe('not-permitted');
     expect(await dana.records.pendingReports()).toBe(0);
     expect(
-      (await maria.records.search({ ...everything(patient), keywords: 'afterwards' })).hits,
+      (await maria.records.search({ ...selectAllRecords(patient), keywords: 'afterwards' })).hits,
     ).toHaveLength(1);
   });
 
@@ -285,7 +310,7 @@ describe('a patient, her doctor and what they do', () => {
     const over = await alice.sharing.grant(terms);
     await bob.sharing.open(over.grant);
     await alice.submit('grant.revoke', { grant: over.grant });
-    expect(await failure(bob.sharing.search({ grant: over.grant, keywords: '*' }))).toBe('grant-revoked');
+    expect(await failureCode(bob.sharing.search({ grant: over.grant, keywords: '*' }))).toBe('grant-revoked');
   });
 
   it('shows the patient every access in order, and proves it offline from a file', async () => {

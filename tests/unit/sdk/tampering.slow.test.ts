@@ -23,7 +23,14 @@ import {
   encodeTwoCertificates,
 } from '#client/sdk';
 import type { Hit, ProxyAnswerItem } from '#client/sdk';
-import { everything, failure, NOVEMBER, openClinic, readings, textsOf } from './support/clinic.ts';
+import {
+  selectAllRecords,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+  resourceTexts,
+} from './support/clinic.ts';
 import type { Clinic } from './support/clinic.ts';
 import type { StateAnswer } from './support/fake-responses.ts';
 
@@ -35,7 +42,7 @@ describe('a node that lies', () => {
   beforeAll(async () => {
     clinic = await openClinic();
     const { network, maria, alice, bob } = clinic;
-    await maria.records.upload({ patient: maria.keys.id, records: readings(4) });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(4) });
     const shared = await alice.sharing.grant({
       patient: maria.keys.id,
       delegate: bob.keys.id,
@@ -45,7 +52,7 @@ describe('a node that lies', () => {
       expiresAtMs: network.timeMs + 86_400_000,
     });
     grant = shared.grant;
-    hits = (await maria.records.search({ ...everything(maria.keys.id), keywords: '*' })).hits;
+    hits = (await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' })).hits;
     expect(hits).toHaveLength(4);
   });
 
@@ -54,7 +61,7 @@ describe('a node that lies', () => {
   });
 
   const searchAgain = (): Promise<unknown> =>
-    clinic.maria.records.search({ ...everything(clinic.maria.keys.id), keywords: '*' });
+    clinic.maria.records.search({ ...selectAllRecords(clinic.maria.keys.id), keywords: '*' });
 
   /** A fresh client, which has not seen any head yet. */
   const newcomer = () => clinic.network.client(clinic.network.person('maria'), { node: 1 });
@@ -66,7 +73,7 @@ describe('a node that lies', () => {
     value[value.length - 1]! ^= 1;
     const forged = network.state.with([[key, value]]);
     network.tampering.state = (answer, keys) => ({ ...answer, proof: forged.prove(keys) });
-    expect(await failure(searchAgain())).toBe('proof-invalid');
+    expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
   it('cannot hide a hit', async () => {
@@ -77,32 +84,35 @@ describe('a node that lies', () => {
     expect(hidden).toHaveLength(1);
     const without = network.state.with(hidden.map(([key]) => [key, null] as const));
     network.tampering.state = (answer, keys) => ({ ...answer, proof: without.prove(keys) });
-    expect(await failure(searchAgain())).toBe('proof-invalid');
+    expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
   it('cannot hide a writer and with her a whole lane', async () => {
     const { network, maria } = clinic;
     const without = network.state.with([[stateKeys.writers(maria.keys.id), null]]);
     network.tampering.state = (answer, keys) => ({ ...answer, proof: without.prove(keys) });
-    expect(await failure(searchAgain())).toBe('proof-invalid');
+    expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
   it('cannot answer with a proof for other keys', async () => {
     const { network } = clinic;
     network.tampering.state = (answer, keys) => ({ ...answer, proof: network.state.prove(keys.slice(1)) });
-    expect(await failure(searchAgain())).toBe('proof-invalid');
+    expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
   it('cannot go back to an older head, not even a certified one with honest proofs', async () => {
     const { network, maria } = clinic;
     const remembered = { head: network.heads.at(-1)!, state: network.state };
-    await maria.records.upload({ patient: maria.keys.id, records: readings(1, Date.UTC(2026, 10, 24), 2) });
+    await maria.records.upload({
+      patient: maria.keys.id,
+      records: wearableReadings(1, Date.UTC(2026, 10, 24), 2),
+    });
     network.tampering.state = (_, keys) => ({ ...remembered.head, proof: remembered.state.prove(keys) });
-    expect(await failure(searchAgain())).toBe('stale-head');
+    expect(await failureCode(searchAgain())).toBe('stale-head');
     const restarted = network.client(network.person('maria'), {
       vault: structuredClone(maria.vault) as never,
     });
-    expect(await failure(restarted.people.myself())).toBe('stale-head');
+    expect(await failureCode(restarted.people.myself())).toBe('stale-head');
   });
 
   it.each([
@@ -125,7 +135,7 @@ describe('a node that lies', () => {
       certificate,
       proof: forgedState.prove(keys),
     });
-    expect(await failure(searchAgain())).toBe('proof-invalid');
+    expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
   it('cannot put another state root under a good certificate', async () => {
@@ -134,7 +144,7 @@ describe('a node that lies', () => {
       const forged = network.headerFor(network.height, network.timeMs, sha256(new Uint8Array()), []);
       return { ...answer, header: encodeHeader(forged) };
     };
-    expect(await failure(searchAgain())).toBe('proof-invalid');
+    expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
   it('is found out when a dishonest quorum certifies two blocks of one height', async () => {
@@ -144,10 +154,10 @@ describe('a node that lies', () => {
     const other = network.headerFor(network.height, network.timeMs + 7, network.state.root, []);
     const certificate = encodeCertificate(network.certify(other, network.nodes.slice(1)));
     network.tampering.state = (answer) => ({ ...answer, header: encodeHeader(other), certificate });
-    expect(await failure(maria.people.myself())).toBe('ledger-forked');
+    expect(await failureCode(maria.people.myself())).toBe('ledger-forked');
     // Honest answers do not help any more: this client has seen that the network can not be relied on.
     network.tampering = {};
-    expect(await failure(maria.people.myself())).toBe('ledger-forked');
+    expect(await failureCode(maria.people.myself())).toBe('ledger-forked');
     const [alarm] = maria.evidence;
     const shown = verifyTwoCertificates(nobleBackend, network.genesisBytes, alarm!);
     expect(shown.height).toBe(network.height);
@@ -171,11 +181,11 @@ describe('a node that lies', () => {
     const file = encodeTwoCertificates(nobleBackend, network.genesis, [heads[0]!, heads[1]!]);
     const maria = newcomer();
     network.alarm = { height: network.height, evidence: toBase64Url(file.slice(0, -1)) };
-    expect(['proof-invalid', 'input-invalid']).toContain(await failure(maria.status()));
+    expect(['proof-invalid', 'input-invalid']).toContain(await failureCode(maria.status()));
     expect((await maria.people.myself())?.status).toBe('active');
     network.alarm = { height: network.height, evidence: toBase64Url(file) };
-    expect(await failure(maria.status())).toBe('ledger-forked');
-    expect(await failure(maria.people.myself())).toBe('ledger-forked');
+    expect(await failureCode(maria.status())).toBe('ledger-forked');
+    expect(await failureCode(maria.people.myself())).toBe('ledger-forked');
     expect(maria.evidence).toEqual([file]);
     network.alarm = undefined;
   });
@@ -185,18 +195,18 @@ describe('a node that lies', () => {
     for (const isTarget of [(cid: string) => cid === hits[0]!.header.toString(), () => true]) {
       network.tampering.block = (bytes, cid) =>
         isTarget(cid) ? concatBytes(bytes.subarray(1), bytes.subarray(0, 1)) : bytes;
-      expect(await failure(maria.records.open(hits[0]!))).toBe('proof-invalid');
+      expect(await failureCode(maria.records.open(hits[0]!))).toBe('proof-invalid');
     }
     const other = [...network.blocks.values()].find((bytes) => bytes.length > 500);
     network.tampering.block = () => other!;
-    expect(await failure(maria.records.open(hits[0]!))).toBe('proof-invalid');
+    expect(await failureCode(maria.records.open(hits[0]!))).toBe('proof-invalid');
   });
 
   it('cannot pass one record off as another', async () => {
     const { maria } = clinic;
     const mixed = { ...hits[0]!, header: hits[1]!.header };
-    expect(await failure(maria.records.open(mixed))).toBe('record-invalid');
-    expect(await failure(maria.records.open({ ...hits[0]!, writer: clinic.alice.keys.id }))).toBe(
+    expect(await failureCode(maria.records.open(mixed))).toBe('record-invalid');
+    expect(await failureCode(maria.records.open({ ...hits[0]!, writer: clinic.alice.keys.id }))).toBe(
       'record-invalid',
     );
   });
@@ -215,13 +225,13 @@ describe('a node that lies', () => {
       held.push(...transactions);
       return { code: 'mempool-full', facts: {} };
     };
-    expect(await failure(maria.sharing.grant({ ...share, ...what }))).toBe('mempool-full');
+    expect(await failureCode(maria.sharing.grant({ ...share, ...what }))).toBe('mempool-full');
     network.commit = () => commit(held.splice(0));
     const client = isSame ? maria : network.client(maria.keys, { vault: structuredClone(maria.vault) });
     const asked = isSame
       ? maria.records.report(maria.keys.id, [], 'export')
       : client.submit('grant.revoke', { grant });
-    expect(await failure(asked)).toBe('proof-invalid');
+    expect(await failureCode(asked)).toBe('proof-invalid');
     expect((await bob.sharing.received())[0]?.revokedHeight).toBeNull();
   });
 
@@ -229,20 +239,25 @@ describe('a node that lies', () => {
     const { network, maria } = clinic;
     network.tampering.stored = (cids) => cids.toReversed();
     const upload = (): Promise<unknown> =>
-      maria.records.upload({ patient: maria.keys.id, records: readings(1, Date.UTC(2026, 10, 25), 3) });
-    expect(await failure(upload())).toBe('proof-invalid');
+      maria.records.upload({
+        patient: maria.keys.id,
+        records: wearableReadings(1, Date.UTC(2026, 10, 25), 3),
+      });
+    expect(await failureCode(upload())).toBe('proof-invalid');
     network.tampering = { submitted: (answer) => ({ ...answer, hash: 'ab'.repeat(32) }) };
-    expect(await failure(maria.submit('device.revoke', { device: maria.keys.id }))).toBe('device-unknown');
-    expect(await failure(upload())).toBe('proof-invalid');
+    expect(await failureCode(maria.submit('device.revoke', { device: maria.keys.id }))).toBe(
+      'device-unknown',
+    );
+    expect(await failureCode(upload())).toBe('proof-invalid');
   });
 
   it('cannot swallow a transaction and call it committed', async () => {
     const { network, maria } = clinic;
     network.tampering = { swallows: true };
     const report = maria.records.report(maria.keys.id, [], 'export');
-    expect(await failure(report)).toBe('proof-invalid');
+    expect(await failureCode(report)).toBe('proof-invalid');
     network.tampering = { swallows: true, submitted: (answer) => ({ ...answer, height: answer.height + 1 }) };
-    expect(await failure(maria.records.report(maria.keys.id, [], 'export'))).toBe('proof-invalid');
+    expect(await failureCode(maria.records.report(maria.keys.id, [], 'export'))).toBe('proof-invalid');
   });
 
   it('cannot make a newcomer believe that there was no block yet once she has seen one', async () => {
@@ -251,7 +266,7 @@ describe('a node that lies', () => {
     await client.people.myself();
     const { heads } = network;
     const kept = heads.splice(0);
-    expect(await failure(client.people.myself())).toBe('unavailable');
+    expect(await failureCode(client.people.myself())).toBe('unavailable');
     heads.push(...kept);
   });
 
@@ -318,7 +333,7 @@ describe('a node that lies', () => {
       const { network, bob } = clinic;
       lie(otherPoint, 1);
       const shared = await bob.sharing.openShared({ grant, hits });
-      expect(textsOf(shared.records)).toEqual(textsOf(await clinic.maria.records.openAll(hits)));
+      expect(resourceTexts(shared.records)).toEqual(resourceTexts(await clinic.maria.records.openAll(hits)));
       expect(shared.liars.map(({ node }) => toHex(node))).toEqual([toHex(network.nodes[0]!.id)]);
       const [liar] = shared.liars;
       const shown = verifyFalseConversion(nobleBackend, network.genesisBytes, liar!.evidence);
@@ -388,7 +403,7 @@ describe('a node that lies', () => {
 
   it('is an honest one after all: the same calls succeed without tampering', async () => {
     const { network, maria } = clinic;
-    expect(textsOf(await maria.records.openAll(hits))).toHaveLength(4);
+    expect(resourceTexts(await maria.records.openAll(hits))).toHaveLength(4);
     for (const { recordId, writer } of hits) {
       const record = readRecord((key) => network.state.get(key), recordId);
       expect(toHex(record!.writer)).toBe(toHex(writer));

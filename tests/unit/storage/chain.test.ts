@@ -8,7 +8,7 @@ import { copyLedger, openLedgerStore, readLedgerHead } from '#storage';
 import type { LedgerStore } from '#storage';
 import { ChainFile } from '../../../storage/chain-file.ts';
 import { scratchDirectory } from './scratch-directory.ts';
-import { stateOf } from './state-rows.ts';
+import { storedStateRows } from './state-rows.ts';
 
 const STATE_KEY = utf8('newest height');
 const transactionOf = (height: number): Uint8Array => sha256(uint32(height));
@@ -32,7 +32,7 @@ function expectChain(directory: string, height: number): void {
   commit(store, height + 1);
   store.close();
   const again = openLedgerStore(directory);
-  expect(stateOf(again)).toEqual([[STATE_KEY, uint32(height + 1)]]);
+  expect(storedStateRows(again)).toEqual([[STATE_KEY, uint32(height + 1)]]);
   for (let at = 1; at <= height + 1; at += 1) {
     expect({ height: at, ...again.blockAt(at) }).toEqual(blockOf(at));
     expect(again.findTransaction(transactionOf(at))).toEqual({ height: at, index: 0 });
@@ -147,7 +147,7 @@ describe('a ledger', () => {
     writeFileSync(chainIn(directory), bytes.with(at, (bytes[at] ?? 0) ^ 1));
     const store = openLedgerStore(directory);
     expect(codeOf(() => store.blockAt(2))).toBe('read-failed');
-    expect(codeOf(() => stateOf(store))).toBe('read-failed');
+    expect(codeOf(() => storedStateRows(store))).toBe('read-failed');
     expect(store.blockAt(3)).toBeDefined();
     store.close();
   });

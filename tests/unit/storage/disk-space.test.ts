@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
-import { roomOf } from '../../../storage/disk-space.ts';
+import { availableBytes } from '../../../storage/disk-space.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
 describe('the room on a disk', () => {
@@ -16,9 +16,9 @@ describe('the room on a disk', () => {
 
   it('ends with its files as well, where it has a number of them', () => {
     const disk = { bavail: 2 ** 28, bsize: 4096, files: 2 ** 26 };
-    expect(roomOf({ ...disk, ffree: 2 ** 26 })).toBe(2 ** 40);
-    expect(roomOf({ ...disk, ffree: 8_000 })).toBeLessThan(DISK_RESERVE_BYTES);
-    expect(roomOf({ ...disk, files: 0, ffree: 0 })).toBe(2 ** 40);
+    expect(availableBytes({ ...disk, ffree: 2 ** 26 })).toBe(2 ** 40);
+    expect(availableBytes({ ...disk, ffree: 8_000 })).toBeLessThan(DISK_RESERVE_BYTES);
+    expect(availableBytes({ ...disk, files: 0, ffree: 0 })).toBe(2 ** 40);
   });
 
   it('shrinks with every upload that was let in, before the disk is looked at again', async () => {

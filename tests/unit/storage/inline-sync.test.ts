@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { DiskWait } from '../../../storage/inline-sync.ts';
+import { InlineSyncBudget } from '../../../storage/inline-sync.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -7,7 +7,7 @@ afterEach(() => void vi.restoreAllMocks());
 function waitedFor(syncMs: (count: number) => number): number {
   let nowMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
-  const wait = new DiskWait();
+  const wait = new InlineSyncBudget();
   return Array.from({ length: 1_000 }, (_, i) => wait.tries(() => (nowMs += syncMs(i)))).filter(Boolean)
     .length;
 }

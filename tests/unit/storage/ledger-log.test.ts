@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { sha256, uint32 } from '#crypto';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
-import { DiskWait } from '../../../storage/inline-sync.ts';
+import { InlineSyncBudget } from '../../../storage/inline-sync.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { until } from '../../until.ts';
 
@@ -74,7 +74,7 @@ describe('a block on a slow disk', () => {
   const syncs: ((error: Error | null) => void)[] = [];
   beforeEach(() => {
     syncs.length = 0;
-    vi.spyOn(DiskWait.prototype, 'tries').mockReturnValue(false);
+    vi.spyOn(InlineSyncBudget.prototype, 'tries').mockReturnValue(false);
     fs.fdatasync = ((_fd: number, done: (error: Error | null) => void) => void syncs.push(done)) as never;
     syncBuiltinESMExports();
   });

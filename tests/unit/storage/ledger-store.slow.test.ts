@@ -7,9 +7,9 @@ import { describe, expect, it, vi } from 'vitest';
 import { LEDGER_SCHEMA_VERSION, openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
-import { QueueFile } from '../../../client/gateway/queue/database.ts';
+import { QueueDatabase } from '../../../client/gateway/queue/database.ts';
 import { scratchDirectory } from './scratch-directory.ts';
-import { stateOf } from './state-rows.ts';
+import { storedStateRows } from './state-rows.ts';
 
 const key = (number: number): Uint8Array => new Uint8Array(32).fill(number);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -110,7 +110,7 @@ describe('ledger store', () => {
     const store = openLedgerStore(scratchDirectory());
     expect(store.head()).toBeUndefined();
     expect(store.blockAt(1)).toBeUndefined();
-    expect(stateOf(store)).toEqual([]);
+    expect(storedStateRows(store)).toEqual([]);
     store.close();
   });
 
@@ -130,7 +130,7 @@ describe('ledger store', () => {
     const store = openLedgerStore(directory);
     expect(store.head()).toEqual({ height: 2, block: bytes('block 2'), certificate: bytes('certificate 2') });
     expect(store.blockAt(1)).toEqual({ block: bytes('block 1'), certificate: bytes('certificate 1') });
-    expect(stateOf(store)).toEqual([
+    expect(storedStateRows(store)).toEqual([
       [key(1), bytes('uno')],
       [key(3), bytes('')],
     ]);
@@ -166,7 +166,7 @@ describe('ledger store', () => {
     };
     expect(codeOf(() => store.commit(failed))).toBe('write-failed');
     expect(store.head()?.height).toBe(1);
-    expect(stateOf(store)).toEqual([[key(1), bytes('one')]]);
+    expect(storedStateRows(store)).toEqual([[key(1), bytes('one')]]);
     expect(store.findTransaction(key(7))).toBeUndefined();
     commit(store, 2);
     expect(store.head()?.height).toBe(2);
@@ -257,7 +257,7 @@ describe('ledger store', () => {
       const height = store.head()?.height ?? 0;
       expect(height).toBeGreaterThanOrEqual(acknowledged);
       expect(acknowledged).toBeGreaterThan(0);
-      const values = stateOf(store).map(([, value]) => new TextDecoder().decode(value));
+      const values = storedStateRows(store).map(([, value]) => new TextDecoder().decode(value));
       expect(values).toEqual([String(height), String(height), String(height)]);
       store.close();
     }
@@ -321,7 +321,7 @@ describe('a ledger that another process holds for a moment', () => {
 it.each([
   ['the ledger', (directory: string) => openLedgerStore(directory)],
   ['accounts', (directory: string) => new WrapStore(join(directory, 'accounts.sqlite'), key(1))],
-  ['the queue of a gateway', (directory: string) => new QueueFile(join(directory, 'queue.sqlite'))],
+  ['the queue of a gateway', (directory: string) => new QueueDatabase(join(directory, 'queue.sqlite'))],
 ])(
   '%s: what is promised is out of the drive’s cache too, which macOS does only when asked',
   (_name, open) => {

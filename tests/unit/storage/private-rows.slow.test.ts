@@ -6,7 +6,7 @@ import { sha256, toHex, uint32, utf8 } from '#crypto';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { scratchDirectory } from './scratch-directory.ts';
-import { stateOf } from './state-rows.ts';
+import { storedStateRows } from './state-rows.ts';
 import { until } from '../../until.ts';
 
 /** Small enough that rows go to their places all the time. */
@@ -44,7 +44,7 @@ function expectRows(
 ): void {
   const sorted = (map: ReadonlyMap<string, Uint8Array>): string[] =>
     [...map].map(([key, value]) => `${key} ${value.length} ${value[0]}`).toSorted();
-  expect(briefly(stateOf(store))).toEqual(sorted(state));
+  expect(briefly(storedStateRows(store))).toEqual(sorted(state));
   for (const [i, room] of ROOMS.entries()) {
     const expected = sorted(rooms[i] ?? new Map());
     expect(briefly(store.list(room))).toEqual(expected);
@@ -185,7 +185,7 @@ it('opens what the first release wrote, whole', () => {
     ],
     transactions: [dd],
   });
-  expect(briefly(stateOf(store))).toEqual(['aa 1 9', 'cc 1 3']);
+  expect(briefly(storedStateRows(store))).toEqual(['aa 1 9', 'cc 1 3']);
   expect([store.findTransaction(Uint8Array.of(0x0a)), store.findTransaction(dd)]).toEqual([
     { height: 1, index: 4 },
     { height: 2, index: 0 },

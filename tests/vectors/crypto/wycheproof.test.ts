@@ -2,7 +2,7 @@ import { writeFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findWycheproof, sourcesOf } from '../../../scripts/wycheproof.ts';
+import { findWycheproof, aptSources } from '../../../scripts/wycheproof.ts';
 import { runSuite, suiteFile, SUITES, type Suite } from './wycheproof-suites.ts';
 
 const folder = findWycheproof();
@@ -64,9 +64,9 @@ describe('the runner of the suites', () => {
 describe('the way to the suites', () => {
   it("asks the machine's own archives for sources, with their keys", () => {
     const deb822 = 'Types: deb\nURIs: http://mirror.example/debian\nSigned-By: /usr/share/keyrings/a.gpg\n';
-    expect(sourcesOf(deb822, 'deb-src')).toBe(deb822.replace('Types: deb', 'Types: deb-src'));
+    expect(aptSources(deb822, 'deb-src')).toBe(deb822.replace('Types: deb', 'Types: deb-src'));
     expect(
-      sourcesOf('# deb no\ndeb [signed-by=/k] http://mirror.example/debian stable main\n', 'deb-src'),
+      aptSources('# deb no\ndeb [signed-by=/k] http://mirror.example/debian stable main\n', 'deb-src'),
     ).toBe('# deb no\ndeb-src [signed-by=/k] http://mirror.example/debian stable main\n');
   });
 
@@ -74,11 +74,11 @@ describe('the way to the suites', () => {
     const stanza = (uri: string): string =>
       `Types: deb\nURIs: ${uri}\nSuites: stable updates\nComponents: main contrib\nSigned-By: /k.gpg`;
     const all = ['http://a.example/debian', 'http://a.example/debian-security', 'http://b.example/node'];
-    expect(sourcesOf(all.map(stanza).join('\n\n'), 'deb', 'sid')).toBe(
+    expect(aptSources(all.map(stanza).join('\n\n'), 'deb', 'sid')).toBe(
       'Types: deb\nURIs: http://a.example/debian\nSuites: sid\nComponents: main\nSigned-By: /k.gpg',
     );
     expect(
-      sourcesOf(
+      aptSources(
         'deb http://b.example/x stable main\ndeb [signed-by=/k] http://a.example/debian/ stable main contrib\n',
         'deb',
         'sid',

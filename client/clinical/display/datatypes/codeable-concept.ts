@@ -1,9 +1,9 @@
-import { at, entryOf, isObject, objectsOf, textOf } from '../../resource.ts';
+import { at, lookupOwn, isObject, objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
 import { vitalSignOf } from '../../vitals/vital-sign-codes.ts';
-import { isEmpty, joined, say } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { Word } from '../english.ts';
+import type { DisplayMessageKey } from '../english.ts';
 
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
 const LOINC = 'http://loinc.org';
@@ -40,10 +40,11 @@ const SYSTEMS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Codes of FHIR itself, of HL7 and of this network are words with hyphens; others have their place in our own words. */
-const SPEAKING = /^https?:\/\/(hl7\.org\/fhir|terminology\.hl7\.org)\/|^urn:phr-mesh:category$/;
+const SELF_DESCRIBING_SYSTEMS =
+  /^https?:\/\/(hl7\.org\/fhir|terminology\.hl7\.org)\/|^urn:phr-mesh:category$/;
 
 /** SNOMED CT codes that say which side, and are often all that a body site has. */
-const SIDES: Readonly<Record<string, Word>> = {
+const SIDES: Readonly<Record<string, DisplayMessageKey>> = {
   '7771000': 'left',
   '24028007': 'right',
   '51440002': 'both-sides',
@@ -52,7 +53,7 @@ const SIDES: Readonly<Record<string, Word>> = {
 };
 
 /** Codes of results that many laboratories send without a word beside them. */
-const RESULTS: Readonly<Record<string, Word>> = {
+const RESULTS: Readonly<Record<string, DisplayMessageKey>> = {
   POS: 'positive',
   NEG: 'negative',
   DET: 'detected',
@@ -64,7 +65,7 @@ const RESULTS: Readonly<Record<string, Word>> = {
 };
 
 /** HL7's codes of a visit's class, which most systems send alone. */
-const VISITS: Readonly<Record<string, Word>> = {
+const VISITS: Readonly<Record<string, DisplayMessageKey>> = {
   AMB: 'visit.AMB',
   IMP: 'visit.IMP',
   ACUTE: 'visit.IMP',
@@ -74,7 +75,7 @@ const VISITS: Readonly<Record<string, Word>> = {
   VR: 'visit.VR',
 };
 
-const PANELS: Readonly<Record<string, Word>> = {
+const PANELS: Readonly<Record<string, DisplayMessageKey>> = {
   '85354-9': 'sign.85354-9',
   '82810-3': 'section.pregnancy',
   '882-1': 'section.blood-group',
@@ -84,7 +85,7 @@ const PANELS: Readonly<Record<string, Word>> = {
 /** LOINC: antibodies against the red cells of others, searched for or identified. */
 export const RED_CELL_ANTIBODIES: readonly string[] = ['890-4', '888-8', '20977-8'];
 
-const DIRECTIVES: Readonly<Record<string, Word>> = {
+const DIRECTIVES: Readonly<Record<string, DisplayMessageKey>> = {
   dnr: 'no-resuscitation',
   acd: 'advance-directive',
   hcd: 'advance-directive',
@@ -92,7 +93,7 @@ const DIRECTIVES: Readonly<Record<string, Word>> = {
 };
 
 /** Codes that are often sent without a name and have a word of ours, by their systems. */
-const OWN_WORDS: readonly (readonly [RegExp, Readonly<Record<string, Word>>])[] = [
+const OWN_WORDS: readonly (readonly [RegExp, Readonly<Record<string, DisplayMessageKey>>])[] = [
   [/loinc\.org$/, PANELS],
   [/^$|ObservationInterpretation|v2[-/]0078/, RESULTS],
   [/^$|consentcategorycodes|consentscope/, DIRECTIVES],
@@ -108,7 +109,7 @@ function translationOf(primitive: unknown, language: string): string | undefined
       const tag = parts.find(({ url }) => url === 'lang');
       const content = parts.find(({ url }) => url === 'content');
       if (textOf(tag?.['valueCode'] ?? tag?.['valueString'])?.slice(0, 2) === language)
-        return filled(content?.['valueString'] ?? content?.['valueMarkdown']);
+        return nonEmptyText(content?.['valueString'] ?? content?.['valueMarkdown']);
     }
   }
   return undefined;
@@ -116,7 +117,7 @@ function translationOf(primitive: unknown, language: string): string | undefined
 
 /** What a CDA document said, beside a code that its converter could not name; `#med1` is only the place of it. */
 function originalText(concept: JsonObject, codings: readonly JsonObject[]): string | undefined {
-  return writtenBeside([
+  return extensionOriginalText([
     concept,
     ...codings,
     concept['_text'],
@@ -125,18 +126,18 @@ function originalText(concept: JsonObject, codings: readonly JsonObject[]): stri
 }
 
 /** The text that extensions of these elements keep. */
-export function writtenBeside(texts: readonly unknown[]): string | undefined {
+export function extensionOriginalText(texts: readonly unknown[]): string | undefined {
   const extensions = texts.flatMap((one) => objectsOf(at(one, 'extension')));
   const isText = (one: JsonObject): boolean =>
     /originalText$|rendered-value$/i.test(textOf(one['url']) ?? '') || one['url'] === 'content';
   return [...extensions, ...extensions.flatMap(({ extension }) => objectsOf(extension))]
     .filter(isText)
-    .map((one) => filled(one['valueString'] ?? one['valueMarkdown']))
+    .map((one) => nonEmptyText(one['valueString'] ?? one['valueMarkdown']))
     .find((text) => text !== undefined && !text.startsWith('#'));
 }
 
 /** A text with something in it. */
-export const filled = (value: unknown): string | undefined => {
+export const nonEmptyText = (value: unknown): string | undefined => {
   const text = textOf(value)?.replaceAll(/\s+/g, ' ').trim();
   return text === '' ? undefined : text;
 };
@@ -146,7 +147,7 @@ const TAG =
   / \((disorder|finding|procedure|situation|substance|event|organism|person|attribute|specimen|product|observable entity|qualifier value|severity modifier|body structure|morphologic abnormality|medicinal product( form)?|clinical drug|physical object|regime\/therapy|record artifact|unit of presentation|dose form|assessment scale|tumor staging|occupation|environment|specialty|cell|navigational concept)\)$/i;
 
 /** A term without them: `Hypertensive disorder (disorder)` is one. */
-export function plainTerm(term: string): string {
+export function stripSemanticTag(term: string): string {
   // `213020009 | Allergy to egg protein |` is how SNOMED CT writes a code with its name.
   const plain = term
     .replace(/^\d{6,18}\s*\|\s*([^|]+?)\s*\|?$/, '$1')
@@ -154,26 +155,28 @@ export function plainTerm(term: string): string {
     // Some programs leave the markup of their pages in it.
     .replaceAll(/(?:\s*<\/?(?:span|br|p|b|i|u|div|font|strong|em|li|ul)\b[^<>]*>)+\s*/gi, ' ')
     .trim();
-  return plain === term || plain === '' ? term : plainTerm(plain);
+  return plain === term || plain === '' ? term : stripSemanticTag(plain);
 }
 
 /** A code as a person can look it up. */
 function codeName({ system, code }: JsonObject): Phrase {
-  const value = filled(code);
+  const value = nonEmptyText(code);
   if (value === undefined) return '';
   const url = textOf(system) ?? '';
   const sign = url === LOINC ? vitalSignOf(value) : undefined;
-  if (sign !== undefined) return say(`sign.${sign.code}` as Word);
-  if (url === LOINC && RED_CELL_ANTIBODIES.includes(value)) return say('red-cell-antibodies');
+  if (sign !== undefined) return keyedPhrase(`sign.${sign.code}` as DisplayMessageKey);
+  if (url === LOINC && RED_CELL_ANTIBODIES.includes(value)) return keyedPhrase('red-cell-antibodies');
   const word = OWN_WORDS.flatMap(([systems, words]) =>
-    systems.test(url) ? (entryOf(words, value) ?? []) : [],
+    systems.test(url) ? (lookupOwn(words, value) ?? []) : [],
   )[0];
   // A letter without a system may mean anything.
-  if (word !== undefined && (url !== '' || value.length > 1)) return say(word);
+  if (word !== undefined && (url !== '' || value.length > 1)) return keyedPhrase(word);
   const known = SYSTEMS.find(([pattern]) => pattern.test(url));
   if (known !== undefined) return `${known[1]} ${value}`;
   // A code that is a word says itself what it means.
-  const isWord = /^[a-z]{4,}(-[a-z]+)*$/.test(value) || (SPEAKING.test(url) && /^[a-z][a-z-]+$/.test(value));
+  const isWord =
+    /^[a-z]{4,}(-[a-z]+)*$/.test(value) ||
+    (SELF_DESCRIBING_SYSTEMS.test(url) && /^[a-z][a-z-]+$/.test(value));
   if (url === '' || isWord) return value.replaceAll('-', ' ');
   return `${value} (${url.replace(/^.*[/:](?=[^/:]+$)/, '')})`;
 }
@@ -183,13 +186,13 @@ function codeName({ system, code }: JsonObject): Phrase {
  * when it has one, else as it was written, else the display of any of its codes, else code system and code.
  * '' when there is nothing.
  */
-export function nameOf(value: unknown, language: string): Phrase {
-  if (typeof value === 'string') return filled(value) ?? '';
+export function conceptName(value: unknown, language: string): Phrase {
+  if (typeof value === 'string') return nonEmptyText(value) ?? '';
   const [concept] = objectsOf(value);
   if (concept === undefined) return '';
-  if (isObject(concept['concept'])) return nameOf(concept['concept'], language);
+  if (isObject(concept['concept'])) return conceptName(concept['concept'], language);
   const codings = objectsOf(concept['coding'] ?? (concept['code'] === undefined ? undefined : concept));
-  const text = filled(concept['text']);
+  const text = nonEmptyText(concept['text']);
   const translated =
     translationOf(concept['_text'], language) ??
     codings.map((coding) => translationOf(coding['_display'], language)).find((name) => name !== undefined);
@@ -198,19 +201,22 @@ export function nameOf(value: unknown, language: string): Phrase {
   const preferred = codings.toSorted(
     (a, b) => Number(b['userSelected'] === true) - Number(a['userSelected'] === true),
   );
-  const display = preferred.map((coding) => filled(coding['display'])).find((name) => name !== undefined);
+  const display = preferred
+    .map((coding) => nonEmptyText(coding['display']))
+    .find((name) => name !== undefined);
   const written = isCode ? undefined : text;
   const name = translated ?? written ?? display ?? originalText(concept, codings);
-  if (name !== undefined) return plainTerm(name);
+  if (name !== undefined) return stripSemanticTag(name);
   if (codings[0] !== undefined) return firstName(preferred);
   // National profiles keep some codes in an extension of an empty concept.
   return (
-    text ?? joined(objectsOf(concept['extension']).map((extension) => extensionText(extension, language)))
+    text ??
+    joinPhrases(objectsOf(concept['extension']).map((extension) => extensionText(extension, language)))
   );
 }
 
 const extensionText = (extension: JsonObject, language: string): Phrase =>
-  nameOf(
+  conceptName(
     extension['valueCodeableConcept'] ??
       extension['valueCoding'] ??
       extension['valueCode'] ??
@@ -232,46 +238,46 @@ export const isBareCode = (name: Phrase): boolean =>
     /^\S*\d\S* \([^ ]+\)$/.test(name));
 
 /** Every name of a list of concepts. */
-export const namesOf = (value: unknown, language: string): Phrase[] =>
+export const conceptNames = (value: unknown, language: string): Phrase[] =>
   (Array.isArray(value) ? value : [value])
-    .map((one) => nameOf(one, language))
-    .filter((name) => !isEmpty(name));
+    .map((one) => conceptName(one, language))
+    .filter((name) => !isEmptyPhrase(name));
 
-const SIDE_LETTERS: Readonly<Record<string, Word>> = { L: 'left', R: 'right', B: 'both-sides' };
+const SIDE_LETTERS: Readonly<Record<string, DisplayMessageKey>> = { L: 'left', R: 'right', B: 'both-sides' };
 
 /** Extensions of a concept or of its codes: national profiles keep there what turns a code around. */
-export const extensionsOf = (concept: unknown, url: RegExp): JsonObject[] =>
+export const conceptExtensions = (concept: unknown, url: RegExp): JsonObject[] =>
   (isObject(concept) ? [concept, ...objectsOf(concept['coding'])] : [])
     .flatMap(({ extension }) => objectsOf(extension))
     .filter((extension) => url.test(textOf(extension['url']) ?? ''));
 
 /** The side that stands in such an extension. */
-export const sideOf = (concept: unknown, language: string): Phrase =>
-  joined(
-    extensionsOf(concept, /lateral|side|seite/i).map((extension) => {
-      const code = codeOf(extension['valueCoding']);
-      const side = entryOf(SIDE_LETTERS, code);
-      return side === undefined ? extensionText(extension, language) : say(side);
+export const lateralityPhrase = (concept: unknown, language: string): Phrase =>
+  joinPhrases(
+    conceptExtensions(concept, /lateral|side|seite/i).map((extension) => {
+      const code = firstConceptCode(extension['valueCoding']);
+      const side = lookupOwn(SIDE_LETTERS, code);
+      return side === undefined ? extensionText(extension, language) : keyedPhrase(side);
     }),
   );
 
 /** A body site with its side, which some write as a second code or as an extension beside the first. */
-export function siteOf(value: unknown, language: string): Phrase {
+export function bodySitePhrase(value: unknown, language: string): Phrase {
   const sites = (Array.isArray(value) ? value : [value]).map((site: unknown) => {
     const codings = objectsOf(isObject(site) ? site['coding'] : undefined);
     const sides = codings.flatMap(({ code }) => {
-      const side = entryOf(SIDES, textOf(code) ?? '');
-      return side === undefined || codings.length < 2 ? [] : [say(side)];
+      const side = lookupOwn(SIDES, textOf(code) ?? '');
+      return side === undefined || codings.length < 2 ? [] : [keyedPhrase(side)];
     });
-    return joined([nameOf(site, language), ...sides, sideOf(site, language)]);
+    return joinPhrases([conceptName(site, language), ...sides, lateralityPhrase(site, language)]);
   });
-  return joined(sites);
+  return joinPhrases(sites);
 }
 
 /** The codes of a concept, also when only a string was sent for it. */
-export function codesOf(value: unknown): string[] {
+export function conceptCodes(value: unknown): string[] {
   if (typeof value === 'string') return [value.trim()];
-  if (Array.isArray(value)) return value.flatMap(codesOf);
+  if (Array.isArray(value)) return value.flatMap(conceptCodes);
   if (!isObject(value)) return [];
   const codes = objectsOf(value['coding'] ?? (value['code'] === undefined ? undefined : value));
   const found = codes.flatMap(({ code }) => textOf(code)?.trim() ?? []);
@@ -280,4 +286,4 @@ export function codesOf(value: unknown): string[] {
     : [textOf(value['text'])?.trim().toLowerCase() ?? ''].filter((text) => text !== '');
 }
 
-export const codeOf = (value: unknown): string => codesOf(value)[0] ?? '';
+export const firstConceptCode = (value: unknown): string => conceptCodes(value)[0] ?? '';

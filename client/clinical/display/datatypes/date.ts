@@ -1,12 +1,12 @@
 /** Unix milliseconds for sorting and curves; a date without a time is its midnight in UTC. Undefined when it is none. */
-export function timeMsOf(written: string | null | undefined): number | undefined {
+export function fhirDateStartMs(written: string | null | undefined): number | undefined {
   const timeMs = Date.parse(written ?? '');
   return Number.isNaN(timeMs) ? undefined : timeMs;
 }
 
 /** The last millisecond that a date names: of the day, the month, the year. */
-export function endMsOf(written: string): number | undefined {
-  const startMs = timeMsOf(written);
+export function fhirDateEndMs(written: string): number | undefined {
+  const startMs = fhirDateStartMs(written);
   if (startMs === undefined || written.length > 10) return startMs;
   const end = new Date(startMs);
   if (written.length <= 4) end.setUTCFullYear(end.getUTCFullYear() + 1);

@@ -44,7 +44,7 @@ function grouped(text: string): string {
 }
 
 /** JSON with decimals such as `2.0` as text, where a number would lose the zero that somebody wrote. */
-export function parseWritten(text: string): unknown {
+export function parseJsonKeepingDecimals(text: string): unknown {
   // The third argument is in every engine since 2023; without it numbers are what they always were.
   const reviver = (_key: string, value: unknown, context?: { source?: string }): unknown =>
     typeof value === 'number' && /\.\d*0$/.test(context?.source ?? '') ? context?.source : value;

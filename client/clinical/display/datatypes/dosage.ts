@@ -1,8 +1,8 @@
 import { at, objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { codesOf, filled, nameOf, namesOf, siteOf } from './codeable-concept.ts';
+import { conceptCodes, nonEmptyText, conceptName, conceptNames, bodySitePhrase } from './codeable-concept.ts';
 import { decimalOf } from './decimal.ts';
-import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
 import { timingText } from './timing.ts';
 import { choiceText, quantityText, ratioText } from './value.ts';
@@ -10,30 +10,30 @@ import { choiceText, quantityText, ratioText } from './value.ts';
 /** How much of it at a time, and how fast. */
 function amountText(dosage: JsonObject, language: string): Phrase {
   const doses = objectsOf(dosage['doseAndRate'] ?? dosage).map((one) => {
-    const amount = joined([choiceText(one, 'dose', language), quantityText(one['dose'])]);
+    const amount = joinPhrases([choiceText(one, 'dose', language), quantityText(one['dose'])]);
     // "1 twice a day" is read as twelve.
     const dose =
-      typeof amount === 'string' && /^[\d.,]+$/.test(amount) ? say('dose', { dose: amount }) : amount;
+      typeof amount === 'string' && /^[\d.,]+$/.test(amount) ? keyedPhrase('dose', { dose: amount }) : amount;
     const rate = choiceText(one, 'rate', language);
-    return joined([dose, isEmpty(rate) ? '' : say('at-rate', { rate })], ' ');
+    return joinPhrases([dose, isEmptyPhrase(rate) ? '' : keyedPhrase('at-rate', { rate })], ' ');
   });
-  return joined(doses, ' / ');
+  return joinPhrases(doses, ' / ');
 }
 
-function neededText(dosage: JsonObject, language: string): Phrase {
-  const reason = nameOf(dosage['asNeededCodeableConcept'] ?? dosage['asNeededFor'], language);
-  if (!isEmpty(reason)) return say('as-needed-for', { reason });
-  return dosage['asNeededBoolean'] === true || dosage['asNeeded'] === true ? say('as-needed') : '';
+function asNeededText(dosage: JsonObject, language: string): Phrase {
+  const reason = conceptName(dosage['asNeededCodeableConcept'] ?? dosage['asNeededFor'], language);
+  if (!isEmptyPhrase(reason)) return keyedPhrase('as-needed-for', { reason });
+  return dosage['asNeededBoolean'] === true || dosage['asNeeded'] === true ? keyedPhrase('as-needed') : '';
 }
 
-function mostText(dosage: JsonObject): Phrase {
-  const period = joined(objectsOf(dosage['maxDosePerPeriod']).map(ratioText));
+function maxDoseText(dosage: JsonObject): Phrase {
+  const period = joinPhrases(objectsOf(dosage['maxDosePerPeriod']).map(ratioText));
   const atOnce = quantityText(dosage['maxDosePerAdministration']);
   const ever = quantityText(dosage['maxDosePerLifetime']);
-  return joined([
-    isEmpty(period) ? '' : say('at-most', { amount: period }),
-    isEmpty(atOnce) ? '' : say('at-most-at-once', { amount: atOnce }),
-    isEmpty(ever) ? '' : say('at-most-ever', { amount: ever }),
+  return joinPhrases([
+    isEmptyPhrase(period) ? '' : keyedPhrase('at-most', { amount: period }),
+    isEmptyPhrase(atOnce) ? '' : keyedPhrase('at-most-at-once', { amount: atOnce }),
+    isEmptyPhrase(ever) ? '' : keyedPhrase('at-most-ever', { amount: ever }),
   ]);
 }
 
@@ -50,20 +50,23 @@ const isRare = (dosage: JsonObject): boolean =>
       /^(wk|mo|a)$/.test(textOf(periodUnit) ?? '') ||
       (periodUnit === 'd' && (decimalOf(period) ?? 1) > 1) ||
       (periodUnit === 'h' && (decimalOf(period) ?? 1) > 24) ||
-      codesOf(dayOfWeek).length > 0,
+      conceptCodes(dayOfWeek).length > 0,
   );
 
 /** One instruction: as it was written, else built from its parts. What a written one leaves out is added. */
 function instructionText(dosage: JsonObject, language: string): Phrase {
-  const text = filled(dosage['text']) ?? filled(dosage['patientInstruction']);
-  const needed = neededText(dosage, language);
+  const text = nonEmptyText(dosage['text']) ?? nonEmptyText(dosage['patientInstruction']);
+  const needed = asNeededText(dosage, language);
   if (text !== undefined) {
     // What was written counts; the week, the eye or the way in that it forgot may be in the members beside it.
-    const ways = eachOnce([nameOf(dosage['route'], language), siteOf(dosage['site'], language)]);
+    const ways = uniquePhrases([
+      conceptName(dosage['route'], language),
+      bodySitePhrase(dosage['site'], language),
+    ]);
     const missing = ways.filter(
       (part) => typeof part !== 'string' || !text.toLowerCase().includes(part.toLowerCase()),
     );
-    return joined([
+    return joinPhrases([
       text,
       /\d|\b(one|two|half|ein|une?|uno)/i.test(text) ? '' : amountText(dosage, language),
       RHYTHM.test(text) && !(isRare(dosage) && !RARE.test(text))
@@ -71,16 +74,16 @@ function instructionText(dosage: JsonObject, language: string): Phrase {
         : timingText(dosage['timing'], language),
       ...missing,
       /need|prn|bedarf|besoin|necess|demand|required/i.test(text) ? '' : needed,
-      mostText(dosage),
+      maxDoseText(dosage),
     ]);
   }
-  return joined([
-    joined([amountText(dosage, language), timingText(dosage['timing'], language)], ' '),
-    nameOf(dosage['route'], language),
-    siteOf(dosage['site'], language),
+  return joinPhrases([
+    joinPhrases([amountText(dosage, language), timingText(dosage['timing'], language)], ' '),
+    conceptName(dosage['route'], language),
+    bodySitePhrase(dosage['site'], language),
     needed,
-    mostText(dosage),
-    ...namesOf(dosage['additionalInstruction'], language),
+    maxDoseText(dosage),
+    ...conceptNames(dosage['additionalInstruction'], language),
   ]);
 }
 
@@ -89,7 +92,7 @@ export function dosageText(dosages: unknown, language: string): Phrase {
   const inOrder = objectsOf(dosages).toSorted(
     (a, b) => (decimalOf(a['sequence']) ?? 0) - (decimalOf(b['sequence']) ?? 0),
   );
-  return joined(
+  return joinPhrases(
     inOrder.map((one) => instructionText(one, language)),
     '; ',
   );

@@ -1,12 +1,12 @@
 import { isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { codesOf, filled, nameOf } from './codeable-concept.ts';
+import { conceptCodes, nonEmptyText, conceptName } from './codeable-concept.ts';
 import { currentNameOf } from './person.ts';
-import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { ReadTime } from '../types.ts';
+import type { DisplayTime } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
-import { choiceText, periodText, quantityText, ratioText } from './value.ts';
+import { choiceText, fhirPeriodText, quantityText, ratioText } from './value.ts';
 
 const DATE = /^\d{4}(-\d\d(-\d\d(T[\d:.]+(Z|[+-]\d\d:\d\d)?)?)?)?$/;
 const NAMES = [
@@ -21,53 +21,60 @@ const NAMES = [
 
 /** Whom or what a reference means: as it says itself, else by the name of what it leads to; '' for a bare id. */
 export function referenceText(reference: unknown, from: JsonObject, context: RecordContext): Phrase {
-  const display = isObject(reference) ? filled(reference['display']) : undefined;
+  const display = isObject(reference) ? nonEmptyText(reference['display']) : undefined;
   if (display !== undefined) return display;
   const found = context.resolve(reference, from);
   if (found === undefined) return '';
   if (found['name'] !== undefined)
-    return currentNameOf(found, context.nowMs) || (filled(found['name']) ?? '');
+    return currentNameOf(found, context.nowMs) || (nonEmptyText(found['name']) ?? '');
   // Some write "no medication" as a finding about an assertion.
-  if (found.resourceType === 'Observation' && codesOf(found['code']).includes('ASSERTION'))
-    return nameOf(found['valueCodeableConcept'], context.language);
+  if (found.resourceType === 'Observation' && conceptCodes(found['code']).includes('ASSERTION'))
+    return conceptName(found['valueCodeableConcept'], context.language);
   if (isObject(found['practitioner'])) return referenceText(found['practitioner'], found, context);
-  return NAMES.map((member) => nameOf(found[member], context.language)).find((name) => !isEmpty(name)) ?? '';
+  return (
+    NAMES.map((member) => conceptName(found[member], context.language)).find(
+      (name) => !isEmptyPhrase(name),
+    ) ?? ''
+  );
 }
 
 /** Any element in words, by its shape: FHIR's data types can be told apart so. */
 function elementText(value: unknown, from: JsonObject, context: RecordContext): Phrase {
   const { language } = context;
   if (typeof value === 'string')
-    return DATE.test(value) && value.length > 4 ? { date: value } : (filled(value) ?? '');
+    return DATE.test(value) && value.length > 4 ? { date: value } : (nonEmptyText(value) ?? '');
   if (typeof value === 'number') return quantityText(value);
   if (typeof value === 'boolean') return choiceText({ valueBoolean: value }, 'value', language);
   if (!isObject(value)) return '';
   if (value['reference'] !== undefined || (value['display'] !== undefined && value['code'] === undefined))
     return referenceText(value, from, context);
-  if (value['coding'] !== undefined) return nameOf(value, language);
+  if (value['coding'] !== undefined) return conceptName(value, language);
   if (value['family'] !== undefined || value['given'] !== undefined)
     return currentNameOf({ name: value }, context.nowMs);
   if (value['numerator'] !== undefined) return ratioText(value);
   if (value['low'] !== undefined || value['high'] !== undefined)
     return choiceText({ valueRange: value }, 'value', language);
-  if (value['start'] !== undefined || value['end'] !== undefined) return periodText(value);
+  if (value['start'] !== undefined || value['end'] !== undefined) return fhirPeriodText(value);
   // A number to call or an identifier is no quantity.
   if (value['currency'] !== undefined) return choiceText({ valueMoney: value }, 'value', language);
-  if (typeof value['value'] === 'string' && value['unit'] === undefined) return filled(value['value']) ?? '';
+  if (typeof value['value'] === 'string' && value['unit'] === undefined)
+    return nonEmptyText(value['value']) ?? '';
   if (value['value'] !== undefined) return quantityText(value);
   if (value['line'] !== undefined || value['city'] !== undefined)
     return (
-      filled(value['text']) ??
-      joined([...[value['line']].flat(), value['postalCode'], value['city'], value['country']].map(filled))
+      nonEmptyText(value['text']) ??
+      joinPhrases(
+        [...[value['line']].flat(), value['postalCode'], value['city'], value['country']].map(nonEmptyText),
+      )
     );
-  return nameOf(
-    filled(value['text']) === undefined ? (value['title'] ?? value['name'] ?? value) : value,
+  return conceptName(
+    nonEmptyText(value['text']) === undefined ? (value['title'] ?? value['name'] ?? value) : value,
     language,
   );
 }
 
 /** Everything along a path of members, e.g. `activity.detail.code`; `value[x]` takes any type. */
-export function elementsAt(resource: JsonObject, path: string, context: RecordContext): Phrase[] {
+export function phrasesAt(resource: JsonObject, path: string, context: RecordContext): Phrase[] {
   const steps = path.split('.');
   const last = steps.pop() ?? '';
   let here = [resource];
@@ -80,23 +87,33 @@ export function elementsAt(resource: JsonObject, path: string, context: RecordCo
             elementText(value, resource, context),
           ),
     )
-    .filter((text) => !isEmpty(text));
+    .filter((text) => !isEmptyPhrase(text));
 }
 
 /** `GKV (versicherungsart-de-basis)`: a code without a name, of a system that few know. */
-export const isForeignCode = (text: Phrase): boolean =>
+export const isUnknownSystemCode = (text: Phrase): boolean =>
   typeof text === 'string' && /^\S+ \([\w.:-]+\)$/.test(text);
 
 /** The first of these members that says something, in words if any does. */
-export const firstAt = (resource: JsonObject, paths: readonly string[], context: RecordContext): Phrase => {
-  const found = paths.map((path) => elementsAt(resource, path, context)).filter((texts) => texts.length > 0);
-  return joined(eachOnce(found.find((texts) => !texts.every(isForeignCode)) ?? found[0] ?? []));
+export const firstPhraseAt = (
+  resource: JsonObject,
+  paths: readonly string[],
+  context: RecordContext,
+): Phrase => {
+  const found = paths.map((path) => phrasesAt(resource, path, context)).filter((texts) => texts.length > 0);
+  return joinPhrases(
+    uniquePhrases(found.find((texts) => !texts.every(isUnknownSystemCode)) ?? found[0] ?? []),
+  );
 };
 
 const isTime = (value: unknown): value is string => textOf(value) !== undefined && textOf(value) !== '';
 
 /** When, by the first of these members that says so: `performed` takes a date, a period, an age or words. */
-export function timeAt(resource: JsonObject, members: readonly string[], language: string): ReadTime | null {
+export function displayTimeAt(
+  resource: JsonObject,
+  members: readonly string[],
+  language: string,
+): DisplayTime | null {
   for (const path of members) {
     const steps = path.split('.');
     const member = steps.pop() ?? '';
@@ -113,16 +130,16 @@ export function timeAt(resource: JsonObject, members: readonly string[], languag
       };
     const age = quantityText(holder[`${member}Age`]);
     const said =
-      filled(holder[`${member}String`]) ??
+      nonEmptyText(holder[`${member}String`]) ??
       choiceText({ [`${member}Range`]: holder[`${member}Range`] }, member, language);
-    const text = isEmpty(age) ? said : say('at-age', { age });
-    if (!isEmpty(text)) return { start: null, end: null, text };
+    const text = isEmptyPhrase(age) ? said : keyedPhrase('at-age', { age });
+    if (!isEmptyPhrase(text)) return { start: null, end: null, text };
   }
   return null;
 }
 
 /** `FamilyMemberHistory` as words, for a type that has no name of its own. */
-export const typeText = (resource: unknown): string =>
+export const resourceTypeText = (resource: unknown): string =>
   resourceTypeOf(resource)
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
     .toLowerCase()

@@ -1,6 +1,6 @@
 import { at, objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { filled } from './codeable-concept.ts';
+import { nonEmptyText } from './codeable-concept.ts';
 
 const LENGTH_MAX = 4_000;
 const ENTITIES: Readonly<Record<string, string>> = {
@@ -51,7 +51,7 @@ export function sectionTexts(
   if (depth > 6) return [];
   return objectsOf(sections).flatMap((section: JsonObject) => {
     const text = isMeant(section) ? narrativeText(section['text']) : '';
-    const title = filled(section['title']);
+    const title = nonEmptyText(section['title']);
     const own =
       text === '' ? [] : [title === undefined || text.startsWith(title) ? text : `${title}: ${text}`];
     return [...own, ...sectionTexts(section['section'], isMeant, depth + 1)];

@@ -1,9 +1,9 @@
-import { at, entryOf, objectsOf, textOf } from '../../resource.ts';
+import { at, lookupOwn, objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { codeOf, codesOf, filled } from './codeable-concept.ts';
-import { endMsOf, timeMsOf } from './date.ts';
-import type { Word } from '../english.ts';
-import { joined, say } from '../phrase.ts';
+import { firstConceptCode, conceptCodes, nonEmptyText } from './codeable-concept.ts';
+import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
+import type { DisplayMessageKey } from '../english.ts';
+import { joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
 
 const DAY_MS = 86_400_000;
@@ -13,21 +13,21 @@ const USES = ['official', 'usual', 'nickname', 'temp', 'anonymous', 'maiden', 'o
 const given = (name: JsonObject): string =>
   [name['given']]
     .flat()
-    .flatMap((part) => filled(part) ?? [])
+    .flatMap((part) => nonEmptyText(part) ?? [])
     .join(' ');
 
 /** `MAIER, Eva`: family name first and in capitals, so that nobody takes one for the other. */
 function humanName(name: JsonObject): string {
-  const family = filled(name['family'])?.toLocaleUpperCase('en');
+  const family = nonEmptyText(name['family'])?.toLocaleUpperCase('en');
   const full = [family, given(name)].filter((part) => part !== undefined && part !== '').join(', ');
-  return full === '' ? (filled(name['text']) ?? '') : full;
+  return full === '' ? (nonEmptyText(name['text']) ?? '') : full;
 }
 
 /** The name that counts now: official, then usual; one whose period is over comes last. */
 export function currentNameOf(person: JsonObject, nowMs: number): string {
   const rank = (name: JsonObject): number => {
-    const place = USES.indexOf(codeOf(name['use']));
-    const end = endMsOf(textOf(at(name, 'period', 'end')) ?? '');
+    const place = USES.indexOf(firstConceptCode(name['use']));
+    const end = fhirDateEndMs(textOf(at(name, 'period', 'end')) ?? '');
     return (place < 0 ? 1 : place) + (end !== undefined && end < nowMs ? USES.length : 0);
   };
   const names = typeof person['name'] === 'string' ? [{ text: person['name'] }] : objectsOf(person['name']);
@@ -40,10 +40,10 @@ export function currentNameOf(person: JsonObject, nowMs: number): string {
 }
 
 /** The number by which the institution knows her: one of type MR or PI first. */
-export function recordNumberOf(person: JsonObject): string | undefined {
-  const numbers = objectsOf(person['identifier']).filter(({ use }) => codeOf(use) !== 'old');
-  const record = numbers.find(({ type }) => codesOf(type).some((code) => /^(MR|PI)$/.test(code)));
-  return filled((record ?? numbers[0])?.['value']);
+export function medicalRecordNumber(person: JsonObject): string | undefined {
+  const numbers = objectsOf(person['identifier']).filter(({ use }) => firstConceptCode(use) !== 'old');
+  const record = numbers.find(({ type }) => conceptCodes(type).some((code) => /^(MR|PI)$/.test(code)));
+  return nonEmptyText((record ?? numbers[0])?.['value']);
 }
 
 export interface Age {
@@ -56,7 +56,7 @@ export interface Age {
 /** Age at a time: in days to four weeks, in weeks to three months, in months to two years. */
 export function ageOf(birthDate: unknown, atMs: number): Age | undefined {
   const written = textOf(birthDate);
-  const bornMs = timeMsOf(written);
+  const bornMs = fhirDateStartMs(written);
   if (written === undefined || bornMs === undefined || atMs < bornMs) return undefined;
   const [born, now] = [new Date(bornMs), new Date(atMs)];
   const isBefore = now.getUTCDate() < born.getUTCDate();
@@ -75,59 +75,64 @@ export function ageOf(birthDate: unknown, atMs: number): Age | undefined {
     : { unit: 'a', count: Math.floor(months / 12), years };
 }
 
-export const ageText = ({ unit, count }: Age): Phrase => say(`length.${unit}` as Word, { count });
+export const ageText = ({ unit, count }: Age): Phrase =>
+  keyedPhrase(`length.${unit}` as DisplayMessageKey, { count });
 
 /** Null: alive as far as the record says. */
 export function deathOf(person: JsonObject): { date: string | null } | null {
-  const date = filled(person['deceasedDateTime']);
+  const date = nonEmptyText(person['deceasedDateTime']);
   if (date !== undefined) return { date };
-  return person['deceasedBoolean'] === true || codeOf(person['deceasedBoolean']) === 'true'
+  return person['deceasedBoolean'] === true || firstConceptCode(person['deceasedBoolean']) === 'true'
     ? { date: null }
     : null;
 }
 
 export function sexText(person: JsonObject): Phrase {
-  const code = codeOf(person['gender']).toLowerCase();
-  const words: Readonly<Record<string, Word>> = {
+  const code = firstConceptCode(person['gender']).toLowerCase();
+  const words: Readonly<Record<string, DisplayMessageKey>> = {
     male: 'male',
     m: 'male',
     female: 'female',
     f: 'female',
     other: 'other-sex',
   };
-  const word = entryOf(words, code);
-  return word === undefined ? '' : say(word);
+  const word = lookupOwn(words, code);
+  return word === undefined ? '' : keyedPhrase(word);
 }
 
 /** Another record took the place of this one, or nobody keeps it any more. */
 function stateOf(person: JsonObject): Phrase {
-  if (objectsOf(person['link']).some(({ type }) => codeOf(type) === 'replaced-by'))
-    return say('replaced-record');
-  return person['active'] === false ? say('inactive-record') : '';
+  if (objectsOf(person['link']).some(({ type }) => firstConceptCode(type) === 'replaced-by'))
+    return keyedPhrase('replaced-record');
+  return person['active'] === false ? keyedPhrase('inactive-record') : '';
 }
 
 /** Made by a program for programs: nobody tells two people apart by it. */
 const TECHNICAL = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
 /** Sex, birth with age, death, number. */
-export function identityOf(person: JsonObject, nowMs: number): Phrase[] {
+export function demographicPhrases(person: JsonObject, nowMs: number): Phrase[] {
   const death = deathOf(person);
-  const born = filled(person['birthDate']);
-  const untilMs = death === null ? nowMs : timeMsOf(death.date);
+  const born = nonEmptyText(person['birthDate']);
+  const untilMs = death === null ? nowMs : fhirDateStartMs(death.date);
   const age = untilMs === undefined ? undefined : ageOf(born, untilMs);
-  const number = recordNumberOf(person);
+  const number = medicalRecordNumber(person);
   const died =
-    death === null ? '' : death.date === null ? say('died') : say('died-on', { date: { date: death.date } });
+    death === null
+      ? ''
+      : death.date === null
+        ? keyedPhrase('died')
+        : keyedPhrase('died-on', { date: { date: death.date } });
   return [
     sexText(person),
     born === undefined
       ? ''
-      : joined(
-          [say('born', { date: { date: born } }), age === undefined ? '' : ['(', ageText(age), ')']],
+      : joinPhrases(
+          [keyedPhrase('born', { date: { date: born } }), age === undefined ? '' : ['(', ageText(age), ')']],
           ' ',
         ),
     died,
-    number === undefined || TECHNICAL.test(number) ? '' : say('number', { number }),
+    number === undefined || TECHNICAL.test(number) ? '' : keyedPhrase('number', { number }),
     stateOf(person),
   ].filter((part) => part !== '');
 }

@@ -1,12 +1,12 @@
-import { at, entryOf, isObject, objectsOf, textOf } from '../../resource.ts';
+import { at, lookupOwn, isObject, objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { codeOf, codesOf, filled, nameOf } from './codeable-concept.ts';
-import { endMsOf, timeMsOf } from './date.ts';
-import type { Word } from '../english.ts';
+import { firstConceptCode, conceptCodes, nonEmptyText, conceptName } from './codeable-concept.ts';
+import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
+import type { DisplayMessageKey } from '../english.ts';
 import { decimalOf, decimalText } from './decimal.ts';
-import { isEmpty, joined, say } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import { choiceText, periodText, quantityText } from './value.ts';
+import { choiceText, fhirPeriodText, quantityText } from './value.ts';
 
 const once = (period: number, periodUnit: string): JsonObject => ({ frequency: 1, period, periodUnit });
 const daily = (frequency: number): JsonObject => ({ frequency, period: 1, periodUnit: 'd' });
@@ -25,7 +25,7 @@ const ABBREVIATIONS: Readonly<Record<string, JsonObject>> = {
   BED: { when: ['HS'] },
 };
 const abbreviated = (code: string): JsonObject | undefined =>
-  /^Q\dH$/.test(code) ? once(Number(code[1]), 'h') : entryOf(ABBREVIATIONS, code);
+  /^Q\dH$/.test(code) ? once(Number(code[1]), 'h') : lookupOwn(ABBREVIATIONS, code);
 
 const DAY_MS = 86_400_000;
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -37,7 +37,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   mo: 30.44 * DAY_MS,
   a: 365.25 * DAY_MS,
 };
-const unitMs = (unit: unknown): number | undefined => entryOf(UNIT_MS, textOf(unit) ?? '');
+const unitMs = (unit: unknown): number | undefined => lookupOwn(UNIT_MS, textOf(unit) ?? '');
 
 /** FHIR R4, EventTiming: those for which we have words. */
 const WHEN = /^((MORN|AFT|EVE)(\.early|\.late)?|NOON|NIGHT|P?HS|WAKE|[AP]?C[MDV]?)$/;
@@ -59,7 +59,7 @@ function spanOf(repeat: JsonObject, member: string): Span | undefined {
 const numberOf = ({ from, to }: Span): number | string =>
   from === to ? from : `${decimalText(from)}–${decimalText(to)}`;
 const timesText = (span: Span): Phrase =>
-  span.from === 2 && span.to === 2 ? say('twice') : say('times', { count: numberOf(span) });
+  span.from === 2 && span.to === 2 ? keyedPhrase('twice') : keyedPhrase('times', { count: numberOf(span) });
 
 /**
  * Notes members that break a rule of FHIR or contradict others. They say nothing that anybody may act on, and stand as
@@ -68,7 +68,7 @@ const timesText = (span: Span): Phrase =>
 type Unclear = (...members: string[]) => Phrase;
 
 /** How often in how long; a frequency that nobody wrote is one (FHIR R4, Timing.repeat.frequency). */
-interface Rhythm {
+interface Frequency {
   readonly times: Span;
   readonly period: Span;
   readonly unit: string;
@@ -76,7 +76,7 @@ interface Rhythm {
 const RHYTHM = ['frequency', 'frequencyMax', 'period', 'periodMax', 'periodUnit'];
 
 /** Undefined when a part of it is missing: neither `3 times` nor `a week` is a rhythm (tim-2, tim-5, tim-6). */
-function rhythmOf(repeat: JsonObject): Rhythm | undefined {
+function parseFrequency(repeat: JsonObject): Frequency | undefined {
   const period = spanOf(repeat, 'period');
   const isUsual = repeat['frequency'] === undefined && repeat['frequencyMax'] === undefined;
   const times = isUsual ? { from: 1, to: 1 } : spanOf(repeat, 'frequency');
@@ -87,16 +87,18 @@ function rhythmOf(repeat: JsonObject): Rhythm | undefined {
 }
 
 /** `once a week`, `every 8 hours`, `2–3 times a day`. */
-function rhythmText({ times, period, unit }: Rhythm): Phrase {
-  if (period.to === 1) return [timesText(times), ' ', say(`per.${unit}` as Word)];
-  const every = say('every', { length: say(`length.${unit}` as Word, { count: numberOf(period) }) });
+function frequencyText({ times, period, unit }: Frequency): Phrase {
+  if (period.to === 1) return [timesText(times), ' ', keyedPhrase(`per.${unit}` as DisplayMessageKey)];
+  const every = keyedPhrase('every', {
+    length: keyedPhrase(`length.${unit}` as DisplayMessageKey, { count: numberOf(period) }),
+  });
   return times.to === 1 ? every : [timesText(times), ' ', every];
 }
 
 const rangeOf = (boundsRange: unknown): Phrase => choiceText({ boundsRange }, 'bounds', 'en');
 
 /** How many in a time. */
-const countIn = ({ times, period, unit }: Rhythm, lengthMs: number): Span => ({
+const countIn = ({ times, period, unit }: Frequency, lengthMs: number): Span => ({
   from: (times.from * lengthMs) / (period.to * (unitMs(unit) ?? DAY_MS)),
   to: (times.to * lengthMs) / (period.from * (unitMs(unit) ?? DAY_MS)),
 });
@@ -108,8 +110,8 @@ function boundsMs({ boundsDuration, boundsPeriod }: JsonObject): number | undefi
     return length === undefined || unit === undefined ? undefined : length * unit;
   }
   if (!isObject(boundsPeriod)) return undefined;
-  const startMs = timeMsOf(textOf(boundsPeriod['start']));
-  const endMs = endMsOf(textOf(boundsPeriod['end']) ?? '');
+  const startMs = fhirDateStartMs(textOf(boundsPeriod['start']));
+  const endMs = fhirDateEndMs(textOf(boundsPeriod['end']) ?? '');
   return startMs === undefined || endMs === undefined ? undefined : endMs - startMs;
 }
 
@@ -117,7 +119,7 @@ function boundsMs({ boundsDuration, boundsPeriod }: JsonObject): number | undefi
  * How many in all (tim-8). Beside half a rhythm, or one that gives another number, nobody knows what was counted: many
  * write `count 1` for "one a day", which is not "once in all".
  */
-function totalText(repeat: JsonObject, rhythm: Rhythm | undefined, unclear: Unclear): Phrase {
+function totalText(repeat: JsonObject, rhythm: Frequency | undefined, unclear: Unclear): Phrase {
   if (repeat['count'] === undefined && repeat['countMax'] === undefined) return '';
   const count = spanOf(repeat, 'count');
   const lengthMs = boundsMs(repeat);
@@ -127,7 +129,7 @@ function totalText(repeat: JsonObject, rhythm: Rhythm | undefined, unclear: Uncl
   const isHalf = rhythm ? count?.to === 1 : RHYTHM.some((member) => repeat[member] !== undefined);
   return count === undefined || isHalf || count.to < among.from - slack || count.from > among.to + slack
     ? unclear('count', 'countMax')
-    : say('in-all', { times: timesText(count) });
+    : keyedPhrase('in-all', { times: timesText(count) });
 }
 
 /** How long each time (tim-1, tim-4, tim-7). */
@@ -138,50 +140,54 @@ function lengthText(repeat: JsonObject, unclear: Unclear): Phrase {
   if (length === undefined || unitMs(code) === undefined)
     return unclear('duration', 'durationMax', 'durationUnit');
   const [low, high] = [length.from, length.to].map((value) => ({ value, code }));
-  return say('over', { length: length.from === length.to ? quantityText(low) : rangeOf({ low, high }) });
+  return keyedPhrase('over', {
+    length: length.from === length.to ? quantityText(low) : rangeOf({ low, high }),
+  });
 }
 
 /** At which event of her day, and how long before or after it (tim-9). */
 function whenText(repeat: JsonObject, unclear: Unclear): Phrase {
-  const codes = codesOf(repeat['when']);
-  const says = joined(codes.map((code) => (WHEN.test(code) ? say(`when.${code}` as Word) : code)));
+  const codes = conceptCodes(repeat['when']);
+  const says = joinPhrases(
+    codes.map((code) => (WHEN.test(code) ? keyedPhrase(`when.${code}` as DisplayMessageKey) : code)),
+  );
   const count = decimalOf(repeat['offset'] ?? 0) ?? -1;
   if (count === 0) return says;
   if (count < 0 || codes.length === 0 || codes.some((code) => /^C[MDV]?$/.test(code)))
     return [says, unclear('offset')];
-  const length = say('length.min', { count });
+  const length = keyedPhrase('length.min', { count });
   // "30 minutes before breakfast", but on waking it is 30 minutes later.
   return codes.every((code) => /^[AP]C/.test(code))
     ? [length, ' ', says]
-    : [says, ', ', say('later', { length })];
+    : [says, ', ', keyedPhrase('later', { length })];
 }
 
 /** The rhythm of the members, or of the code beside them; both, when they do not agree. */
-function oftenText(
+function scheduleText(
   { code, repeat }: JsonObject,
-  rhythm: Rhythm | undefined,
+  rhythm: Frequency | undefined,
   language: string,
   unclear: Unclear,
 ): Phrase {
-  const short = abbreviated(codeOf(code));
-  const coded = short && rhythmOf(short);
+  const short = abbreviated(firstConceptCode(code));
+  const coded = short && parseFrequency(short);
   if (rhythm === undefined) {
     const named = coded
-      ? rhythmText(coded)
+      ? frequencyText(coded)
       : short
         ? ''
-        : (filled(at(code, 'text')) ?? nameOf(code, language));
-    return isEmpty(named) && repeat !== undefined ? unclear(...RHYTHM) : named;
+        : (nonEmptyText(at(code, 'text')) ?? conceptName(code, language));
+    return isEmptyPhrase(named) && repeat !== undefined ? unclear(...RHYTHM) : named;
   }
   const [own, other] = [rhythm, coded ?? rhythm].map((one) => countIn(one, DAY_MS).to);
-  return [rhythmText(rhythm), Math.abs(Number(own) / Number(other) - 1) > 0.01 ? unclear('code') : ''];
+  return [frequencyText(rhythm), Math.abs(Number(own) / Number(other) - 1) > 0.01 ? unclear('code') : ''];
 }
 
 /** `count 1, period unit d`: as it stands in the record. */
 const writtenText = (holder: JsonObject, members: readonly string[]): Phrase =>
-  joined(
+  joinPhrases(
     members.map((member) => {
-      const value = member === 'code' ? codeOf(holder['code']) : decimalText(holder[member]);
+      const value = member === 'code' ? firstConceptCode(holder['code']) : decimalText(holder[member]);
       const name = member.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
       return value === '' ? '' : `${name} ${value}`;
     }),
@@ -190,29 +196,36 @@ const writtenText = (holder: JsonObject, members: readonly string[]): Phrase =>
 /** A Timing in words: of a dose, an order, an activity. Rules of FHIR R4 for it are named tim-1 to tim-10. */
 export function timingText(timing: unknown, language: string): Phrase {
   if (!isObject(timing)) return '';
-  const { when } = abbreviated(codeOf(timing['code'])) ?? {};
+  const { when } = abbreviated(firstConceptCode(timing['code'])) ?? {};
   const repeat: JsonObject = { when, ...objectsOf(timing['repeat'])[0] };
-  const rhythm = rhythmOf(repeat);
+  const rhythm = parseFrequency(repeat);
   const loose: string[] = [];
   const unclear: Unclear = (...members) => {
     loose.push(...members);
     return '';
   };
-  const days = codesOf(repeat['dayOfWeek']).map((day) => (DAYS.test(day) ? say(`day.${day}` as Word) : day));
-  const clocks = codesOf(repeat['timeOfDay']).map((clock) => clock.replace(/:00$/, ''));
+  const days = conceptCodes(repeat['dayOfWeek']).map((day) =>
+    DAYS.test(day) ? keyedPhrase(`day.${day}` as DisplayMessageKey) : day,
+  );
+  const clocks = conceptCodes(repeat['timeOfDay']).map((clock) => clock.replace(/:00$/, ''));
   const bounds = [quantityText(repeat['boundsDuration']), rangeOf(repeat['boundsRange'])];
-  const says = joined([
-    oftenText(timing, rhythm, language, unclear),
+  const says = joinPhrases([
+    scheduleText(timing, rhythm, language, unclear),
     // "Once a day, on Monday" would be given every day.
-    days.length === 0 ? '' : say(rhythm?.unit === 'wk' ? 'on' : 'only-on', { days: joined(days) }),
-    clocks.length === 0 ? '' : say('at', { time: joined(clocks) }),
+    days.length === 0
+      ? ''
+      : keyedPhrase(rhythm?.unit === 'wk' ? 'on' : 'only-on', { days: joinPhrases(days) }),
+    clocks.length === 0 ? '' : keyedPhrase('at', { time: joinPhrases(clocks) }),
     whenText(repeat, unclear),
     lengthText(repeat, unclear),
-    periodText(repeat['boundsPeriod']),
-    ...bounds.map((length) => (isEmpty(length) ? '' : say('for', { length }))),
+    fhirPeriodText(repeat['boundsPeriod']),
+    ...bounds.map((length) => (isEmptyPhrase(length) ? '' : keyedPhrase('for', { length }))),
     totalText(repeat, rhythm, unclear),
-    joined(codesOf(timing['event']).map((event) => ({ date: event }))),
+    joinPhrases(conceptCodes(timing['event']).map((event) => ({ date: event }))),
   ]);
   const written = writtenText({ ...repeat, code: timing['code'] }, loose);
-  return joined([says, isEmpty(written) ? '' : ['(', say('unclear-schedule', { written }), ')']], ' ');
+  return joinPhrases(
+    [says, isEmptyPhrase(written) ? '' : ['(', keyedPhrase('unclear-schedule', { written }), ')']],
+    ' ',
+  );
 }

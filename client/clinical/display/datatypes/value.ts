@@ -1,8 +1,8 @@
-import { entryOf, isObject, objectsOf, textOf } from '../../resource.ts';
+import { lookupOwn, isObject, objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { filled, nameOf, plainTerm } from './codeable-concept.ts';
+import { nonEmptyText, conceptName, stripSemanticTag } from './codeable-concept.ts';
 import { decimalOf, decimalText } from './decimal.ts';
-import { isEmpty, joined, say } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
 
 /** UCUM as people write it. */
@@ -25,8 +25,8 @@ const PERIODS: ReadonlySet<string> = new Set(['s', 'min', 'h', 'd', 'wk', 'mo', 
 
 /** What is written behind the number; annotations in braces are words about it, not units. */
 export function unitText(unit: unknown): string {
-  const written = plainTerm(filled(unit) ?? '');
-  const short = entryOf(UNITS, written);
+  const written = stripSemanticTag(nonEmptyText(unit) ?? '');
+  const short = lookupOwn(UNITS, written);
   if (short !== undefined) return short;
   if (/^\{[^}]+\}$/.test(written))
     return written === '{score}' ? '' : written.slice(1, -1).replaceAll('_', ' ');
@@ -40,14 +40,14 @@ export function unitText(unit: unknown): string {
 const IN_FULL = /\b(per|of|degrees?|percent)\b|(met|lit)(er|re)|gram|mole\b/i;
 
 /** The unit of a quantity as it is read at a glance. */
-export function unitOf(quantity: unknown): string {
+export function quantityUnitText(quantity: unknown): string {
   if (!isObject(quantity)) return '';
   const { code } = quantity;
   // "5 415818006" would be two numbers.
   const name =
-    quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') ? nameOf(quantity, 'en') : '';
+    quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') ? conceptName(quantity, 'en') : '';
   const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
-  const isCoded = /unitsofmeasure/.test(textOf(quantity['system']) ?? '') && filled(code) !== undefined;
+  const isCoded = /unitsofmeasure/.test(textOf(quantity['system']) ?? '') && nonEmptyText(code) !== undefined;
   return unitText(isCoded && IN_FULL.test(textOf(unit) ?? '') ? code : (unit ?? code));
 }
 
@@ -61,23 +61,23 @@ export function quantityText(quantity: unknown): Phrase {
   const number = decimalOf(quantity['value']);
   if (number === undefined) {
     // "5,2" and "1+" are no decimals, and still what was found.
-    const written = filled(quantity['value']);
-    return written === undefined ? '' : `${written} ${unitOf(quantity)}`.trim();
+    const written = nonEmptyText(quantity['value']);
+    return written === undefined ? '' : `${written} ${quantityUnitText(quantity)}`.trim();
   }
   const comparator = textOf(quantity['comparator']) ?? '';
-  const sign = entryOf(COMPARATORS, comparator) ?? '';
+  const sign = lookupOwn(COMPARATORS, comparator) ?? '';
   const code = textOf(quantity['code']) ?? textOf(quantity['unit']) ?? '';
   if (PERIODS.has(code) && Number.isInteger(number))
-    return [sign, say(`length.${code}` as 'length.d', { count: number })];
-  const unit = unitOf(quantity);
+    return [sign, keyedPhrase(`length.${code}` as 'length.d', { count: number })];
+  const unit = quantityUnitText(quantity);
   const between = unit === '' || unit.startsWith('/') ? '' : ' ';
   return `${sign}${decimalText(quantity['value'])}${between}${unit}`;
 }
 
 function rangeText({ low, high }: JsonObject): Phrase {
   const [from, to] = [quantityText(low), quantityText(high)];
-  if (isEmpty(from)) return isEmpty(to) ? '' : ['≤ ', to];
-  if (isEmpty(to)) return ['≥ ', from];
+  if (isEmptyPhrase(from)) return isEmptyPhrase(to) ? '' : ['≤ ', to];
+  if (isEmptyPhrase(to)) return ['≥ ', from];
   const unit =
     isObject(low) && isObject(high) && low['unit'] === high['unit'] ? decimalText(low['value']) : from;
   return [unit, '–', to];
@@ -88,28 +88,28 @@ export function ratioText(ratio: JsonObject): Phrase {
   const { numerator, denominator } = ratio;
   if (!isObject(numerator)) return '';
   const [above, below] = [quantityText(numerator), quantityText(denominator)];
-  if (isEmpty(below)) return above;
-  const isTitre = [numerator, denominator].every((part) => unitOf(part) === '');
+  if (isEmptyPhrase(below)) return above;
+  const isTitre = [numerator, denominator].every((part) => quantityUnitText(part) === '');
   // A titre is read as one number: 1:20480.
   if (isTitre) return [above, ':', String(isObject(denominator) ? decimalOf(denominator['value']) : '')];
   const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
   const period = isObject(denominator)
     ? (textOf(denominator['code']) ?? textOf(denominator['unit']) ?? '')
     : '';
-  if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', say(`per.${period}` as 'per.d')];
-  const unit = unitOf(denominator);
+  if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', keyedPhrase(`per.${period}` as 'per.d')];
+  const unit = quantityUnitText(denominator);
   return [above, '/', one && unit !== '' ? unit : below];
 }
 
 /** From when to when; an open end is said. */
-export function periodText(period: unknown): Phrase {
+export function fhirPeriodText(period: unknown): Phrase {
   if (!isObject(period)) return '';
-  const [start, end] = [filled(period['start']), filled(period['end'])];
-  if (start === undefined) return end === undefined ? '' : say('until', { end: { date: end } });
-  if (end === undefined) return say('since', { start: { date: start } });
+  const [start, end] = [nonEmptyText(period['start']), nonEmptyText(period['end'])];
+  if (start === undefined) return end === undefined ? '' : keyedPhrase('until', { end: { date: end } });
+  if (end === undefined) return keyedPhrase('since', { start: { date: start } });
   return start === end
     ? { date: start }
-    : say('from-to', { start: { date: start }, end: { date: end, after: start } });
+    : keyedPhrase('from-to', { start: { date: start }, end: { date: end, after: start } });
 }
 
 type Reader = (value: unknown, language: string) => Phrase;
@@ -127,34 +127,34 @@ const READERS: Readonly<Record<string, Reader>> = {
   Count: quantityText,
   Distance: quantityText,
   Money: ofObject(({ value, currency }) => `${decimalText(value)} ${textOf(currency) ?? ''}`.trim()),
-  CodeableConcept: nameOf,
-  Coding: nameOf,
-  Boolean: (value) => (typeof value === 'boolean' ? say(value ? 'yes' : 'no') : ''),
+  CodeableConcept: conceptName,
+  Coding: conceptName,
+  Boolean: (value) => (typeof value === 'boolean' ? keyedPhrase(value ? 'yes' : 'no') : ''),
   Integer: decimalText,
   Decimal: decimalText,
   PositiveInt: decimalText,
   UnsignedInt: decimalText,
   Range: ofObject(rangeText),
   Ratio: ofObject(ratioText),
-  Period: periodText,
-  DateTime: (value) => (filled(value) === undefined ? '' : { date: filled(value) ?? '' }),
-  Date: (value) => (filled(value) === undefined ? '' : { date: filled(value) ?? '' }),
-  Instant: (value) => (filled(value) === undefined ? '' : { date: filled(value) ?? '' }),
-  Time: (value) => filled(value)?.replace(/^(\d\d:\d\d):00$/, '$1') ?? '',
-  Reference: ofObject(({ display }) => filled(display) ?? ''),
-  Attachment: ofObject((file) => filled(file['title']) ?? filled(file['contentType']) ?? ''),
-  Identifier: ofObject(({ value }) => filled(value) ?? ''),
-  Annotation: ofObject(({ text }) => filled(text) ?? ''),
+  Period: fhirPeriodText,
+  DateTime: (value) => (nonEmptyText(value) === undefined ? '' : { date: nonEmptyText(value) ?? '' }),
+  Date: (value) => (nonEmptyText(value) === undefined ? '' : { date: nonEmptyText(value) ?? '' }),
+  Instant: (value) => (nonEmptyText(value) === undefined ? '' : { date: nonEmptyText(value) ?? '' }),
+  Time: (value) => nonEmptyText(value)?.replace(/^(\d\d:\d\d):00$/, '$1') ?? '',
+  Reference: ofObject(({ display }) => nonEmptyText(display) ?? ''),
+  Attachment: ofObject((file) => nonEmptyText(file['title']) ?? nonEmptyText(file['contentType']) ?? ''),
+  Identifier: ofObject(({ value }) => nonEmptyText(value) ?? ''),
+  Annotation: ofObject(({ text }) => nonEmptyText(text) ?? ''),
   SampledData: ofObject(({ data }) => {
     const count = (textOf(data) ?? '').split(' ').filter((sample) => sample !== '' && sample !== 'E').length;
-    return count === 0 ? '' : say('readings', { count });
+    return count === 0 ? '' : keyedPhrase('readings', { count });
   }),
-  Code: nameOf,
-  String: (value) => filled(value) ?? '',
-  Markdown: (value) => filled(value) ?? '',
-  Uri: (value) => filled(value) ?? '',
-  Url: (value) => filled(value) ?? '',
-  Canonical: (value) => filled(value) ?? '',
+  Code: conceptName,
+  String: (value) => nonEmptyText(value) ?? '',
+  Markdown: (value) => nonEmptyText(value) ?? '',
+  Uri: (value) => nonEmptyText(value) ?? '',
+  Url: (value) => nonEmptyText(value) ?? '',
+  Canonical: (value) => nonEmptyText(value) ?? '',
 };
 
 /** What an element with a choice of types says, e.g. `value` for any `value[x]`; '' when it is not there. */
@@ -162,22 +162,22 @@ export function choiceText(part: JsonObject, element: string, language: string):
   for (const [member, value] of Object.entries(part)) {
     if (!member.startsWith(element)) continue;
     const type = member.slice(element.length);
-    const read = entryOf(READERS, type);
+    const read = lookupOwn(READERS, type);
     const text = read?.(value, language) ?? '';
-    if (!isEmpty(text)) return text;
+    if (!isEmptyPhrase(text)) return text;
   }
   return '';
 }
 
 /** Why there is no value: the reason in words, or that none was given. */
 export function absentText(part: JsonObject, language: string): Phrase {
-  const reason = nameOf(part['dataAbsentReason'], language);
-  return isEmpty(reason) ? '' : reason;
+  const reason = conceptName(part['dataAbsentReason'], language);
+  return isEmptyPhrase(reason) ? '' : reason;
 }
 
 /** Notes that people wrote beside a finding. */
-export const notesOf = (notes: unknown): Phrase =>
-  joined(
-    objectsOf(notes).map(({ text }) => filled(text)),
+export const notesPhrase = (notes: unknown): Phrase =>
+  joinPhrases(
+    objectsOf(notes).map(({ text }) => nonEmptyText(text)),
     '; ',
   );

@@ -3,24 +3,24 @@ import type { JsonObject } from '../../resource.ts';
 import { convertUnit, measuredSignOf, ucumOf } from '../../vitals/units.ts';
 import { LOINC } from '../../vitals/vital-sign-codes.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { codesOf, nameOf } from '../datatypes/codeable-concept.ts';
-import { usualOf } from './normal-ranges.ts';
+import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
+import { normalRangeForAge } from './normal-ranges.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { isEmpty } from '../phrase.ts';
+import { isEmptyPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { Flag } from '../types.ts';
+import type { ResultFlag } from '../types.ts';
 
 /** Whose value it is, as far as limits depend on it. */
-export interface Measured {
+export interface PatientDemographics {
   readonly sex?: string | undefined;
   readonly years?: number | undefined;
 }
 
-const CRITICAL_HIGH: readonly Flag[] = ['critical', 'high'];
-const CRITICAL_LOW: readonly Flag[] = ['critical', 'low'];
+const CRITICAL_HIGH: readonly ResultFlag[] = ['critical', 'high'];
+const CRITICAL_LOW: readonly ResultFlag[] = ['critical', 'low'];
 
 /** Interpretations by code: HL7's v3-ObservationInterpretation (and the older table 0078), and SNOMED CT. */
-const INTERPRETATION: Readonly<Record<string, readonly Flag[]>> = {
+const INTERPRETATION: Readonly<Record<string, readonly ResultFlag[]>> = {
   N: [],
   A: ['abnormal'],
   AA: ['critical', 'abnormal'],
@@ -42,7 +42,7 @@ const INTERPRETATION: Readonly<Record<string, readonly Flag[]>> = {
 };
 
 /** The same in the words of laboratories that send no code that we know. */
-const WORDS: readonly (readonly [RegExp, readonly Flag[]])[] = [
+const WORDS: readonly (readonly [RegExp, readonly ResultFlag[]])[] = [
   [/^(critical(ly)?|panic)[ -]*(high|above)|(high|above)[ -]*(critical|panic)/i, CRITICAL_HIGH],
   [/^(critical(ly)?|panic)[ -]*(low|below)|(low|below)[ -]*(critical|panic)/i, CRITICAL_LOW],
   [/^(critical|panic)/i, ['critical', 'abnormal']],
@@ -59,27 +59,27 @@ const WORDS: readonly (readonly [RegExp, readonly Flag[]])[] = [
 ];
 
 /** Flags that an interpretation stands for; undefined when it is a finding in words, such as "Atrial fibrillation". */
-function interpreted(concept: unknown): readonly Flag[] | undefined {
-  const code = codesOf(concept)
+function interpreted(concept: unknown): readonly ResultFlag[] | undefined {
+  const code = conceptCodes(concept)
     .map((one) => one.toUpperCase())
     .find((one) => Object.hasOwn(INTERPRETATION, one));
   if (code !== undefined) return INTERPRETATION[code];
-  const name = nameOf(concept, 'en');
+  const name = conceptName(concept, 'en');
   return typeof name === 'string' ? WORDS.find(([pattern]) => pattern.test(name))?.[1] : undefined;
 }
 
 /** Interpretations that are findings of their own: "Resistant", "Atrial fibrillation". */
-export const findingsOf = (part: JsonObject, language: string): Phrase[] =>
+export const interpretationFindings = (part: JsonObject, language: string): Phrase[] =>
   [part['interpretation']]
     .flat()
     .filter((concept) => concept !== undefined && interpreted(concept) === undefined)
-    .map((concept: unknown) => nameOf(concept, language))
-    .filter((name) => !isEmpty(name));
+    .map((concept: unknown) => conceptName(concept, language))
+    .filter((name) => !isEmptyPhrase(name));
 
-export type Bounds = readonly [low: number | undefined, high: number | undefined];
+export type ReferenceRange = readonly [low: number | undefined, high: number | undefined];
 
 /** Outside for certain: `< 5` is below 6, and says nothing about 3. */
-function outside(value: number, comparator: string, [low, high]: Bounds): readonly Flag[] {
+function outside(value: number, comparator: string, [low, high]: ReferenceRange): readonly ResultFlag[] {
   if (low !== undefined && (comparator.startsWith('<') ? value <= low : comparator === '' && value < low))
     return ['low'];
   if (high !== undefined && (comparator.startsWith('>') ? value >= high : comparator === '' && value > high))
@@ -96,8 +96,8 @@ const SEXES: Readonly<Record<string, RegExp>> = {
 const STATES = /pregnan|trimester|luteal|follic|menopaus|dialys|schwanger|enceinte|embaraz/i;
 
 /** Whether a range is of people like her. What we do not understand of it (pregnant, on dialysis) may be of others. */
-function isMeant(range: JsonObject, { sex, years }: Measured): boolean {
-  const type = codesOf(range['type'])[0]?.toLowerCase() ?? 'normal';
+function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics): boolean {
+  const type = conceptCodes(range['type'])[0]?.toLowerCase() ?? 'normal';
   if (!/^(normal|reference)/.test(type)) return false;
   const [from, to] = [yearsOf(at(range, 'age', 'low')), yearsOf(at(range, 'age', 'high'))];
   // "Up to 17 years" ends with the eighteenth birthday.
@@ -105,8 +105,8 @@ function isMeant(range: JsonObject, { sex, years }: Measured): boolean {
   if (years !== undefined && from !== undefined && years < from) return false;
   if (years !== undefined && to !== undefined && years > (isWhole ? to + 1 : to)) return false;
   return objectsOf(range['appliesTo']).every((concept) => {
-    const name = nameOf(concept, 'en');
-    const names = [...codesOf(concept), ...(typeof name === 'string' ? [name] : [])];
+    const name = conceptName(concept, 'en');
+    const names = [...conceptCodes(concept), ...(typeof name === 'string' ? [name] : [])];
     if (names.some((one) => STATES.test(one))) return false;
     const found = Object.keys(SEXES).find((one) => names.some((own) => SEXES[one]?.test(own)));
     if (found !== undefined) return sex === undefined || found === sex;
@@ -128,7 +128,7 @@ function yearsOf(age: unknown): number | undefined {
 }
 
 /** `3.5 - 5.0`, `< 14`, `> 60`, when that is all that a range has. */
-function writtenBounds(text: unknown): Bounds {
+function writtenBounds(text: unknown): ReferenceRange {
   const match =
     /^\s*(?:(\d+(?:[.,]\d+)?)\s*(?:-|–|to|bis)\s*(\d+(?:[.,]\d+)?)|([<>])=?\s*(\d+(?:[.,]\d+)?))\s*[^\d]*$/.exec(
       textOf(text) ?? '',
@@ -141,15 +141,15 @@ function writtenBounds(text: unknown): Bounds {
 }
 
 /** The laboratory's own ranges that are of people like her, in the unit of the value. */
-export function boundsOf(part: JsonObject, measured: Measured): Bounds[] {
+export function referenceRanges(part: JsonObject, measured: PatientDemographics): ReferenceRange[] {
   const unitOf = (quantity: unknown): string | undefined => {
     const unit = textOf(at(quantity, 'code')) ?? textOf(at(quantity, 'unit'));
     return unit === undefined ? undefined : ucumOf(unit);
   };
   const unit = unitOf(part['valueQuantity']);
   return objectsOf(part['referenceRange'])
-    .filter((range) => isMeant(range, measured))
-    .map((range): Bounds => {
+    .filter((range) => appliesToPatient(range, measured))
+    .map((range): ReferenceRange => {
       if (range['low'] === undefined && range['high'] === undefined) return writtenBounds(range['text']);
       const [low, high] = [range['low'], range['high']].map((side) => {
         const value = decimalOf(at(side, 'value'));
@@ -163,7 +163,7 @@ export function boundsOf(part: JsonObject, measured: Measured): Bounds[] {
 }
 
 /** The sign that a part measures, when its unit is one of that quantity. */
-export const signOf = (part: JsonObject): VitalSign | undefined =>
+export const vitalSignOfPart = (part: JsonObject): VitalSign | undefined =>
   codingsOf(part['code'])
     .flatMap(({ system, code }) => (system === LOINC ? (measuredSignOf(code) ?? []) : []))
     .at(0);
@@ -172,7 +172,7 @@ export const signOf = (part: JsonObject): VitalSign | undefined =>
  * What one value says about being outside the usual: its own interpretation first, then the laboratory's range for
  * people like her, then our table by age. Silence when none of them fits; never a diagnosis.
  */
-export function flagsOfPart(part: JsonObject, measured: Measured): readonly Flag[] {
+export function flagsOfPart(part: JsonObject, measured: PatientDemographics): readonly ResultFlag[] {
   const said = [part['interpretation']]
     .flat()
     .flatMap((concept) => (concept === undefined ? [] : [interpreted(concept)]));
@@ -182,23 +182,25 @@ export function flagsOfPart(part: JsonObject, measured: Measured): readonly Flag
   if (!isObject(quantity) || value === undefined) return [];
   const comparator = textOf(quantity['comparator']) ?? '';
   // Several may fit when sex or age is not known: then what all of them say counts.
-  const [first, ...others] = boundsOf(part, measured).map((bounds) => outside(value, comparator, bounds));
+  const [first, ...others] = referenceRanges(part, measured).map((bounds) =>
+    outside(value, comparator, bounds),
+  );
   if (first !== undefined) return others.every((flags) => flags[0] === first[0]) ? first : [];
-  const sign = signOf(part);
+  const sign = vitalSignOfPart(part);
   const unit = textOf(quantity['code']) ?? textOf(quantity['unit']);
   const converted = sign && unit !== undefined ? convertUnit(value, ucumOf(unit), sign.ucum) : undefined;
   return sign === undefined || converted === undefined
     ? []
-    : outsideOf(converted, sign, measured, comparator);
+    : flagsByNormalRange(converted, sign, measured, comparator);
 }
 
 /** By our own table: a value in the sign's unit against what is usual at her age. */
-export function outsideOf(
+export function flagsByNormalRange(
   value: number,
   sign: VitalSign,
-  { years }: Measured,
+  { years }: PatientDemographics,
   comparator = '',
-): readonly Flag[] {
-  const usual = usualOf(sign, years);
+): readonly ResultFlag[] {
+  const usual = normalRangeForAge(sign, years);
   return usual === undefined ? [] : outside(value, comparator, usual);
 }

@@ -3,25 +3,25 @@ import type { JsonObject } from '../../resource.ts';
 import { ucumOf } from '../../vitals/units.ts';
 import { LOINC, OBSERVATION_CATEGORY } from '../../vitals/vital-sign-codes.ts';
 import { wordsOf } from '../../search/tokenizer.ts';
-import { nameOf } from '../datatypes/codeable-concept.ts';
-import { boundsOf, flagsOfPart, signOf } from './flags.ts';
-import type { Bounds } from './flags.ts';
+import { conceptName } from '../datatypes/codeable-concept.ts';
+import { referenceRanges, flagsOfPart, vitalSignOfPart } from './flags.ts';
+import type { ReferenceRange } from './flags.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { titleOf } from '../resources/observation.ts';
+import { observationTitle } from '../resources/observation.ts';
 import type { Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
-import { boundOf, isAim, measurementOf } from './series.ts';
+import { comparatorBound, isTargetValue, measurementOf } from './series.ts';
 import type { Measurement, SeriesReading, SeriesRecord } from './series.ts';
-import { quantityText, unitOf } from '../datatypes/value.ts';
+import { quantityText, quantityUnitText } from '../datatypes/value.ts';
 
-export interface ResultReading extends SeriesReading {
+export interface LabResultPoint extends SeriesReading {
   readonly written: string;
   /** As the laboratory wrote it: `< 5 ng/L`. */
   readonly text: Phrase;
 }
 
 /** One test of a laboratory in one unit: its results in order of time. */
-export interface ResultSeries {
+export interface LabResultSeries {
   /** The same for the same test in the same unit, in whatever record. */
   readonly key: string;
   /** A search for it finds every record with this test. */
@@ -29,26 +29,26 @@ export interface ResultSeries {
   readonly name: Phrase;
   readonly unit: string;
   /** The laboratory's own range for people like her, at the newest result that has one; null where none is certain. */
-  readonly range: Bounds | null;
-  readonly readings: readonly ResultReading[];
+  readonly range: ReferenceRange | null;
+  readonly readings: readonly LabResultPoint[];
 }
 
-type Found = Pick<ResultSeries, 'key' | 'keyword' | 'name' | 'unit' | 'range'> & {
-  readonly reading: ResultReading;
+type Found = Pick<LabResultSeries, 'key' | 'keyword' | 'name' | 'unit' | 'range'> & {
+  readonly reading: LabResultPoint;
 };
 
 /**
  * Every numeric result that is no vital sign, by test and unit: by its LOINC code, or by its name where it has none. What
  * a laboratory measured is here also when it is a sign, such as glucose. Amended, struck and foreign results are in none.
  */
-export function resultsOf(records: readonly SeriesRecord[], context: RecordContext): ResultSeries[] {
+export function labResultSeries(records: readonly SeriesRecord[], context: RecordContext): LabResultSeries[] {
   const found = records
     .filter(({ isAmended }) => !isAmended)
     .flatMap((record) => {
       const measurement = measurementOf(record, context);
       return measurement?.parts.flatMap((part) => resultOf(part, measurement, context) ?? []) ?? [];
     });
-  return [...Map.groupBy(found, ({ key }) => key).values()].flatMap((unordered): ResultSeries[] => {
+  return [...Map.groupBy(found, ({ key }) => key).values()].flatMap((unordered): LabResultSeries[] => {
     // Records come newest first: of two with one time the one that was written last counts.
     const group = unordered.toReversed().toSorted((a, b) => a.reading.timeMs - b.reading.timeMs);
     const newest = group.at(-1);
@@ -68,14 +68,14 @@ function resultOf(part: JsonObject, measurement: Measurement, context: RecordCon
   const { resource, measured, doubts, parts: _, ...when } = measurement;
   const [quantity] = objectsOf(part['valueQuantity']);
   const value = decimalOf(quantity?.['value']);
-  if (quantity === undefined || value === undefined || isAim(part)) return undefined;
-  if (signOf(part) !== undefined && !isLaboratory(resource)) return undefined;
-  const ranges = boundsOf(part, measured);
-  const bound = boundOf(quantity['comparator']);
+  if (quantity === undefined || value === undefined || isTargetValue(part)) return undefined;
+  if (vitalSignOfPart(part) !== undefined && !isLaboratory(resource)) return undefined;
+  const ranges = referenceRanges(part, measured);
+  const bound = comparatorBound(quantity['comparator']);
   return {
     ...testOf(part, resource, quantity),
-    name: shortName(titleOf(part, context.language)),
-    unit: unitOf(quantity),
+    name: shortName(observationTitle(part, context.language)),
+    unit: quantityUnitText(quantity),
     // Of several that may be meant none is certain.
     range: ranges.length === 1 ? (ranges[0] ?? null) : null,
     reading: {
@@ -98,13 +98,13 @@ function testOf(
   part: JsonObject,
   resource: JsonObject,
   quantity: JsonObject,
-): Pick<ResultSeries, 'key' | 'keyword'> {
+): Pick<LabResultSeries, 'key' | 'keyword'> {
   const unit = ucumOf(textOf(quantity['code']) ?? textOf(quantity['unit']) ?? '').replaceAll(/\s/g, '');
   const code = loincOf(part);
   // Of a panel without a code for each of its tests all are found by the panel.
   const whole = loincOf(resource);
   const [name, panel] = [part, resource].map((one) =>
-    JSON.stringify(nameOf(one['code'], 'en')).toLowerCase(),
+    JSON.stringify(conceptName(one['code'], 'en')).toLowerCase(),
   );
   const longest = wordsOf(panel ?? '').toSorted((a, b) => b.length - a.length)[0] ?? 'type:observation';
   return {

@@ -70,7 +70,7 @@ const CHILDREN: ReadonlyMap<string, readonly Row[]> = new Map([
  * does without growth curves.
  * @param years undefined: nothing is known of a birth date, so an adult's range holds
  */
-export function usualOf(sign: VitalSign, years?: number): Limits | undefined {
+export function normalRangeForAge(sign: VitalSign, years?: number): Limits | undefined {
   if (years === undefined || years >= 18) return sign.usual;
   if (sign === BODY_MASS_INDEX) return undefined;
   return CHILDREN.get(sign.code)?.find(([yearsMax]) => years < yearsMax)?.[1] ?? sign.usual;

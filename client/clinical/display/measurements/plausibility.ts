@@ -2,14 +2,14 @@ import { at, objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
 import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { signOf } from './flags.ts';
+import { vitalSignOfPart } from './flags.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 
 /** System of the tags that a gateway puts on what it seals: `segment`, `day`, and the flags of the readings. */
 export const READING_TAG = 'urn:phr-mesh:reading';
 
 /** What a gateway did not believe of a reading: `implausible`, `clock`. */
-export const doubtsOf = (resource: JsonObject): string[] =>
+export const gatewayQualityFlags = (resource: JsonObject): string[] =>
   objectsOf(at(resource, 'meta', 'tag'))
     .filter(({ system }) => system === READING_TAG)
     .flatMap(({ code }) => textOf(code) ?? [])
@@ -21,9 +21,9 @@ export const isPlausible = (value: number, { plausible: [low, high] }: VitalSign
 
 /** A value that no living person has, by the gateway's mark or by our table. */
 export function isImplausible(observation: JsonObject): boolean {
-  if (doubtsOf(observation).includes('implausible')) return true;
+  if (gatewayQualityFlags(observation).includes('implausible')) return true;
   return [observation, ...objectsOf(observation['component'])].some((part) => {
-    const sign = signOf(part);
+    const sign = vitalSignOfPart(part);
     const quantity = part['valueQuantity'];
     const value = decimalOf(at(quantity, 'value'));
     const unit = textOf(at(quantity, 'code')) ?? textOf(at(quantity, 'unit'));

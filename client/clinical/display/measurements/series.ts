@@ -4,18 +4,18 @@ import { decodeSamples } from '../../vitals/sampled-data.ts';
 import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import { DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { nameOf } from '../datatypes/codeable-concept.ts';
-import { timeMsOf } from '../datatypes/date.ts';
-import { flagsOfPart, outsideOf, signOf } from './flags.ts';
-import type { Measured } from './flags.ts';
+import { conceptName } from '../datatypes/codeable-concept.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import { flagsOfPart, flagsByNormalRange, vitalSignOfPart } from './flags.ts';
+import type { PatientDemographics } from './flags.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { measuredBy } from '../resources/observation.ts';
-import { doubtsOf, isPlausible } from './plausibility.ts';
-import { aboutOf } from '../display-resource.ts';
-import type { Flag } from '../types.ts';
-import { isStruck, recordContextOf } from '../record-context.ts';
+import { demographicsAtMeasurement } from '../resources/observation.ts';
+import { gatewayQualityFlags, isPlausible } from './plausibility.ts';
+import { otherSubject } from '../display-resource.ts';
+import type { ResultFlag } from '../types.ts';
+import { isEnteredInError, createRecordContext } from '../record-context.ts';
 import type { RecordContext } from '../record-context.ts';
-import { isSafe, statusRuleOf } from '../status.ts';
+import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
 
 /** System of the ids with which one record names another of this network. */
 export const RECORD_SYSTEM = 'urn:phr-mesh:record';
@@ -43,7 +43,7 @@ export interface SeriesReading {
   /** `implausible`, `clock`: what is not believed. */
   readonly flags: readonly string[];
   /** Outside the laboratory's own range, or what is usual at her age. */
-  readonly outside: readonly Flag[];
+  readonly outside: readonly ResultFlag[];
 }
 
 /** Every reading of one sign, in order of time. */
@@ -78,7 +78,7 @@ export function seriesOf(
 }
 
 const contextOf = (records: readonly SeriesRecord[]): RecordContext =>
-  recordContextOf(
+  createRecordContext(
     records.map(({ resource }) => resource),
     { nowMs: Date.now() },
   );
@@ -96,8 +96,10 @@ function coveredBy({ writer, resource, isAmended }: SeriesRecord): string[] {
 /** Whether it is a measurement of the patient at all. */
 function isCounted(resource: JsonObject, context: RecordContext): boolean {
   const isMeasured =
-    statusRuleOf(resource).standing === 'current' && !isStruck(resource) && !context.isSuperseded(resource);
-  return isMeasured && isSafe(resource) && aboutOf(resource, context) === null;
+    statusRuleOf(resource).standing === 'current' &&
+    !isEnteredInError(resource) &&
+    !context.isSuperseded(resource);
+  return isMeasured && hasOnlyKnownModifiers(resource) && otherSubject(resource, context) === null;
 }
 
 /** What a measurement says of all its values. */
@@ -106,7 +108,7 @@ export interface Measurement extends Pick<SeriesReading, 'timeMs' | 'recordId' |
   /** Itself and its components: each may have a value. */
   readonly parts: readonly JsonObject[];
   readonly written: string;
-  readonly measured: Measured;
+  readonly measured: PatientDemographics;
   /** What a device did not believe of it. */
   readonly doubts: readonly string[];
 }
@@ -122,7 +124,7 @@ export function measurementOf(
     textOf(resource['effectiveDateTime']) ??
     textOf(resource['effectiveInstant']) ??
     textOf(at(resource, 'effectivePeriod', 'start'));
-  const timeMs = timeMsOf(written);
+  const timeMs = fhirDateStartMs(written);
   if (written === undefined || timeMs === undefined) return undefined;
   return {
     resource,
@@ -131,8 +133,8 @@ export function measurementOf(
     timeMs,
     written,
     origin: resource['device'] === undefined ? 'entered' : 'sensed',
-    measured: measuredBy(resource, context),
-    doubts: doubtsOf(resource),
+    measured: demographicsAtMeasurement(resource, context),
+    doubts: gatewayQualityFlags(resource),
   };
 }
 
@@ -156,8 +158,8 @@ function readingsOf(record: SeriesRecord, context: RecordContext): Found[] {
 }
 
 /** "Target weight after dialysis" has the code of a weight, and nobody has weighed it. */
-export function isAim(part: JsonObject): boolean {
-  const name = nameOf(part['code'], 'en');
+export function isTargetValue(part: JsonObject): boolean {
+  const name = conceptName(part['code'], 'en');
   return typeof name === 'string' && /\b(target|goal|ideal|desired|zielgewicht|sollgewicht)\b/i.test(name);
 }
 
@@ -165,8 +167,8 @@ function valuesOf(
   part: JsonObject,
   { timeMs, written, measured }: Measurement,
 ): Omit<Found, 'recordId' | 'origin' | 'flags'>[] {
-  const sign = signOf(part);
-  if (!sign || isAim(part)) return [];
+  const sign = vitalSignOfPart(part);
+  if (!sign || isTargetValue(part)) return [];
   // A number without a unit may be pounds: it is in no curve.
   const converted = (value: number, unit: unknown): number | undefined =>
     textOf(unit) === undefined ? undefined : convertUnit(value, ucumOf(textOf(unit) ?? ''), sign.ucum);
@@ -174,7 +176,7 @@ function valuesOf(
   if (isObject(quantity)) {
     const number = decimalOf(quantity['value']);
     const value = number === undefined ? undefined : converted(number, quantity['code'] ?? quantity['unit']);
-    const bound = boundOf(quantity['comparator']);
+    const bound = comparatorBound(quantity['comparator']);
     return value === undefined
       ? []
       : [
@@ -193,17 +195,19 @@ function valuesOf(
   const unit = at(sampled, 'origin', 'code') ?? at(sampled, 'origin', 'unit');
   return decodeSamples(timeMs, sampled).flatMap(({ value: raw, ...sample }) => {
     const value = converted(raw, unit);
-    return value === undefined ? [] : [{ sign, ...sample, value, outside: outsideOf(value, sign, measured) }];
+    return value === undefined
+      ? []
+      : [{ sign, ...sample, value, outside: flagsByNormalRange(value, sign, measured) }];
   });
 }
 
-export const boundOf = (comparator: unknown): '<' | '>' | undefined => {
+export const comparatorBound = (comparator: unknown): '<' | '>' | undefined => {
   const first = textOf(comparator)?.[0];
   return first === '<' || first === '>' ? first : undefined;
 };
 
 /** The newest value that can be believed: of one sign, or both parts of one blood pressure. */
-export interface NewestValue {
+export interface LatestValue {
   /** LOINC code of the sign; of the panel for a pressure. */
   readonly code: string;
   readonly ucum: string;
@@ -211,7 +215,7 @@ export interface NewestValue {
   readonly readings: readonly (SeriesReading | undefined)[];
   readonly timeMs: number;
   readonly written?: string;
-  readonly outside: readonly Flag[];
+  readonly outside: readonly ResultFlag[];
   /** Later readings that were not believed. */
   readonly doubted: number;
 }
@@ -220,14 +224,14 @@ export interface NewestValue {
 const AHEAD_MS = 86_400_000;
 
 /** One tile for each sign, and one for a pressure: yesterday's diastolic never stands beside today's systolic. */
-export function newestOf(series: readonly Series[], nowMs: number): NewestValue[] {
+export function latestValues(series: readonly Series[], nowMs: number): LatestValue[] {
   const isPressure = ({ sign }: Series): boolean => sign === SYSTOLIC || sign === DIASTOLIC;
   const groups = series.filter((one) => !isPressure(one)).map((one) => [one]);
   const pressures = [SYSTOLIC, DIASTOLIC].map(
     (sign) => series.find((one) => one.sign === sign) ?? { sign, readings: [] },
   );
   if (series.some(isPressure)) groups.unshift(pressures);
-  return groups.flatMap((group): NewestValue[] => {
+  return groups.flatMap((group): LatestValue[] => {
     const all = group.flatMap(({ readings }) => readings);
     const believed = all.filter(({ flags, timeMs }) => flags.length === 0 && timeMs <= nowMs + AHEAD_MS);
     const newest = believed.reduce<SeriesReading | undefined>(

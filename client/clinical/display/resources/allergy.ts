@@ -1,47 +1,52 @@
 import { objectsOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { codeOf, codesOf, nameOf, namesOf } from '../datatypes/codeable-concept.ts';
-import { absenceOf } from '../summary/absence.ts';
-import { recorded } from './condition.ts';
-import { timeAt } from '../datatypes/element.ts';
-import { isEmpty, joined, say } from '../phrase.ts';
+import { firstConceptCode, conceptCodes, conceptName, conceptNames } from '../datatypes/codeable-concept.ts';
+import { absenceStatement } from '../summary/absence.ts';
+import { asRecordedDate } from './condition.ts';
+import { displayTimeAt } from '../datatypes/element.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { TypeRule } from './rule.ts';
+import type { DisplayRule } from './rule.ts';
 
 const SEVERITY = ['mild', 'moderate', 'severe'];
-const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(codeOf(reaction['severity']));
+const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(firstConceptCode(reaction['severity']));
 const DEADLY = /anaphyla|shock|schock|choc|angio.?(o?)edem|quincke|stevens|lyell|epidermal necrolysis/i;
 
 /** The reactions, the worst first: who reads one alone must read that one. */
-export function reactionsOf(allergy: JsonObject, language: string): Phrase[] {
+export function allergyReactions(allergy: JsonObject, language: string): Phrase[] {
   return objectsOf(allergy['reaction'])
     .map((reaction) => {
       const severity = severityOf(reaction);
-      const names = joined(namesOf(reaction['manifestation'], language));
+      const names = joinPhrases(conceptNames(reaction['manifestation'], language));
       const rank =
         severity + (DEADLY.test(JSON.stringify(reaction['manifestation'] ?? '')) ? SEVERITY.length : 0);
       const word = SEVERITY[severity];
-      return { rank, text: joined([names, word === undefined ? '' : say(word as 'mild')], ', ') };
+      return {
+        rank,
+        text: joinPhrases([names, word === undefined ? '' : keyedPhrase(word as 'mild')], ', '),
+      };
     })
     .toSorted((a, b) => b.rank - a.rank)
     .map(({ text }) => text)
-    .filter((text) => !isEmpty(text));
+    .filter((text) => !isEmptyPhrase(text));
 }
 
 /** How dangerous the next contact may be: for the order in a banner. */
-export function dangerOf(allergy: JsonObject): number {
-  const criticality = codeOf(allergy['criticality']).toLowerCase();
+export function allergyRiskRank(allergy: JsonObject): number {
+  const criticality = firstConceptCode(allergy['criticality']).toLowerCase();
   const worst = Math.max(-1, ...objectsOf(allergy['reaction']).map(severityOf));
   const isDeadly = DEADLY.test(JSON.stringify(allergy['reaction'] ?? ''));
   return (criticality === 'high' ? 8 : criticality === 'low' ? 0 : 2) + (isDeadly ? 4 : 0) + worst + 1;
 }
 
 /** To what: the code, else the substance that a reaction names. */
-export function substanceOf(allergy: JsonObject, language: string): Phrase {
-  const name = nameOf(allergy['code'], language);
-  if (!isEmpty(name)) return name;
-  const substances = objectsOf(allergy['reaction']).flatMap(({ substance }) => namesOf(substance, language));
-  return joined([...new Set(substances)]);
+export function allergySubstance(allergy: JsonObject, language: string): Phrase {
+  const name = conceptName(allergy['code'], language);
+  if (!isEmptyPhrase(name)) return name;
+  const substances = objectsOf(allergy['reaction']).flatMap(({ substance }) =>
+    conceptNames(substance, language),
+  );
+  return joinPhrases([...new Set(substances)]);
 }
 
 const STATES: Readonly<Record<string, 'resolved' | 'inactive'>> = {
@@ -49,36 +54,36 @@ const STATES: Readonly<Record<string, 'resolved' | 'inactive'>> = {
   inactive: 'inactive',
 };
 
-export const allergyRule: TypeRule = (allergy, { language }) => {
-  const absence = absenceOf(allergy);
+export const allergyRule: DisplayRule = (allergy, { language }) => {
+  const absence = absenceStatement(allergy);
   if (absence !== undefined)
     return {
       kind: 'allergy',
       standing: 'excluded',
       statement: absence.text,
-      time: recorded(timeAt(allergy, ['recordedDate'], language)),
+      time: asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language)),
     };
-  const verification = codeOf(allergy['verificationStatus']).toLowerCase();
-  const state = STATES[codeOf(allergy['clinicalStatus']).toLowerCase()];
+  const verification = firstConceptCode(allergy['verificationStatus']).toLowerCase();
+  const state = STATES[firstConceptCode(allergy['clinicalStatus']).toLowerCase()];
   const isRefuted = verification === 'refuted';
-  const substance = substanceOf(allergy, language);
-  const reactions = joined(reactionsOf(allergy, language), '; ');
-  const onset = timeAt(allergy, ['onset'], language);
-  const lastTime = timeAt(allergy, ['lastOccurrence'], language);
+  const substance = allergySubstance(allergy, language);
+  const reactions = joinPhrases(allergyReactions(allergy, language), '; ');
+  const onset = displayTimeAt(allergy, ['onset'], language);
+  const lastTime = displayTimeAt(allergy, ['lastOccurrence'], language);
   return {
     kind: 'allergy',
     standing: isRefuted ? 'excluded' : state === undefined ? 'current' : 'ended',
     labels: [
-      isRefuted ? say('ruled-out') : state === undefined ? '' : say(state),
-      say(codesOf(allergy['type']).includes('intolerance') ? 'intolerance' : 'allergy'),
+      isRefuted ? keyedPhrase('ruled-out') : state === undefined ? '' : keyedPhrase(state),
+      keyedPhrase(conceptCodes(allergy['type']).includes('intolerance') ? 'intolerance' : 'allergy'),
     ],
-    statement: isEmpty(substance) ? say('unnamed') : substance,
+    statement: isEmptyPhrase(substance) ? keyedPhrase('unnamed') : substance,
     qualifiers: [
-      codeOf(allergy['criticality']).toLowerCase() === 'high' ? say('high-risk') : '',
-      verification === 'unconfirmed' || verification === 'presumed' ? say('unconfirmed') : '',
-      isRefuted ? say('refuted') : '',
+      firstConceptCode(allergy['criticality']).toLowerCase() === 'high' ? keyedPhrase('high-risk') : '',
+      verification === 'unconfirmed' || verification === 'presumed' ? keyedPhrase('unconfirmed') : '',
+      isRefuted ? keyedPhrase('refuted') : '',
     ],
     value: reactions,
-    time: onset ?? lastTime ?? recorded(timeAt(allergy, ['recordedDate'], language)),
+    time: onset ?? lastTime ?? asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language)),
   };
 };

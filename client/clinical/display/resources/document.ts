@@ -1,12 +1,12 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { filled, nameOf, namesOf } from '../datatypes/codeable-concept.ts';
-import { byStatus } from './rule.ts';
-import type { TypeRule } from './rule.ts';
-import { elementsAt, referenceText, timeAt } from '../datatypes/element.ts';
+import { nonEmptyText, conceptName, conceptNames } from '../datatypes/codeable-concept.ts';
+import { statusFields } from './rule.ts';
+import type { DisplayRule } from './rule.ts';
+import { phrasesAt, referenceText, displayTimeAt } from '../datatypes/element.ts';
 import { narrativeText, sectionTexts } from '../datatypes/narrative.ts';
-import { EFFECTIVE, resultAt } from './observation.ts';
-import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import { OBSERVATION_TIME_MEMBERS, referencedResult } from './observation.ts';
+import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
@@ -44,7 +44,7 @@ function decoded(bytes: Uint8Array, charset: string | undefined): string {
 }
 
 /** A page shows them line by line, as they were written: a table of doses in one line is read wrongly. */
-const linesOf = (text: string): string =>
+const normalizeLines = (text: string): string =>
   text
     .replaceAll(/[^\S\n]+/g, ' ')
     .replaceAll(/ ?\n ?/g, '\n')
@@ -54,46 +54,48 @@ const linesOf = (text: string): string =>
 /** Titles of all files, and the text of those that are text. */
 function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
   const files = attachments.filter(isObject);
-  const titles = files.flatMap(({ title }) => filled(title) ?? []).filter((title) => title !== ownTitle);
+  const titles = files
+    .flatMap(({ title }) => nonEmptyText(title) ?? [])
+    .filter((title) => title !== ownTitle);
   const texts = files.map(({ contentType, data }) => {
     const text = attachedText(contentType, data);
-    return (/html|xml/i.test(textOf(contentType) ?? '') ? narrativeText(text) : linesOf(text)).slice(
+    return (/html|xml/i.test(textOf(contentType) ?? '') ? narrativeText(text) : normalizeLines(text)).slice(
       0,
       FILE_TEXT_LENGTH_MAX,
     );
   });
-  return joined([
-    files.length > 1 ? say('files', { count: files.length }) : '',
-    ...eachOnce([...titles, ...texts]),
+  return joinPhrases([
+    files.length > 1 ? keyedPhrase('files', { count: files.length }) : '',
+    ...uniquePhrases([...titles, ...texts]),
   ]);
 }
 
-export const documentReferenceRule: TypeRule = (reference, context) => {
+export const documentReferenceRule: DisplayRule = (reference, context) => {
   const { language } = context;
-  const type = nameOf(reference['type'], language);
-  const description = filled(reference['description']);
+  const type = conceptName(reference['type'], language);
+  const description = nonEmptyText(reference['description']);
   const attachments = objectsOf(reference['content']).map(({ attachment }) => attachment);
-  const first = filled(at(attachments, 'title'));
-  const title = isEmpty(type)
-    ? (description ?? first ?? joined(namesOf(reference['category'], language)))
+  const first = nonEmptyText(at(attachments, 'title'));
+  const title = isEmptyPhrase(type)
+    ? (description ?? first ?? joinPhrases(conceptNames(reference['category'], language)))
     : type;
   return {
     kind: 'document',
-    ...byStatus(reference),
-    statement: isEmpty(title) ? say('document') : title,
+    ...statusFields(reference),
+    statement: isEmptyPhrase(title) ? keyedPhrase('document') : title,
     qualifiers: [statusRuleOf({ status: reference['docStatus'] }).aside ?? ''],
-    value: joined([description === title ? '' : description, filesText(attachments, title)]),
-    time: timeAt(reference, ['context.period', 'date', 'created', 'indexed'], language),
+    value: joinPhrases([description === title ? '' : description, filesText(attachments, title)]),
+    time: displayTimeAt(reference, ['context.period', 'date', 'created', 'indexed'], language),
   };
 };
 
-export const mediaRule: TypeRule = (media, context) => ({
+export const mediaRule: DisplayRule = (media, context) => ({
   kind: 'document',
-  ...byStatus(media),
-  statement: joined([...elementsAt(media, 'type', context), ...elementsAt(media, 'view', context)]),
-  qualifiers: elementsAt(media, 'bodySite', context),
+  ...statusFields(media),
+  statement: joinPhrases([...phrasesAt(media, 'type', context), ...phrasesAt(media, 'view', context)]),
+  qualifiers: phrasesAt(media, 'bodySite', context),
   value: filesText([media['content']], ''),
-  time: timeAt(media, ['created', 'issued'], context.language),
+  time: displayTimeAt(media, ['created', 'issued'], context.language),
 });
 
 /** A title with its dates as people read them; that of the document stands behind every line anyway. */
@@ -110,8 +112,8 @@ const isSaidByEntries = (section: JsonObject, composition: JsonObject, context: 
   return entries.length > 0 && entries.every((entry) => context.resolve(entry, composition) !== undefined);
 };
 
-export const compositionRule: TypeRule = (composition, context) => {
-  const title = filled(composition['title']);
+export const compositionRule: DisplayRule = (composition, context) => {
+  const title = nonEmptyText(composition['title']);
   const sections = objectsOf(composition['section']);
   const texts = sectionTexts(sections, (section) => !isSaidByEntries(section, composition, context));
   const isSaid =
@@ -119,51 +121,56 @@ export const compositionRule: TypeRule = (composition, context) => {
   const authors = objectsOf(composition['author']).map((one) => referenceText(one, composition, context));
   return {
     kind: 'document',
-    ...byStatus(composition),
+    ...statusFields(composition),
     statement:
       title === undefined
-        ? nameOf(composition['type'], context.language)
+        ? conceptName(composition['type'], context.language)
         : titleOf(title, composition['date']),
-    qualifiers: authors.map((author) => (isEmpty(author) ? '' : say('by', { author }))),
-    value: joined(isSaid ? texts : [narrativeText(composition['text'])], '; '),
-    time: timeAt(composition, ['date'], context.language),
+    qualifiers: authors.map((author) => (isEmptyPhrase(author) ? '' : keyedPhrase('by', { author }))),
+    value: joinPhrases(isSaid ? texts : [narrativeText(composition['text'])], '; '),
+    time: displayTimeAt(composition, ['date'], context.language),
   };
 };
 
 /** A document in one resource, by the title and the day that it gives itself. */
-export const bundleRule: TypeRule = (bundle, context) => {
+export const bundleRule: DisplayRule = (bundle, context) => {
   const composition = objectsOf(bundle['entry'])
     .flatMap(({ resource }) => objectsOf(resource))
     .find((resource) => resourceTypeOf(resource) === 'Composition');
   return composition === undefined
-    ? { kind: 'document', statement: nameOf(bundle['type'], context.language) }
+    ? { kind: 'document', statement: conceptName(bundle['type'], context.language) }
     : { ...compositionRule(composition, context), value: '' };
 };
 
-export const reportRule: TypeRule = (report, context) => {
+export const reportRule: DisplayRule = (report, context) => {
   const { language } = context;
-  const status = byStatus(report);
+  const status = statusFields(report);
   const results = objectsOf(report['result']).map(
     (one) =>
-      resultAt(one, report, context) ?? { name: '', value: referenceText(one, report, context), flags: [] },
+      referencedResult(one, report, context) ?? {
+        name: '',
+        value: referenceText(one, report, context),
+        flags: [],
+      },
   );
-  const said = joined([
-    filled(report['conclusion']),
-    ...eachOnce(namesOf(report['conclusionCode'], language)),
+  const said = joinPhrases([
+    nonEmptyText(report['conclusion']),
+    ...uniquePhrases(conceptNames(report['conclusionCode'], language)),
   ]);
   const forms = filesText(objectsOf(report['presentedForm']), '');
-  const statement = nameOf(report['code'], language);
-  const isSilent = isEmpty(said) && isEmpty(forms) && results.every(({ value }) => isEmpty(value));
+  const statement = conceptName(report['code'], language);
+  const isSilent =
+    isEmptyPhrase(said) && isEmptyPhrase(forms) && results.every(({ value }) => isEmptyPhrase(value));
   // `registered` is left standing beside the first finding.
   const isEarly = status.standing === 'planned' && !isSilent;
   return {
     kind: 'document',
     ...(isEarly ? { standing: 'current' } : status),
-    statement: isEmpty(statement) ? joined(namesOf(report['category'], language)) : statement,
-    qualifiers: [isEarly ? say('preliminary') : ''],
-    value: joined([said, forms, isSilent ? narrativeText(report['text']) : ''], '; '),
-    parts: results.filter(({ value }) => !isEmpty(value)),
-    time: timeAt(report, EFFECTIVE, language),
+    statement: isEmptyPhrase(statement) ? joinPhrases(conceptNames(report['category'], language)) : statement,
+    qualifiers: [isEarly ? keyedPhrase('preliminary') : ''],
+    value: joinPhrases([said, forms, isSilent ? narrativeText(report['text']) : ''], '; '),
+    parts: results.filter(({ value }) => !isEmptyPhrase(value)),
+    time: displayTimeAt(report, OBSERVATION_TIME_MEMBERS, language),
   };
 };
 
@@ -172,24 +179,24 @@ function answersOf(items: unknown, language: string, depth = 0): Phrase[] {
   if (depth > 8) return [];
   return objectsOf(items).flatMap((item: JsonObject) => {
     const answers = objectsOf(item['answer']);
-    const values = joined(answers.map((answer) => choiceText(answer, 'value', language)));
-    const question = filled(item['text']) ?? filled(item['linkId']) ?? '';
+    const values = joinPhrases(answers.map((answer) => choiceText(answer, 'value', language)));
+    const question = nonEmptyText(item['text']) ?? nonEmptyText(item['linkId']) ?? '';
     const inner = [...answers.map((answer) => answer['item']), item['item']].flatMap((one) =>
       answersOf(one, language, depth + 1),
     );
-    return [...(isEmpty(values) ? [] : [[question, ': ', values]]), ...inner];
+    return [...(isEmptyPhrase(values) ? [] : [[question, ': ', values]]), ...inner];
   });
 }
 
-export const questionnaireRule: TypeRule = (response, context) => {
-  const status = byStatus(response);
-  const name = filled(at(response, '_questionnaire', 'extension', 'valueString'));
+export const questionnaireRule: DisplayRule = (response, context) => {
+  const status = statusFields(response);
+  const name = nonEmptyText(at(response, '_questionnaire', 'extension', 'valueString'));
   const form = referenceText(response['questionnaire'], response, context);
   return {
     kind: 'document',
     ...status,
-    statement: name ?? (isEmpty(form) ? say('questionnaire') : form),
-    value: joined(answersOf(response['item'], context.language), '; '),
-    time: timeAt(response, ['authored'], context.language),
+    statement: name ?? (isEmptyPhrase(form) ? keyedPhrase('questionnaire') : form),
+    value: joinPhrases(answersOf(response['item'], context.language), '; '),
+    time: displayTimeAt(response, ['authored'], context.language),
   };
 };

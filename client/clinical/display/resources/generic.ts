@@ -1,21 +1,27 @@
-import { entryOf, resourceTypeOf } from '../../resource.ts';
+import { lookupOwn, resourceTypeOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { absenceOf } from '../summary/absence.ts';
-import { siteOf } from '../datatypes/codeable-concept.ts';
-import { byStatus, reasonsOf, untilItsEnd } from './rule.ts';
-import type { Draft, TypeRule } from './rule.ts';
-import { elementsAt, firstAt, isForeignCode, timeAt, typeText } from '../datatypes/element.ts';
-import type { Word } from '../english.ts';
+import { absenceStatement } from '../summary/absence.ts';
+import { bodySitePhrase } from '../datatypes/codeable-concept.ts';
+import { statusFields, statusReasonPhrase, endIfExpired } from './rule.ts';
+import type { DisplayDraft, DisplayRule } from './rule.ts';
+import {
+  phrasesAt,
+  firstPhraseAt,
+  isUnknownSystemCode,
+  displayTimeAt,
+  resourceTypeText,
+} from '../datatypes/element.ts';
+import type { DisplayMessageKey } from '../english.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
-import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { ReadKind } from '../types.ts';
+import type { DisplayKind } from '../types.ts';
 
 /** Where a type that needs no rule of its own has its name, what belongs to it, and its time: members, best first. */
 interface Members {
-  readonly kind: ReadKind;
+  readonly kind: DisplayKind;
   /** Before the statement, when the type is not clear from it. */
-  readonly label?: Word;
+  readonly label?: DisplayMessageKey;
   readonly names: string;
   readonly details?: string;
   readonly times?: string;
@@ -219,40 +225,40 @@ const TYPES: Readonly<Record<string, Members>> = {
 
 const split = (members: string | undefined): string[] => members?.split(' ') ?? [];
 
-const LASTING: ReadonlySet<ReadKind> = new Set(['alert', 'device', 'order', 'plan']);
+const LASTING: ReadonlySet<DisplayKind> = new Set(['alert', 'device', 'order', 'plan']);
 
 /** The rule for every type that has none of its own: name, what belongs to it, status, time; else its narrative. */
-export const memberRule: TypeRule = (resource, context) => {
+export const genericRule: DisplayRule = (resource, context) => {
   const { language } = context;
   const type = resourceTypeOf(resource);
-  const members = entryOf(TYPES, type) ?? GENERAL;
-  const absence = absenceOf(resource);
+  const members = lookupOwn(TYPES, type) ?? GENERAL;
+  const absence = absenceStatement(resource);
   if (absence !== undefined) return { kind: members.kind, standing: 'excluded', statement: absence.text };
   const lasts = members.lasts ?? LASTING.has(members.kind);
-  const status = byStatus(resource, lasts);
-  const name = firstAt(resource, split(members.names), context);
-  const details = eachOnce(
-    split(members.details).flatMap((path) => elementsAt(resource, path, context)),
-  ).filter((text) => JSON.stringify(text) !== JSON.stringify(name) && !isForeignCode(text));
+  const status = statusFields(resource, lasts);
+  const name = firstPhraseAt(resource, split(members.names), context);
+  const details = uniquePhrases(
+    split(members.details).flatMap((path) => phrasesAt(resource, path, context)),
+  ).filter((text) => JSON.stringify(text) !== JSON.stringify(name) && !isUnknownSystemCode(text));
   const narrative = details.length === 0 ? narrativeText(resource['text']) : '';
-  const draft: Draft = {
+  const draft: DisplayDraft = {
     kind: members.kind,
     standing: status.standing,
     labels: [...status.labels, labelOf(resource, members, name)],
-    statement: isEmpty(name) ? typeText(resource) : name,
+    statement: isEmptyPhrase(name) ? resourceTypeText(resource) : name,
     qualifiers: [
-      siteOf(type === 'DeviceUseStatement' ? undefined : resource['bodySite'], language),
-      reasonsOf(resource, language),
+      bodySitePhrase(type === 'DeviceUseStatement' ? undefined : resource['bodySite'], language),
+      statusReasonPhrase(resource, language),
     ],
-    value: joined([...details, narrative]),
-    time: timeAt(resource, split(members.times ?? GENERAL.times), language),
+    value: joinPhrases([...details, narrative]),
+    time: displayTimeAt(resource, split(members.times ?? GENERAL.times), language),
   };
-  return lasts ? untilItsEnd(draft, context.nowMs) : draft;
+  return lasts ? endIfExpired(draft, context.nowMs) : draft;
 };
 
 /** "General Hospital" may be a person, a place or a plan: the type says which, where the statement does not. */
 function labelOf(resource: JsonObject, { kind, label }: Members, name: Phrase): Phrase {
-  if (isEmpty(name)) return '';
-  if (label !== undefined) return say(label);
-  return kind !== 'other' && kind !== 'person' ? '' : typeText(resource);
+  if (isEmptyPhrase(name)) return '';
+  if (label !== undefined) return keyedPhrase(label);
+  return kind !== 'other' && kind !== 'person' ? '' : resourceTypeText(resource);
 }

@@ -2,48 +2,50 @@ import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.
 import type { JsonObject } from '../../resource.ts';
 import { decodeSamples } from '../../vitals/sampled-data.ts';
 import { BLOOD_PRESSURE_PANEL, DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
-import { codesOf, filled, nameOf, siteOf } from '../datatypes/codeable-concept.ts';
-import { timeMsOf } from '../datatypes/date.ts';
-import { byStatus } from './rule.ts';
-import type { TypeRule } from './rule.ts';
-import { timeAt } from '../datatypes/element.ts';
-import type { Word } from '../english.ts';
-import { findingsOf, flagsOfPart, signOf } from '../measurements/flags.ts';
-import type { Measured } from '../measurements/flags.ts';
+import { conceptCodes, nonEmptyText, conceptName, bodySitePhrase } from '../datatypes/codeable-concept.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import { statusFields } from './rule.ts';
+import type { DisplayRule } from './rule.ts';
+import { displayTimeAt } from '../datatypes/element.ts';
+import type { DisplayMessageKey } from '../english.ts';
+import { interpretationFindings, flagsOfPart, vitalSignOfPart } from '../measurements/flags.ts';
+import type { PatientDemographics } from '../measurements/flags.ts';
 import { decimalOf, decimalText } from '../datatypes/decimal.ts';
 import { ageOf } from '../datatypes/person.ts';
-import { isEmpty, joined, say } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { Flag, ReadPart } from '../types.ts';
-import { isStruck } from '../record-context.ts';
+import type { ResultFlag, DisplayPart } from '../types.ts';
+import { isEnteredInError } from '../record-context.ts';
 import type { RecordContext } from '../record-context.ts';
 import { isImplausible } from '../measurements/plausibility.ts';
-import { absentText, choiceText, unitOf, unitText } from '../datatypes/value.ts';
+import { absentText, choiceText, quantityUnitText, unitText } from '../datatypes/value.ts';
 
-export const EFFECTIVE = ['effective', 'issued'] as const;
+export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
 
 /** Sex, and age on the day of the measurement. */
-export function measuredBy(
+export function demographicsAtMeasurement(
   resource: JsonObject,
   { patient, nowMs }: Pick<RecordContext, 'patient' | 'nowMs'>,
-): Measured {
+): PatientDemographics {
   if (patient === null) return {};
-  const time = timeAt(resource, EFFECTIVE, 'en');
-  const age = ageOf(patient['birthDate'], timeMsOf(time?.start ?? time?.end) ?? nowMs);
+  const time = displayTimeAt(resource, OBSERVATION_TIME_MEMBERS, 'en');
+  const age = ageOf(patient['birthDate'], fhirDateStartMs(time?.start ?? time?.end) ?? nowMs);
   return { sex: textOf(patient['gender']), years: age?.years };
 }
 
 /** Our name of a sign where the record's own says no more; what people wrote stays otherwise. */
-export function titleOf(part: JsonObject, language: string): Phrase {
-  const name = nameOf(part['code'], language);
+export function observationTitle(part: JsonObject, language: string): Phrase {
+  const name = conceptName(part['code'], language);
   // What LOINC calls a panel is for those who fill one in.
-  if (name === BLOOD_PRESSURE_PANEL.display) return say('sign.85354-9');
-  const sign = signOf(part);
+  if (name === BLOOD_PRESSURE_PANEL.display) return keyedPhrase('sign.85354-9');
+  const sign = vitalSignOfPart(part);
   if (sign === undefined || typeof name !== 'string') return name;
   const displays = objectsOf(at(part, 'code', 'coding')).map(({ display }) => textOf(display));
   const isPlain =
-    filled(at(part, 'code', 'text')) === undefined || displays.includes(name) || name === sign.display;
-  return isPlain && codesOf(part['code']).includes(sign.code) ? say(`sign.${sign.code}` as Word) : name;
+    nonEmptyText(at(part, 'code', 'text')) === undefined || displays.includes(name) || name === sign.display;
+  return isPlain && conceptCodes(part['code']).includes(sign.code)
+    ? keyedPhrase(`sign.${sign.code}` as DisplayMessageKey)
+    : name;
 }
 
 type Side = 'systolic' | 'diastolic' | 'mean';
@@ -60,10 +62,10 @@ const SIDES: Readonly<Record<Side, { readonly codes: readonly string[]; readonly
 };
 
 /** Which part of a blood pressure it is: by its code, or by its name when it has none. */
-export function pressureSideOf(part: JsonObject): Side | undefined {
-  const codes = codesOf(part['code']);
+export function bloodPressureComponent(part: JsonObject): Side | undefined {
+  const codes = conceptCodes(part['code']);
   const sides = Object.keys(SIDES) as Side[];
-  const name = nameOf(part['code'], 'en');
+  const name = conceptName(part['code'], 'en');
   return (
     sides.find((side) => SIDES[side].codes.some((code) => codes.includes(code))) ??
     // The points that a score gives for a pressure are none.
@@ -73,18 +75,19 @@ export function pressureSideOf(part: JsonObject): Side | undefined {
   );
 }
 
-const isSide = (part: JsonObject): boolean => /^(systolic|diastolic)$/.test(pressureSideOf(part) ?? '');
+const isSide = (part: JsonObject): boolean =>
+  /^(systolic|diastolic)$/.test(bloodPressureComponent(part) ?? '');
 
 /** `120/80 mmHg`; `–/60 mmHg` when one part was not measured. Undefined when it is no pressure. */
 export function pressureText(parts: readonly JsonObject[]): string | undefined {
   const [upper, lower] = (['systolic', 'diastolic'] as const).map((side) =>
-    parts.find((part) => pressureSideOf(part) === side),
+    parts.find((part) => bloodPressureComponent(part) === side),
   );
   if (upper === undefined && lower === undefined) return undefined;
   const numbers = [upper, lower].map((part) => {
     const quantity = isObject(part?.['valueQuantity']) ? part['valueQuantity'] : {};
     const value = decimalOf(quantity['value']);
-    const unit = unitOf(quantity);
+    const unit = quantityUnitText(quantity);
     // Whole millimetres are what a cuff measures; kilopascals have one place.
     const text =
       value === undefined
@@ -101,7 +104,8 @@ export function pressureText(parts: readonly JsonObject[]): string | undefined {
 /** A row of samples of a sign by its lowest and highest: "below 2.2" is the news of the night. */
 function rowText(part: JsonObject): Phrase {
   const sampled = part['valueSampledData'];
-  const samples = sampled === undefined || signOf(part) === undefined ? [] : decodeSamples(0, sampled);
+  const samples =
+    sampled === undefined || vitalSignOfPart(part) === undefined ? [] : decodeSamples(0, sampled);
   const [first] = samples;
   if (first === undefined) return '';
   let [low, high] = [first, first];
@@ -111,79 +115,90 @@ function rowText(part: JsonObject): Phrase {
   }
   const [lowText, highText] = [low, high].map(({ value, bound }) => boundedText(decimalText(value), bound));
   const unit = unitText(at(sampled, 'origin', 'unit') ?? at(sampled, 'origin', 'code'));
-  const readings = say('readings', { count: samples.length });
-  const range = say('readings-range', { readings, low: lowText ?? '', high: highText ?? '' });
+  const readings = keyedPhrase('readings', { count: samples.length });
+  const range = keyedPhrase('readings-range', { readings, low: lowText ?? '', high: highText ?? '' });
   return unit === '' ? range : [range, ' ', unit];
 }
 
 /** `below 2.2` for what lies under the limit of a sensor. */
 export const boundedText = (number: string, bound: '<' | '>' | undefined): Phrase =>
-  bound === undefined ? number : say(bound === '<' ? 'below-limit' : 'above-limit', { limit: number });
+  bound === undefined
+    ? number
+    : keyedPhrase(bound === '<' ? 'below-limit' : 'above-limit', { limit: number });
 
 function resultOf(part: JsonObject, language: string): Phrase {
   const row = rowText(part);
-  const value = isEmpty(row) ? choiceText(part, 'value', language) : row;
-  const findings = findingsOf(part, language);
+  const value = isEmptyPhrase(row) ? choiceText(part, 'value', language) : row;
+  const findings = interpretationFindings(part, language);
   const absent = absentText(part, language);
-  const missing = isEmpty(absent) ? '' : say('no-result', { reason: absent });
-  return joined([isEmpty(value) ? missing : value, ...findings]);
+  const missing = isEmptyPhrase(absent) ? '' : keyedPhrase('no-result', { reason: absent });
+  return joinPhrases([isEmptyPhrase(value) ? missing : value, ...findings]);
 }
 
 /** A result that a panel or a report names by reference; undefined when it is not in the record, or void. */
-export function resultAt(reference: unknown, from: JsonObject, context: RecordContext): ReadPart | undefined {
+export function referencedResult(
+  reference: unknown,
+  from: JsonObject,
+  context: RecordContext,
+): DisplayPart | undefined {
   const found = context.resolve(reference, from);
-  if (found === undefined || resourceTypeOf(found) !== 'Observation' || isStruck(found)) return undefined;
+  if (found === undefined || resourceTypeOf(found) !== 'Observation' || isEnteredInError(found))
+    return undefined;
   const pressure = pressureText(objectsOf(found['component']));
   return {
-    name: titleOf(found, context.language),
-    value: joined([pressure, resultOf(found, context.language)]),
-    flags: flagsOfPart(found, measuredBy(found, context)),
+    name: observationTitle(found, context.language),
+    value: joinPhrases([pressure, resultOf(found, context.language)]),
+    flags: flagsOfPart(found, demographicsAtMeasurement(found, context)),
   };
 }
 
-function partsOf(observation: JsonObject, context: RecordContext, measured: Measured): ReadPart[] {
+function partsOf(
+  observation: JsonObject,
+  context: RecordContext,
+  measured: PatientDemographics,
+): DisplayPart[] {
   const components = objectsOf(observation['component']);
   const hasPressure = pressureText(components) !== undefined;
   const parts = components
     .filter((part) => !hasPressure || !isSide(part) || part['valueQuantity'] === undefined)
     .map((part) => ({
-      name: titleOf(part, context.language),
+      name: observationTitle(part, context.language),
       value: resultOf(part, context.language),
       flags: flagsOfPart(part, measured),
     }));
   // A panel that points to its results instead of holding them.
   const members = objectsOf(observation['hasMember']).flatMap(
-    (one) => resultAt(one, observation, context) ?? [],
+    (one) => referencedResult(one, observation, context) ?? [],
   );
-  return [...parts, ...members].filter(({ value }) => !isEmpty(value));
+  return [...parts, ...members].filter(({ value }) => !isEmptyPhrase(value));
 }
 
-export const observationRule: TypeRule = (observation, context) => {
+export const observationRule: DisplayRule = (observation, context) => {
   const { language } = context;
-  const status = byStatus(observation);
+  const status = statusFields(observation);
   const isBelieved = !isImplausible(observation);
-  const measured = measuredBy(observation, context);
+  const measured = demographicsAtMeasurement(observation, context);
   const pressure = pressureText(objectsOf(observation['component']));
   const own = resultOf(observation, language);
   const sides = objectsOf(observation['component']).filter((part) => pressure !== undefined && isSide(part));
-  const flags = [observation, ...sides].flatMap((part): readonly Flag[] => flagsOfPart(part, measured));
+  const flags = [observation, ...sides].flatMap((part): readonly ResultFlag[] => flagsOfPart(part, measured));
   const parts = partsOf(observation, context, measured);
   // Some laboratories leave `registered` standing beside the first result.
-  const isEarly = status.standing === 'planned' && (!isEmpty(own) || parts.length > 0);
+  const isEarly = status.standing === 'planned' && (!isEmptyPhrase(own) || parts.length > 0);
   return {
     kind: 'measurement',
     ...(isEarly ? { standing: 'current' } : status),
-    statement: titleOf(observation, language),
+    statement: observationTitle(observation, language),
     qualifiers: [
-      isEarly ? say('preliminary') : '',
-      siteOf(observation['bodySite'], language),
-      filled(at(observation, 'method', 'text')) ?? '',
-      isBelieved ? '' : say('implausible'),
+      isEarly ? keyedPhrase('preliminary') : '',
+      bodySitePhrase(observation['bodySite'], language),
+      nonEmptyText(at(observation, 'method', 'text')) ?? '',
+      isBelieved ? '' : keyedPhrase('implausible'),
     ],
-    value: joined([pressure, own], '; '),
+    value: joinPhrases([pressure, own], '; '),
     parts,
     isBelieved,
     valueFlags: [...new Set(flags)],
-    time: timeAt(observation, EFFECTIVE, language),
+    time: displayTimeAt(observation, OBSERVATION_TIME_MEMBERS, language),
   };
 };

@@ -1,13 +1,19 @@
 import { objectsOf, textOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { codeOf, nameOf, namesOf, sideOf, siteOf } from '../datatypes/codeable-concept.ts';
-import { byStatus, reasonsOf, untilItsEnd } from './rule.ts';
-import type { Draft, TypeRule } from './rule.ts';
+import {
+  firstConceptCode,
+  conceptName,
+  conceptNames,
+  lateralityPhrase,
+  bodySitePhrase,
+} from '../datatypes/codeable-concept.ts';
+import { statusFields, statusReasonPhrase, endIfExpired } from './rule.ts';
+import type { DisplayDraft, DisplayRule } from './rule.ts';
 import { orderIsForbidden } from './medication.ts';
-import { elementsAt, firstAt, timeAt } from '../datatypes/element.ts';
-import type { Word } from '../english.ts';
+import { phrasesAt, firstPhraseAt, displayTimeAt } from '../datatypes/element.ts';
+import type { DisplayMessageKey } from '../english.ts';
 import { decimalText } from '../datatypes/decimal.ts';
-import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
@@ -15,12 +21,16 @@ import { statusRuleOf } from '../status.ts';
 import { timingText } from '../datatypes/timing.ts';
 import { choiceText } from '../datatypes/value.ts';
 
-const INTENTS: Readonly<Record<string, Word>> = { proposal: 'proposed', plan: 'planned', option: 'option' };
+const INTENTS: Readonly<Record<string, DisplayMessageKey>> = {
+  proposal: 'proposed',
+  plan: 'planned',
+  option: 'option',
+};
 /** What already says that something shall not be done: "Do not: do not resuscitate" would say the opposite. */
 const NEGATIVE = /^\s*(do not|don['’]t|not |no |dnr\b|dnar\b|dnacpr\b|nicht|kein|ne pas|no )/i;
 
 const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
-  firstAt(
+  firstPhraseAt(
     order,
     [
       'code',
@@ -41,21 +51,21 @@ const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
   );
 
 /** Something that somebody wants done, or not done: never to be taken for a thing that was done. */
-export const orderRule: TypeRule = (order, context) => {
+export const orderRule: DisplayRule = (order, context) => {
   const { language } = context;
-  const status = byStatus(order, true);
-  const intent = INTENTS[codeOf(order['intent'])];
+  const status = statusFields(order, true);
+  const intent = INTENTS[firstConceptCode(order['intent'])];
   const what = whatOf(order, context);
   const isForbidden = orderIsForbidden(order) && !(typeof what === 'string' && NEGATIVE.test(what));
-  const priority = codeOf(order['priority']);
+  const priority = firstConceptCode(order['priority']);
   const timing = timingText(order['occurrenceTiming'], language);
   const label =
     statusRuleOf(order).word === 'on-hold'
-      ? say('order-on-hold')
+      ? keyedPhrase('order-on-hold')
       : status.labels.length > 0
-        ? say('order-state', { state: joined(status.labels) })
-        : say('ordered');
-  const draft: Draft = {
+        ? keyedPhrase('order-state', { state: joinPhrases(status.labels) })
+        : keyedPhrase('ordered');
+  const draft: DisplayDraft = {
     kind: 'order',
     standing: intent !== undefined && status.standing === 'current' ? 'proposed' : status.standing,
     labels: [
@@ -63,38 +73,40 @@ export const orderRule: TypeRule = (order, context) => {
         ? orderIsForbidden(order) && status.labels.length === 0
           ? ''
           : label
-        : say(intent),
-      isForbidden ? say('do-not') : '',
+        : keyedPhrase(intent),
+      isForbidden ? keyedPhrase('do-not') : '',
     ],
-    statement: isEmpty(what) ? narrativeText(order['text']) : what,
+    statement: isEmptyPhrase(what) ? narrativeText(order['text']) : what,
     qualifiers: [
-      priority === '' || priority === 'routine' ? '' : say(`priority.${priority}` as Word),
-      siteOf(order['bodySite'], language),
-      ...namesOf(order['reasonCode'], language).map((reason) => say('because', { reason })),
-      reasonsOf(order, language),
-      order['asNeededBoolean'] === true ? say('as-needed') : '',
+      priority === '' || priority === 'routine'
+        ? ''
+        : keyedPhrase(`priority.${priority}` as DisplayMessageKey),
+      bodySitePhrase(order['bodySite'], language),
+      ...conceptNames(order['reasonCode'], language).map((reason) => keyedPhrase('because', { reason })),
+      statusReasonPhrase(order, language),
+      order['asNeededBoolean'] === true ? keyedPhrase('as-needed') : '',
     ],
     parts: objectsOf(order['parameter']).map((one) => ({
-      name: nameOf(one['code'], language),
+      name: conceptName(one['code'], language),
       value: choiceText(one, 'value', language),
       flags: [],
     })),
-    value: joined(
+    value: joinPhrases(
       [
         timing,
         textOf(order['patientInstruction']),
-        ...elementsAt(order, 'quantity[x]', context),
-        ...namesOf(order['orderDetail'], language),
+        ...phrasesAt(order, 'quantity[x]', context),
+        ...conceptNames(order['orderDetail'], language),
       ],
       '; ',
     ),
-    time: timeAt(order, ['occurrence', 'authoredOn', 'dateTime', 'dateWritten', 'created'], language),
+    time: displayTimeAt(order, ['occurrence', 'authoredOn', 'dateTime', 'dateWritten', 'created'], language),
   };
-  return untilItsEnd(draft, context.nowMs);
+  return endIfExpired(draft, context.nowMs);
 };
 
 /** A meal: what must not be in it, and how it must be so that she does not choke on it. */
-export const nutritionRule: TypeRule = (order, context) => {
+export const nutritionRule: DisplayRule = (order, context) => {
   const draft = orderRule(order, context);
   const details = [
     'oralDiet.texture.modifier',
@@ -102,25 +114,29 @@ export const nutritionRule: TypeRule = (order, context) => {
     'oralDiet.instruction',
     'foodPreferenceModifier',
     'enteralFormula.administrationInstruction',
-  ].flatMap((path) => elementsAt(order, path, context));
+  ].flatMap((path) => phrasesAt(order, path, context));
   const excluded = [
-    ...namesOf(order['excludeFoodModifier'], context.language),
-    ...elementsAt(order, 'allergyIntolerance', context),
+    ...conceptNames(order['excludeFoodModifier'], context.language),
+    ...phrasesAt(order, 'allergyIntolerance', context),
   ];
   return {
     ...draft,
-    value: joined(
-      [excluded.length === 0 ? '' : [say('do-not-give'), ': ', joined(excluded)], ...details, draft.value],
+    value: joinPhrases(
+      [
+        excluded.length === 0 ? '' : [keyedPhrase('do-not-give'), ': ', joinPhrases(excluded)],
+        ...details,
+        draft.value,
+      ],
       '; ',
     ),
   };
 };
 
 /** Spectacles and contact lenses as opticians write them, each eye by its name. */
-export const lensRule: TypeRule = (prescription, context) => {
+export const lensRule: DisplayRule = (prescription, context) => {
   const lenses = objectsOf(prescription['lensSpecification']);
   const values = (lens: JsonObject): Phrase =>
-    joined(
+    joinPhrases(
       (
         [
           ['SPH', 'sphere'],
@@ -134,40 +150,46 @@ export const lensRule: TypeRule = (prescription, context) => {
       ).map(([name, member]) => (lens[member] === undefined ? '' : `${name} ${decimalText(lens[member])}`)),
     );
   const prisms = (lens: JsonObject): Phrase[] =>
-    objectsOf(lens['prism']).map(({ amount, base }) => `prism ${decimalText(amount)} ${codeOf(base)}`);
-  const status = byStatus(prescription);
+    objectsOf(lens['prism']).map(
+      ({ amount, base }) => `prism ${decimalText(amount)} ${firstConceptCode(base)}`,
+    );
+  const status = statusFields(prescription);
   return {
     kind: 'order',
     ...status,
-    labels: [...status.labels, say('prescribed')],
-    statement: joined(eachOnce(elementsAt(prescription, 'lensSpecification.product', context))),
+    labels: [...status.labels, keyedPhrase('prescribed')],
+    statement: joinPhrases(uniquePhrases(phrasesAt(prescription, 'lensSpecification.product', context))),
     parts: lenses.map((lens) => ({
       name:
-        codeOf(lens['eye']) === 'left' ? say('left') : codeOf(lens['eye']) === 'right' ? say('right') : '',
-      value: joined([values(lens), ...prisms(lens), ...elementsAt(lens, 'duration', context)]),
+        firstConceptCode(lens['eye']) === 'left'
+          ? keyedPhrase('left')
+          : firstConceptCode(lens['eye']) === 'right'
+            ? keyedPhrase('right')
+            : '',
+      value: joinPhrases([values(lens), ...prisms(lens), ...phrasesAt(lens, 'duration', context)]),
       flags: [],
     })),
-    time: timeAt(prescription, ['dateWritten', 'created'], context.language),
+    time: displayTimeAt(prescription, ['dateWritten', 'created'], context.language),
   };
 };
 
-export const procedureRule: TypeRule = (procedure, context) => {
+export const procedureRule: DisplayRule = (procedure, context) => {
   const { language } = context;
   return {
     kind: 'act',
-    ...byStatus(procedure),
-    statement: nameOf(procedure['code'], language),
+    ...statusFields(procedure),
+    statement: conceptName(procedure['code'], language),
     qualifiers: [
-      siteOf(procedure['bodySite'], language),
-      sideOf(procedure['code'], language),
-      reasonsOf(procedure, language),
-      nameOf(procedure['outcome'], language),
-      ...elementsAt(procedure, 'focalDevice.manipulated', context),
-      ...namesOf(procedure['complication'], language).map((one) =>
-        say('complication', { complication: one }),
+      bodySitePhrase(procedure['bodySite'], language),
+      lateralityPhrase(procedure['code'], language),
+      statusReasonPhrase(procedure, language),
+      conceptName(procedure['outcome'], language),
+      ...phrasesAt(procedure, 'focalDevice.manipulated', context),
+      ...conceptNames(procedure['complication'], language).map((one) =>
+        keyedPhrase('complication', { complication: one }),
       ),
-      ...namesOf(procedure['reasonCode'], language).map((reason) => say('because', { reason })),
+      ...conceptNames(procedure['reasonCode'], language).map((reason) => keyedPhrase('because', { reason })),
     ],
-    time: timeAt(procedure, ['performed', 'occurrence'], language),
+    time: displayTimeAt(procedure, ['performed', 'occurrence'], language),
   };
 };

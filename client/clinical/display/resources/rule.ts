@@ -1,38 +1,41 @@
 import { objectsOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { namesOf } from '../datatypes/codeable-concept.ts';
-import { endMsOf } from '../datatypes/date.ts';
-import { joined, say } from '../phrase.ts';
+import { conceptNames } from '../datatypes/codeable-concept.ts';
+import { fhirDateEndMs } from '../datatypes/date.ts';
+import { joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { Reading, ReadKind } from '../types.ts';
+import type { ResourceDisplay, DisplayKind } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
 
 /** What the rule of one type says; `readingOf` adds what holds for all types. */
-export type Draft = Partial<Omit<Reading, 'type' | 'isSafe' | 'kind' | 'statement'>> & {
-  readonly kind: ReadKind;
+export type DisplayDraft = Partial<Omit<ResourceDisplay, 'type' | 'isSafe' | 'kind' | 'statement'>> & {
+  readonly kind: DisplayKind;
   readonly statement: Phrase;
 };
-export type TypeRule = (resource: JsonObject, context: RecordContext) => Draft;
+export type DisplayRule = (resource: JsonObject, context: RecordContext) => DisplayDraft;
 
 /** Standing and label by the status, which most types have. @param lasts it goes on until it ends, as a plan does */
-export function byStatus(resource: JsonObject, lasts = false): Pick<Reading, 'standing' | 'labels'> {
+export function statusFields(
+  resource: JsonObject,
+  lasts = false,
+): Pick<ResourceDisplay, 'standing' | 'labels'> {
   const { standing, word } = statusRuleOf(resource, lasts);
-  return { standing, labels: word === undefined ? [] : [say(word)] };
+  return { standing, labels: word === undefined ? [] : [keyedPhrase(word)] };
 }
 
 /** What has an end behind the reader is over: real systems leave flags, orders and devices `active` for years. */
-export function untilItsEnd(draft: Draft, nowMs: number): Draft {
-  const endMs = endMsOf(draft.time?.end ?? '') ?? Infinity;
+export function endIfExpired(draft: DisplayDraft, nowMs: number): DisplayDraft {
+  const endMs = fhirDateEndMs(draft.time?.end ?? '') ?? Infinity;
   return draft.standing === 'current' && endMs < nowMs
-    ? { ...draft, standing: 'ended', labels: [say('ended'), ...(draft.labels ?? [])] }
+    ? { ...draft, standing: 'ended', labels: [keyedPhrase('ended'), ...(draft.labels ?? [])] }
     : draft;
 }
 
 /** Why a thing was not done, or ended. */
-export const reasonsOf = (resource: JsonObject, language: string): Phrase =>
-  joined([
-    ...namesOf(resource['statusReason'], language),
-    ...namesOf(resource['cancelationReason'], language),
-    ...objectsOf(resource['statusReasonCodeableConcept']).flatMap((one) => namesOf(one, language)),
+export const statusReasonPhrase = (resource: JsonObject, language: string): Phrase =>
+  joinPhrases([
+    ...conceptNames(resource['statusReason'], language),
+    ...conceptNames(resource['cancelationReason'], language),
+    ...objectsOf(resource['statusReasonCodeableConcept']).flatMap((one) => conceptNames(one, language)),
   ]);

@@ -1,41 +1,41 @@
 import { codingsOf, resourceTypeOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { codeOf, nameOf } from '../datatypes/codeable-concept.ts';
-import { isEmpty, say } from '../phrase.ts';
+import { firstConceptCode, conceptName } from '../datatypes/codeable-concept.ts';
+import { isEmptyPhrase, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
 
 /**
  * A resource that is no entry but a word about a whole section: that there is nothing, or that nobody knows.
  * `isWhole` is false for "no known food allergy", which says nothing about drugs.
  */
-export interface Absence {
+export interface AbsenceStatement {
   readonly kind: 'none' | 'no-information';
   readonly isWhole: boolean;
   readonly text: Phrase;
 }
 
-const none = (text: Phrase, isWhole = true): Absence => ({ kind: 'none', isWhole, text });
-const unknown = (text: Phrase): Absence => ({ kind: 'no-information', isWhole: true, text });
+const none = (text: Phrase, isWhole = true): AbsenceStatement => ({ kind: 'none', isWhole, text });
+const unknown = (text: Phrase): AbsenceStatement => ({ kind: 'no-information', isWhole: true, text });
 
 const IPS = 'http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips';
 
 /** IPS absent and unknown codes. */
-const ABSENT: Readonly<Record<string, Absence>> = {
-  'no-allergy-info': unknown(say('no-information-allergy')),
-  'no-known-allergies': none(say('none-known-allergy')),
-  'no-known-medication-allergies': none(say('none-known-drug-allergy'), false),
-  'no-known-environmental-allergies': none(say('none-known-environment-allergy'), false),
-  'no-known-food-allergies': none(say('none-known-food-allergy'), false),
-  'no-device-info': unknown(say('no-information-device')),
-  'no-known-devices': none(say('none-known-device')),
-  'no-immunization-info': unknown(say('no-information-immunization')),
-  'no-known-immunizations': none(say('none-known-immunization')),
-  'no-medication-info': unknown(say('no-information-drug')),
-  'no-known-medications': none(say('none-known-drug')),
-  'no-problem-info': unknown(say('no-information-condition')),
-  'no-known-problems': none(say('none-known-condition')),
-  'no-procedure-info': unknown(say('no-information-procedure')),
-  'no-known-procedures': none(say('none-known-procedure')),
+const ABSENT: Readonly<Record<string, AbsenceStatement>> = {
+  'no-allergy-info': unknown(keyedPhrase('no-information-allergy')),
+  'no-known-allergies': none(keyedPhrase('none-known-allergy')),
+  'no-known-medication-allergies': none(keyedPhrase('none-known-drug-allergy'), false),
+  'no-known-environmental-allergies': none(keyedPhrase('none-known-environment-allergy'), false),
+  'no-known-food-allergies': none(keyedPhrase('none-known-food-allergy'), false),
+  'no-device-info': unknown(keyedPhrase('no-information-device')),
+  'no-known-devices': none(keyedPhrase('none-known-device')),
+  'no-immunization-info': unknown(keyedPhrase('no-information-immunization')),
+  'no-known-immunizations': none(keyedPhrase('none-known-immunization')),
+  'no-medication-info': unknown(keyedPhrase('no-information-drug')),
+  'no-known-medications': none(keyedPhrase('none-known-drug')),
+  'no-problem-info': unknown(keyedPhrase('no-information-condition')),
+  'no-known-problems': none(keyedPhrase('none-known-condition')),
+  'no-procedure-info': unknown(keyedPhrase('no-information-procedure')),
+  'no-known-procedures': none(keyedPhrase('none-known-procedure')),
 };
 
 /** SNOMED CT situations with the same meaning. */
@@ -84,9 +84,9 @@ const UNASKED =
 const CONCEPTS = ['code', 'medicationCodeableConcept', 'vaccineCode', 'type'] as const;
 
 /** What a resource says about its whole section; undefined for an ordinary entry. */
-export function absenceOf(resource: JsonObject): Absence | undefined {
+export function absenceStatement(resource: JsonObject): AbsenceStatement | undefined {
   // "No known allergies" that was refuted, or holds no more, says the opposite.
-  const states = [resource['verificationStatus'], resource['clinicalStatus']].map(codeOf);
+  const states = [resource['verificationStatus'], resource['clinicalStatus']].map(firstConceptCode);
   if (states.some((state) => /^(refuted|inactive|resolved)$/i.test(state))) return undefined;
   for (const member of CONCEPTS) {
     const concept = resource[member];
@@ -99,8 +99,8 @@ export function absenceOf(resource: JsonObject): Absence | undefined {
             : undefined;
       if (key !== undefined && Object.hasOwn(ABSENT, key)) return ABSENT[key];
     }
-    const name = nameOf(concept, 'en');
-    if (isEmpty(name) || typeof name !== 'string') continue;
+    const name = conceptName(concept, 'en');
+    if (isEmptyPhrase(name) || typeof name !== 'string') continue;
     const type = resourceTypeOf(resource);
     const found = WRITTEN.find(([of, pattern]) => type.startsWith(of) && pattern.test(name));
     if (found !== undefined) return ABSENT[found[2]];

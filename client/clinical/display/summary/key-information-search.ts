@@ -1,19 +1,19 @@
 /** How to find the records that a patient's key information comes from. */
 import { CATEGORIES } from '../../category.ts';
-import { HOLDING_CODES } from './key-information.ts';
+import { KEY_INFORMATION_CODES } from './key-information.ts';
 
 const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
 
 /**
  * What to open for it: by type, and by codes and words where a type would be half of the record. What is found too much
- * does no harm: `holdingsOf` decides.
+ * does no harm: `buildKeyInformation` decides.
  */
-export const HOLDING_KEYWORDS: readonly string[] = [
+export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...typesOf('Patient AllergyIntolerance Condition MedicationStatement MedicationRequest Medication List'),
   ...typesOf(
     'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
   ),
-  ...HOLDING_CODES.map((code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`),
+  ...KEY_INFORMATION_CODES.map((code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`),
   ...'resuscitation resuscitate reanimation réanimation réanimer lata dnr dnacpr directive directives patientenverfügung'.split(
     ' ',
   ),
@@ -26,6 +26,6 @@ export const HOLDING_KEYWORDS: readonly string[] = [
   ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
 ];
 /** Copies of what is shared lie in `administrative`. */
-export const HOLDING_CATEGORIES: readonly string[] = CATEGORIES.filter(
+export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
   (category) => !['administrative', 'emergency'].includes(category),
 );

@@ -1,22 +1,27 @@
 import { at, codingsOf, isObject, objectsOf, resourceTypeOf } from '../../resource.ts';
 import type { JsonObject, Resource } from '../../resource.ts';
-import { absenceOf } from './absence.ts';
-import type { Absence } from './absence.ts';
-import { dangerOf } from '../resources/allergy.ts';
-import { codeOf, codesOf, nameOf, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
-import { timeMsOf } from '../datatypes/date.ts';
-import type { Word } from '../english.ts';
-import { isEmpty, say } from '../phrase.ts';
+import { absenceStatement } from './absence.ts';
+import type { AbsenceStatement } from './absence.ts';
+import { allergyRiskRank } from '../resources/allergy.ts';
+import {
+  firstConceptCode,
+  conceptCodes,
+  conceptName,
+  RED_CELL_ANTIBODIES,
+} from '../datatypes/codeable-concept.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import type { DisplayMessageKey } from '../english.ts';
+import { isEmptyPhrase, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import { aboutOf, readingOf } from '../display-resource.ts';
-import type { Reading } from '../types.ts';
-import { isStruck } from '../record-context.ts';
+import { otherSubject, displayResource } from '../display-resource.ts';
+import type { ResourceDisplay } from '../types.ts';
+import { isEnteredInError } from '../record-context.ts';
 import { hasAntibody, isRedCellAntibody } from './red-cell-antibody.ts';
 import type { RecordContext } from '../record-context.ts';
-import { isPlain, isSafe } from '../status.ts';
+import { hasKnownOwnModifiers, hasOnlyKnownModifiers } from '../status.ts';
 
 /** The key information of a person: what holds whatever its date, in the order in which a doctor in a hurry needs it. */
-export const HOLDING_SECTIONS = [
+export const KEY_INFORMATION_SECTIONS = [
   'directives',
   'allergies',
   'alerts',
@@ -29,14 +34,14 @@ export const HOLDING_SECTIONS = [
   'immunizations',
   'family',
 ] as const;
-export type HoldingSection = (typeof HOLDING_SECTIONS)[number];
+export type KeyInformationSectionId = (typeof KEY_INFORMATION_SECTIONS)[number];
 
-export interface Holding {
-  readonly section: HoldingSection;
+export interface KeyInformationGroup {
+  readonly section: KeyInformationSectionId;
   /** The worst or newest first. */
-  readonly items: readonly { readonly reading: Reading; readonly resource: Resource }[];
+  readonly items: readonly { readonly reading: ResourceDisplay; readonly resource: Resource }[];
   /** What the record says when there is no item: that there is none, that nobody knows; null when it says nothing. */
-  readonly absence: Absence | null;
+  readonly absence: AbsenceStatement | null;
   /**
    * Entries that a modifier makes unreadable: not shown, and no reason to say "none". A drug of which only the dosage has
    * one is an item, with a warning: that she takes it is certain.
@@ -45,7 +50,11 @@ export interface Holding {
 }
 
 /** Sections whose silence would be taken for "none". */
-export const MUST_SPEAK: ReadonlySet<HoldingSection> = new Set(['allergies', 'conditions', 'drugs']);
+export const REQUIRED_SECTIONS: ReadonlySet<KeyInformationSectionId> = new Set([
+  'allergies',
+  'conditions',
+  'drugs',
+]);
 
 const PREGNANCY = ['82810-3', '11778-8', '11779-6', '11780-4', '11449-6'];
 const BLOOD_GROUPS = ['882-1', '883-9', '10331-7', '34530-6', '77397-8', '365636006', '112143006'];
@@ -68,7 +77,7 @@ const DIRECTIVES = [
   '100825-9',
 ];
 /** LOINC and SNOMED CT codes of findings that belong to the key information. */
-export const HOLDING_CODES: readonly string[] = [
+export const KEY_INFORMATION_CODES: readonly string[] = [
   ...PREGNANCY,
   ...BLOOD_GROUPS,
   ...RED_CELL_ANTIBODIES,
@@ -89,10 +98,10 @@ const BLOOD_GROUP =
   /\bblood (group|type)|\babo\b|blutgruppe|group(e sanguin|age)|grupo sangu[ií]neo|bloedgroep/i;
 
 const isCoded = (concept: unknown, codes: readonly string[]): boolean =>
-  codesOf(concept).some((code) => codes.includes(code.toLowerCase()));
+  conceptCodes(concept).some((code) => codes.includes(code.toLowerCase()));
 
 const writtenNames = (concepts: readonly unknown[]): string[] =>
-  concepts.map((concept) => nameOf(concept, 'en')).filter((name) => typeof name === 'string');
+  concepts.map((concept) => conceptName(concept, 'en')).filter((name) => typeof name === 'string');
 const isNamed = (concepts: readonly unknown[], pattern: RegExp): boolean =>
   writtenNames(concepts).some((name) => pattern.test(name));
 
@@ -107,7 +116,10 @@ const isDirective = (concepts: readonly unknown[]): boolean =>
 const isForbidding = (resource: JsonObject): boolean => resource['doNotPerform'] === true;
 
 /** The section that a resource belongs to, its state aside. */
-export function holdingSectionOf(resource: Resource, context: RecordContext): HoldingSection | undefined {
+export function keyInformationSectionFor(
+  resource: Resource,
+  context: RecordContext,
+): KeyInformationSectionId | undefined {
   const { code, category, type, scope, provision } = resource;
   switch (resource.resourceType) {
     case 'AllergyIntolerance':
@@ -161,7 +173,7 @@ export function holdingSectionOf(resource: Resource, context: RecordContext): Ho
 }
 
 const isRecent = (observation: JsonObject, { nowMs }: RecordContext): boolean => {
-  const timeMs = timeMsOf(readTime(observation));
+  const timeMs = fhirDateStartMs(readTime(observation));
   return timeMs === undefined || nowMs - timeMs < PREGNANCY_MS;
 };
 const readTime = (observation: JsonObject): string =>
@@ -170,81 +182,88 @@ const readTime = (observation: JsonObject): string =>
     .find((one) => typeof one === 'string') as string;
 
 /** An empty section of a document, or an empty list, that says why it is empty. */
-const SECTION_CODES: Readonly<Record<string, HoldingSection>> = {
+const SECTION_CODES: Readonly<Record<string, KeyInformationSectionId>> = {
   '48765-2': 'allergies',
   '52472-8': 'allergies',
   '10160-0': 'drugs',
   '10183-2': 'drugs',
   '11450-4': 'conditions',
 };
-const NONE_KNOWN: Readonly<Partial<Record<HoldingSection, Word>>> = {
+const NONE_KNOWN: Readonly<Partial<Record<KeyInformationSectionId, DisplayMessageKey>>> = {
   allergies: 'none-known-allergy',
   drugs: 'none-known-drug',
   conditions: 'none-known-condition',
 };
 
-function emptySections(resource: JsonObject): [HoldingSection, Absence][] {
+function emptySections(resource: JsonObject): [KeyInformationSectionId, AbsenceStatement][] {
   const isList = resourceTypeOf(resource) === 'List';
   if (!isList && resourceTypeOf(resource) !== 'Composition') return [];
   return (isList ? [resource] : objectsOf(resource['section'])).flatMap(
-    (section): [HoldingSection, Absence][] => {
+    (section): [KeyInformationSectionId, AbsenceStatement][] => {
       const found = codingsOf(section['code'])
         .map(({ code }) => SECTION_CODES[code])
         .find((one) => one !== undefined);
       const word = found && NONE_KNOWN[found];
-      return found === undefined || word === undefined || codeOf(section['emptyReason']) !== 'nilknown'
+      return found === undefined ||
+        word === undefined ||
+        firstConceptCode(section['emptyReason']) !== 'nilknown'
         ? []
-        : [[found, { kind: 'none', isWhole: true, text: say(word) }]];
+        : [[found, { kind: 'none', isWhole: true, text: keyedPhrase(word) }]];
     },
   );
 }
 
-const startMs = ({ time }: Reading): number => timeMsOf(time?.start ?? time?.end) ?? 0;
+const startMs = ({ time }: ResourceDisplay): number => fhirDateStartMs(time?.start ?? time?.end) ?? 0;
 
 /**
  * The key information, from a whole record: current, hers, readable. Never "none" unless that was stated and nothing
  * contradicts it. Sections without an item and without a word are left out, but for those whose silence would mislead.
  */
-export function holdingsOf(context: RecordContext): Holding[] {
-  const items = new Map<HoldingSection, { reading: Reading; resource: Resource }[]>();
-  const absences = new Map<HoldingSection, Absence>();
-  const unread = new Map<HoldingSection, number>();
+export function buildKeyInformation(context: RecordContext): KeyInformationGroup[] {
+  const items = new Map<KeyInformationSectionId, { reading: ResourceDisplay; resource: Resource }[]>();
+  const absences = new Map<KeyInformationSectionId, AbsenceStatement>();
+  const unread = new Map<KeyInformationSectionId, number>();
   for (const resource of context.resources) {
-    if (context.isSuperseded(resource) || isStruck(resource)) continue;
+    if (context.isSuperseded(resource) || isEnteredInError(resource)) continue;
     for (const [section, absence] of emptySections(resource)) absences.set(section, absence);
-    const section = holdingSectionOf(resource, context);
-    if (section === undefined || aboutOf(resource, context) !== null) continue;
-    const absence = absenceOf(resource);
-    if (!(section === 'drugs' ? isPlain(resource) : isSafe(resource)))
+    const section = keyInformationSectionFor(resource, context);
+    if (section === undefined || otherSubject(resource, context) !== null) continue;
+    const absence = absenceStatement(resource);
+    if (!(section === 'drugs' ? hasKnownOwnModifiers(resource) : hasOnlyKnownModifiers(resource)))
       unread.set(section, (unread.get(section) ?? 0) + 1);
     else if (absence !== undefined) absences.set(section, stronger(absences.get(section), absence));
     else {
-      const reading = readingOf(resource, context);
+      const reading = displayResource(resource, context);
       const isFound = !isRedCellAntibody(resource) || hasAntibody(reading);
       if (reading.standing === 'current' && isFound)
         items.set(section, [...(items.get(section) ?? []), { reading, resource }]);
     }
   }
-  return HOLDING_SECTIONS.flatMap((section): Holding[] => {
-    const found = onceEach(section, items.get(section) ?? []);
+  return KEY_INFORMATION_SECTIONS.flatMap((section): KeyInformationGroup[] => {
+    const found = sortAndDeduplicate(section, items.get(section) ?? []);
     const skipped = unread.get(section) ?? 0;
     const absence = found.length > 0 || skipped > 0 ? null : (absences.get(section) ?? null);
     const isSilent = found.length === 0 && skipped === 0 && absence === null;
-    return isSilent && !MUST_SPEAK.has(section) ? [] : [{ section, items: found, absence, unread: skipped }];
+    return isSilent && !REQUIRED_SECTIONS.has(section)
+      ? []
+      : [{ section, items: found, absence, unread: skipped }];
   });
 }
 
 /** "No known allergies" says more than "no known food allergies", and that more than "no information". */
-function stronger(before: Absence | undefined, next: Absence): Absence {
-  const rank = ({ kind, isWhole }: Absence): number => (kind === 'none' ? (isWhole ? 2 : 1) : 0);
+function stronger(before: AbsenceStatement | undefined, next: AbsenceStatement): AbsenceStatement {
+  const rank = ({ kind, isWhole }: AbsenceStatement): number => (kind === 'none' ? (isWhole ? 2 : 1) : 0);
   return before === undefined || rank(next) > rank(before) ? next : before;
 }
 
 /** Worst or newest first; the same line from two visits once. */
-function onceEach(section: HoldingSection, items: readonly { reading: Reading; resource: Resource }[]) {
+function sortAndDeduplicate(
+  section: KeyInformationSectionId,
+  items: readonly { reading: ResourceDisplay; resource: Resource }[],
+) {
   const sorted = items.toSorted((a, b) =>
     section === 'allergies'
-      ? dangerOf(b.resource) - dangerOf(a.resource)
+      ? allergyRiskRank(b.resource) - allergyRiskRank(a.resource)
       : startMs(b.reading) - startMs(a.reading),
   );
   const seen = new Set<string>();
@@ -260,11 +279,11 @@ function onceEach(section: HoldingSection, items: readonly { reading: Reading; r
 }
 
 /** What stands in a section without items: that there is none, or that nothing is known. */
-export const absencePhrase = ({ absence, items }: Holding): Phrase =>
+export const absencePhrase = ({ absence, items }: KeyInformationGroup): Phrase =>
   items.length > 0
     ? ''
-    : absence === null || isEmpty(absence.text) || absence.kind === 'no-information'
-      ? say('no-information')
+    : absence === null || isEmptyPhrase(absence.text) || absence.kind === 'no-information'
+      ? keyedPhrase('no-information')
       : absence.kind === 'none' && absence.isWhole
-        ? say('none-known')
+        ? keyedPhrase('none-known')
         : absence.text;

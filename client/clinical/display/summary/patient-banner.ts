@@ -1,17 +1,17 @@
 import type { Resource } from '../../resource.ts';
-import { reactionsOf, substanceOf } from '../resources/allergy.ts';
-import { codeOf } from '../datatypes/codeable-concept.ts';
-import type { Wording } from '../english.ts';
-import { absencePhrase, holdingsOf } from './key-information.ts';
+import { allergyReactions, allergySubstance } from '../resources/allergy.ts';
+import { firstConceptCode } from '../datatypes/codeable-concept.ts';
+import type { DisplayMessages } from '../english.ts';
+import { absencePhrase, buildKeyInformation } from './key-information.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
-import { currentNameOf, deathOf, identityOf } from '../datatypes/person.ts';
-import { isEmpty, joined, say } from '../phrase.ts';
+import { currentNameOf, deathOf, demographicPhrases } from '../datatypes/person.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import { lineOf } from '../render-phrase.ts';
+import { renderPhraseInline } from '../render-phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 
 /** What every page of a record shows above it. */
-export interface Banner {
+export interface PatientBannerData {
   /** `MAIER, Eva`; '' when the record does not say. */
   readonly name: string;
   readonly hasDied: boolean;
@@ -27,17 +27,19 @@ export interface Banner {
   readonly unreadAllergies: number;
 }
 
-export function bannerOf(context: RecordContext): Banner {
+export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const { patient, nowMs, language } = context;
-  const holdings = holdingsOf(context);
+  const holdings = buildKeyInformation(context);
   const allergies = holdings.find(({ section }) => section === 'allergies');
   const directives = holdings.find(({ section }) => section === 'directives');
   return {
     name: patient === null ? '' : currentNameOf(patient, nowMs),
     hasDied: patient !== null && deathOf(patient) !== null,
-    identity: patient === null ? [] : identityOf(patient, nowMs),
+    identity: patient === null ? [] : demographicPhrases(patient, nowMs),
     directives:
-      directives?.items.map(({ reading }) => joined([headPhrase(reading), valuePhrase(reading)], ': ')) ?? [],
+      directives?.items.map(({ reading }) =>
+        joinPhrases([headPhrase(reading), valuePhrase(reading)], ': '),
+      ) ?? [],
     allergies: allergies?.items.map(({ resource }) => allergyPhrase(resource, language)) ?? [],
     noAllergies: allergies === undefined || allergies.unread > 0 ? '' : absencePhrase(allergies),
     unreadAllergies: allergies?.unread ?? 0,
@@ -46,28 +48,35 @@ export function bannerOf(context: RecordContext): Banner {
 
 /** To what, how dangerous the next contact may be, whether somebody confirmed it, and the worst reaction. */
 function allergyPhrase(allergy: Resource, language: string): Phrase {
-  const substance = substanceOf(allergy, language);
-  const risk = joined([
-    codeOf(allergy['criticality']).toLowerCase() === 'high' ? say('high-risk') : '',
-    /^(unconfirmed|presumed)$/.test(codeOf(allergy['verificationStatus'])) ? say('unconfirmed') : '',
+  const substance = allergySubstance(allergy, language);
+  const risk = joinPhrases([
+    firstConceptCode(allergy['criticality']).toLowerCase() === 'high' ? keyedPhrase('high-risk') : '',
+    /^(unconfirmed|presumed)$/.test(firstConceptCode(allergy['verificationStatus']))
+      ? keyedPhrase('unconfirmed')
+      : '',
   ]);
-  const aside = joined([risk, reactionsOf(allergy, language)[0]], ': ');
-  return [isEmpty(substance) ? say('unnamed-allergy') : substance, isEmpty(aside) ? '' : [' (', aside, ')']];
+  const aside = joinPhrases([risk, allergyReactions(allergy, language)[0]], ': ');
+  return [
+    isEmptyPhrase(substance) ? keyedPhrase('unnamed-allergy') : substance,
+    isEmptyPhrase(aside) ? '' : [' (', aside, ')'],
+  ];
 }
 
-const linesOf = (phrases: readonly Phrase[], words: Wording): string[] =>
-  phrases.filter((phrase) => !isEmpty(phrase)).map((phrase) => lineOf(phrase, words));
+const renderNonEmpty = (phrases: readonly Phrase[], words: DisplayMessages): string[] =>
+  phrases.filter((phrase) => !isEmptyPhrase(phrase)).map((phrase) => renderPhraseInline(phrase, words));
 
 /** Name and identity, as far as they are known. */
-export const whoLines = ({ name, identity }: Banner, words: Wording): string[] =>
-  linesOf([name, joined(identity)], words);
+export const bannerIdentityLines = (
+  { name, identity }: PatientBannerData,
+  words: DisplayMessages,
+): string[] => renderNonEmpty([name, joinPhrases(identity)], words);
 
 /** The banner as lines: name, identity, directives, allergies. */
-export function bannerLines(banner: Banner, words: Wording): string[] {
-  const unread = banner.unreadAllergies === 0 ? '' : say('unread', { count: banner.unreadAllergies });
-  const allergies = joined([joined(banner.allergies, '; '), banner.noAllergies, unread], '; ');
+export function bannerLines(banner: PatientBannerData, words: DisplayMessages): string[] {
+  const unread = banner.unreadAllergies === 0 ? '' : keyedPhrase('unread', { count: banner.unreadAllergies });
+  const allergies = joinPhrases([joinPhrases(banner.allergies, '; '), banner.noAllergies, unread], '; ');
   return [
-    ...whoLines(banner, words),
-    ...linesOf([...banner.directives, [say('section.allergies'), ': ', allergies]], words),
+    ...bannerIdentityLines(banner, words),
+    ...renderNonEmpty([...banner.directives, [keyedPhrase('section.allergies'), ': ', allergies]], words),
   ];
 }

@@ -1,15 +1,15 @@
 import { categoryOf } from '../../category.ts';
 import { resourceTypeOf } from '../../resource.ts';
 import type { Resource } from '../../resource.ts';
-import { timeMsOf } from '../datatypes/date.ts';
-import type { Wording } from '../english.ts';
-import { holdingSectionOf, holdingsOf } from './key-information.ts';
-import type { Holding, HoldingSection } from './key-information.ts';
-import { holdingPhrases } from './key-information-lines.ts';
-import { lineText } from '../line-text.ts';
-import { lineOf } from '../render-phrase.ts';
-import { aboutOf, readingOf } from '../display-resource.ts';
-import type { Reading } from '../types.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import type { DisplayMessages } from '../english.ts';
+import { keyInformationSectionFor, buildKeyInformation } from './key-information.ts';
+import type { KeyInformationGroup, KeyInformationSectionId } from './key-information.ts';
+import { keyInformationPhrases } from './key-information-lines.ts';
+import { renderDisplayLine } from '../line-text.ts';
+import { renderPhraseInline } from '../render-phrase.ts';
+import { otherSubject, displayResource } from '../display-resource.ts';
+import type { ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 
 /** A section of an International Patient Summary. */
@@ -23,18 +23,19 @@ export interface SummarySection {
   readonly empty: 'nilknown' | 'unavailable' | null;
 }
 
-const SECTIONS: readonly (readonly [title: string, code: string, of: readonly HoldingSection[]])[] = [
-  ['Medication summary', '10160-0', ['drugs']],
-  ['Allergies and intolerances', '48765-2', ['allergies']],
-  ['Problem list', '11450-4', ['conditions']],
-  ['Advance directives', '42348-3', ['directives']],
-  ['Alerts', '104605-1', ['alerts']],
-  ['Medical devices', '46264-8', ['devices']],
-  ['Pregnancy', '10162-6', ['pregnancy']],
-  ['Immunizations', '11369-6', ['immunizations']],
-  ['History of procedures', '47519-4', ['procedures']],
-  ['Family history', '10157-6', ['family']],
-];
+const SECTIONS: readonly (readonly [title: string, code: string, of: readonly KeyInformationSectionId[]])[] =
+  [
+    ['Medication summary', '10160-0', ['drugs']],
+    ['Allergies and intolerances', '48765-2', ['allergies']],
+    ['Problem list', '11450-4', ['conditions']],
+    ['Advance directives', '42348-3', ['directives']],
+    ['Alerts', '104605-1', ['alerts']],
+    ['Medical devices', '46264-8', ['devices']],
+    ['Pregnancy', '10162-6', ['pregnancy']],
+    ['Immunizations', '11369-6', ['immunizations']],
+    ['History of procedures', '47519-4', ['procedures']],
+    ['Family history', '10157-6', ['family']],
+  ];
 
 /** Laboratories that are no part of a hospital's system often name no category. */
 const isResult = (resource: Resource): boolean =>
@@ -49,20 +50,22 @@ const isVital = (resource: Resource): boolean =>
  * What a stranger should know of a person, by the sections of an International Patient Summary: the key information, then
  * the newest of each result and sign. The three that the IPS requires are there even when they are empty.
  */
-export function summaryOf(context: RecordContext, words: Wording): SummarySection[] {
-  const holdings = new Map(holdingsOf(context).map((holding) => [holding.section, holding]));
+export function patientSummarySections(context: RecordContext, words: DisplayMessages): SummarySection[] {
+  const holdings = new Map(buildKeyInformation(context).map((holding) => [holding.section, holding]));
   const held = SECTIONS.flatMap(([title, code, of]): SummarySection[] => {
     const found = of.flatMap((section) => holdings.get(section) ?? []);
     if (found.length === 0) return [];
     const resources = found.flatMap(({ items }) => items.map(({ resource }) => resource));
-    const lines = found.flatMap((holding) => holdingPhrases(holding).map((phrase) => lineOf(phrase, words)));
+    const lines = found.flatMap((holding) =>
+      keyInformationPhrases(holding).map((phrase) => renderPhraseInline(phrase, words)),
+    );
     return [{ title, code, lines, resources, empty: resources.length > 0 ? null : emptyOf(found) }];
   });
   const groups = holdings.get('blood-group')?.items ?? [];
   const known = new Set([...holdings.values()].flatMap(({ items }) => items.map(({ resource }) => resource)));
   // A directive that a newer one took back is no result either.
   const isOther = (one: Resource): boolean =>
-    isResult(one) && !known.has(one) && holdingSectionOf(one, context) !== 'directives';
+    isResult(one) && !known.has(one) && keyInformationSectionFor(one, context) !== 'directives';
   const results = [...groups, ...newestOfEach(context, isOther)];
   return [
     ...held,
@@ -71,19 +74,24 @@ export function summaryOf(context: RecordContext, words: Wording): SummarySectio
   ];
 }
 
-const emptyOf = (holdings: readonly Holding[]): 'nilknown' | 'unavailable' =>
+const emptyOf = (holdings: readonly KeyInformationGroup[]): 'nilknown' | 'unavailable' =>
   holdings.every(({ absence }) => absence?.kind === 'none' && absence.isWhole) ? 'nilknown' : 'unavailable';
 
-type Item = Holding['items'][number];
+type Item = KeyInformationGroup['items'][number];
 
-const sectionOf = (title: string, code: string, items: readonly Item[], words: Wording): SummarySection[] =>
+const sectionOf = (
+  title: string,
+  code: string,
+  items: readonly Item[],
+  words: DisplayMessages,
+): SummarySection[] =>
   items.length === 0
     ? []
     : [
         {
           title,
           code,
-          lines: items.map(({ reading }) => lineText(reading, words)),
+          lines: items.map(({ reading }) => renderDisplayLine(reading, words)),
           resources: items.map(({ resource }) => resource),
           empty: null,
         },
@@ -91,11 +99,11 @@ const sectionOf = (title: string, code: string, items: readonly Item[], words: W
 
 /** The newest finding under each name; what was cancelled, struck or is of somebody else is none. */
 function newestOfEach(context: RecordContext, isMeant: (resource: Resource) => boolean): Item[] {
-  const whenOf = ({ time }: Reading): number => timeMsOf(time?.start ?? time?.end) ?? 0;
+  const whenOf = ({ time }: ResourceDisplay): number => fhirDateStartMs(time?.start ?? time?.end) ?? 0;
   const seen = new Set<string>();
   return context.resources
-    .filter((resource) => isMeant(resource) && aboutOf(resource, context) === null)
-    .map((resource) => ({ resource, reading: readingOf(resource, context) }))
+    .filter((resource) => isMeant(resource) && otherSubject(resource, context) === null)
+    .map((resource) => ({ resource, reading: displayResource(resource, context) }))
     .filter(({ reading }) => reading.standing === 'current' && reading.isSafe && reading.isBelieved)
     .toSorted((a, b) => whenOf(b.reading) - whenOf(a.reading))
     .filter(({ reading: { statement, qualifiers } }) => {

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../../resource.ts';
-import { codesOf, nameOf, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
-import { isEmpty } from '../phrase.ts';
+import { conceptCodes, conceptName, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
+import { isEmptyPhrase } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import type { Reading } from '../types.ts';
+import type { ResourceDisplay } from '../types.ts';
 
 const NAMED =
   /\b(red (blood )?cell|erythrocyte|blood group|irregular|allo-?|atypical)\W*antibod|^antibod(y|ies) (screen|identif)|\brai\b|indirect (coombs|antiglobulin)|(irreguläre|erythrozytäre) (anti|allo)|antikörpersuchtest|agglutinines? irr[ée]guli[èe]re|anticorps (anti-?[ée]rythrocytaire|irr[ée]gulier)|irregulaire (erytrocyten)?anti|anticuerpos irregulares/i;
@@ -14,9 +14,9 @@ const NEGATIVE =
 
 /** Whether an observation is about antibodies against the red cells of others. */
 export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): boolean {
-  const names = [code, valueCodeableConcept].map((concept) => nameOf(concept, 'en'));
+  const names = [code, valueCodeableConcept].map((concept) => conceptName(concept, 'en'));
   return (
-    codesOf(code).some((one) => RED_CELL_ANTIBODIES.includes(one)) ||
+    conceptCodes(code).some((one) => RED_CELL_ANTIBODIES.includes(one)) ||
     names.some((name) => typeof name === 'string' && (NAMED.test(name) || BY_GROUP.test(name)))
   );
 }
@@ -25,9 +25,9 @@ export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): b
  * Whether it found some. Once found they count for life, also when a later search finds none: their amount falls under
  * what a test can see, and the next wrong unit of blood brings them back.
  */
-export const hasAntibody = ({ value, parts }: Reading): boolean =>
+export const hasAntibody = ({ value, parts }: ResourceDisplay): boolean =>
   [value, ...parts.map((part) => part.value)].some(
-    (found) => !isEmpty(found) && !NEGATIVE.test(leadOf(found)),
+    (found) => !isEmptyPhrase(found) && !NEGATIVE.test(leadOf(found)),
   );
 
 /** What a phrase begins with: written words, or the key of ours. */
@@ -38,4 +38,4 @@ const leadOf = (phrase: Phrase): string =>
       ? phrase.word
       : 'date' in phrase
         ? phrase.date
-        : leadOf(phrase.find((part) => !isEmpty(part)) ?? '');
+        : leadOf(phrase.find((part) => !isEmptyPhrase(part)) ?? '');

@@ -1,15 +1,15 @@
 import { objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
 import type { JsonObject, Resource } from '../../resource.ts';
-import { endMsOf, timeMsOf } from '../datatypes/date.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { valuePhrase } from '../line.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { joined } from '../phrase.ts';
+import { joinPhrases } from '../phrase.ts';
 import type { Phrase } from '../phrase.ts';
-import { readingOf } from '../display-resource.ts';
+import { displayResource } from '../display-resource.ts';
 import type { RecordContext } from '../record-context.ts';
 
 /** An appointment that lies ahead. */
-export interface ComingAppointment {
+export interface UpcomingAppointment {
   readonly resource: Resource;
   readonly what: Phrase;
   /** With whom, where, and what to bear in mind: as every list of the record says it. */
@@ -25,17 +25,17 @@ export interface ComingAppointment {
 const MINUTE_MS = 60_000;
 
 /** Appointments of the record that are not over, the next first. What has no time is in the record alone. */
-export function comingAppointments(context: RecordContext): ComingAppointment[] {
+export function upcomingAppointments(context: RecordContext): UpcomingAppointment[] {
   return context.resources
     .filter((one) => resourceTypeOf(one) === 'Appointment' && !context.isSuperseded(one))
-    .flatMap((resource) => comingOf(resource, context) ?? [])
-    .toSorted((a, b) => (timeMsOf(a.start) ?? 0) - (timeMsOf(b.start) ?? 0));
+    .flatMap((resource) => toUpcoming(resource, context) ?? [])
+    .toSorted((a, b) => (fhirDateStartMs(a.start) ?? 0) - (fhirDateStartMs(b.start) ?? 0));
 }
 
-function comingOf(resource: Resource, context: RecordContext): ComingAppointment | undefined {
+function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppointment | undefined {
   const time = timeOf(resource);
   if (time === undefined || time.endMs < context.nowMs) return undefined;
-  const reading = readingOf(resource, context);
+  const reading = displayResource(resource, context);
   const { standing, labels, statement } = reading;
   // Somebody entered it by mistake, or it has taken place before its time.
   if (standing === 'void' || standing === 'ended') return undefined;
@@ -43,7 +43,7 @@ function comingOf(resource: Resource, context: RecordContext): ComingAppointment
     resource,
     what: statement,
     aside: valuePhrase(reading),
-    status: joined(labels),
+    status: joinPhrases(labels),
     isOff: standing === 'not-done',
     start: time.start,
   };
@@ -54,7 +54,7 @@ function timeOf(appointment: JsonObject): { start: string; endMs: number } | und
   const period =
     appointment['start'] === undefined ? objectsOf(appointment['requestedPeriod'])[0] : appointment;
   const [start, end] = [textOf(period?.['start']), textOf(period?.['end'])];
-  const lastMs = endMsOf(end ?? start ?? '');
+  const lastMs = fhirDateEndMs(end ?? start ?? '');
   if (start === undefined || lastMs === undefined) return undefined;
   const minutes = end === undefined ? (decimalOf(appointment['minutesDuration']) ?? 0) : 0;
   return { start, endMs: lastMs + minutes * MINUTE_MS };

@@ -6,7 +6,7 @@ import {
   dateTimeSchema,
   identifierSchema,
   instantSchema,
-  listOf,
+  listSchema,
   periodSchema,
   quantitySchema,
   rangeSchema,
@@ -36,7 +36,7 @@ const referenceRange = z
     low: z.optional(quantitySchema),
     high: z.optional(quantitySchema),
     type: z.optional(conceptSchema),
-    appliesTo: z.optional(listOf(conceptSchema)),
+    appliesTo: z.optional(listSchema(conceptSchema)),
     age: z.optional(rangeSchema),
     text: z.optional(textSchema),
   })
@@ -47,8 +47,8 @@ const component = z
     code: conceptSchema,
     ...values,
     dataAbsentReason: z.optional(conceptSchema),
-    interpretation: z.optional(listOf(conceptSchema)),
-    referenceRange: z.optional(listOf(referenceRange)),
+    interpretation: z.optional(listSchema(conceptSchema)),
+    referenceRange: z.optional(listSchema(referenceRange)),
   })
   .check(z.refine(hasOneOf('value')));
 
@@ -57,28 +57,28 @@ export const observationSchema = z
   .strictObject({
     resourceType: z.literal('Observation'),
     ...resourceMembers,
-    identifier: z.optional(listOf(identifierSchema)),
-    partOf: z.optional(listOf(referenceSchema)),
+    identifier: z.optional(listSchema(identifierSchema)),
+    partOf: z.optional(listSchema(referenceSchema)),
     status: z.enum(['registered', 'preliminary', 'final', 'amended', 'corrected', 'cancelled']),
-    category: z.optional(listOf(conceptSchema)),
+    category: z.optional(listSchema(conceptSchema)),
     code: conceptSchema,
     subject: referenceSchema,
     encounter: z.optional(referenceSchema),
     effectiveDateTime: z.optional(dateTimeSchema),
     effectivePeriod: z.optional(periodSchema),
     issued: z.optional(instantSchema),
-    performer: z.optional(listOf(referenceSchema)),
+    performer: z.optional(listSchema(referenceSchema)),
     ...values,
     dataAbsentReason: z.optional(conceptSchema),
-    interpretation: z.optional(listOf(conceptSchema)),
-    note: z.optional(listOf(annotationSchema)),
+    interpretation: z.optional(listSchema(conceptSchema)),
+    note: z.optional(listSchema(annotationSchema)),
     bodySite: z.optional(conceptSchema),
     method: z.optional(conceptSchema),
     device: z.optional(referenceSchema),
-    referenceRange: z.optional(listOf(referenceRange)),
-    hasMember: z.optional(listOf(referenceSchema)),
-    derivedFrom: z.optional(listOf(referenceSchema)),
-    component: z.optional(listOf(component)),
+    referenceRange: z.optional(listSchema(referenceRange)),
+    hasMember: z.optional(listSchema(referenceSchema)),
+    derivedFrom: z.optional(listSchema(referenceSchema)),
+    component: z.optional(listSchema(component)),
   })
   .check(z.refine(hasOneOf('value')))
   .check(z.refine(hasOneOf('effective')))
@@ -91,19 +91,19 @@ export const diagnosticReportSchema = z
   .strictObject({
     resourceType: z.literal('DiagnosticReport'),
     ...resourceMembers,
-    identifier: z.optional(listOf(identifierSchema)),
+    identifier: z.optional(listSchema(identifierSchema)),
     status: z.enum(['registered', 'partial', 'preliminary', 'final', 'amended', 'corrected', 'cancelled']),
-    category: z.optional(listOf(conceptSchema)),
+    category: z.optional(listSchema(conceptSchema)),
     code: conceptSchema,
     subject: referenceSchema,
     effectiveDateTime: z.optional(dateTimeSchema),
     effectivePeriod: z.optional(periodSchema),
     issued: z.optional(instantSchema),
-    performer: z.optional(listOf(referenceSchema)),
-    result: z.optional(listOf(referenceSchema)),
+    performer: z.optional(listSchema(referenceSchema)),
+    result: z.optional(listSchema(referenceSchema)),
     conclusion: z.optional(textSchema),
-    conclusionCode: z.optional(listOf(conceptSchema)),
-    presentedForm: z.optional(listOf(attachmentSchema)),
+    conclusionCode: z.optional(listSchema(conceptSchema)),
+    presentedForm: z.optional(listSchema(attachmentSchema)),
   })
   .check(z.refine(hasOneOf('effective')));
 
@@ -111,12 +111,12 @@ export const diagnosticReportSchema = z
 export const allergyIntoleranceSchema = z.strictObject({
   resourceType: z.literal('AllergyIntolerance'),
   ...resourceMembers,
-  identifier: z.optional(listOf(identifierSchema)),
+  identifier: z.optional(listSchema(identifierSchema)),
   /** ait-1: present unless entered in error, and we write no errors. */
   clinicalStatus: conceptSchema,
   verificationStatus: z.optional(conceptSchema),
   type: z.optional(z.enum(['allergy', 'intolerance'])),
-  category: z.optional(listOf(z.enum(['food', 'medication', 'environment', 'biologic']))),
+  category: z.optional(listSchema(z.enum(['food', 'medication', 'environment', 'biologic']))),
   criticality: z.optional(z.enum(['low', 'high', 'unable-to-assess'])),
   code: conceptSchema,
   patient: referenceSchema,
@@ -125,12 +125,12 @@ export const allergyIntoleranceSchema = z.strictObject({
   recorder: z.optional(referenceSchema),
   asserter: z.optional(referenceSchema),
   lastOccurrence: z.optional(dateTimeSchema),
-  note: z.optional(listOf(annotationSchema)),
+  note: z.optional(listSchema(annotationSchema)),
   reaction: z.optional(
-    listOf(
+    listSchema(
       z.strictObject({
         substance: z.optional(conceptSchema),
-        manifestation: listOf(conceptSchema),
+        manifestation: listSchema(conceptSchema),
         description: z.optional(textSchema),
         onset: z.optional(dateTimeSchema),
         severity: z.optional(z.enum(['mild', 'moderate', 'severe'])),
@@ -143,20 +143,20 @@ export const allergyIntoleranceSchema = z.strictObject({
 export const conditionSchema = z.strictObject({
   resourceType: z.literal('Condition'),
   ...resourceMembers,
-  identifier: z.optional(listOf(identifierSchema)),
+  identifier: z.optional(listSchema(identifierSchema)),
   clinicalStatus: conceptSchema,
   verificationStatus: z.optional(conceptSchema),
-  category: z.optional(listOf(conceptSchema)),
+  category: z.optional(listSchema(conceptSchema)),
   severity: z.optional(conceptSchema),
   code: conceptSchema,
-  bodySite: z.optional(listOf(conceptSchema)),
+  bodySite: z.optional(listSchema(conceptSchema)),
   subject: referenceSchema,
   onsetDateTime: z.optional(dateTimeSchema),
   abatementDateTime: z.optional(dateTimeSchema),
   recordedDate: z.optional(dateTimeSchema),
   recorder: z.optional(referenceSchema),
   asserter: z.optional(referenceSchema),
-  note: z.optional(listOf(annotationSchema)),
+  note: z.optional(listSchema(annotationSchema)),
 });
 
 /** http://hl7.org/fhir/R4/medicationstatement.html */
@@ -164,7 +164,7 @@ export const medicationStatementSchema = z
   .strictObject({
     resourceType: z.literal('MedicationStatement'),
     ...resourceMembers,
-    identifier: z.optional(listOf(identifierSchema)),
+    identifier: z.optional(listSchema(identifierSchema)),
     status: z.enum(['active', 'completed', 'intended', 'stopped', 'on-hold', 'unknown', 'not-taken']),
     medicationCodeableConcept: z.optional(conceptSchema),
     medicationReference: z.optional(referenceSchema),
@@ -173,15 +173,15 @@ export const medicationStatementSchema = z
     effectivePeriod: z.optional(periodSchema),
     dateAsserted: z.optional(dateTimeSchema),
     informationSource: z.optional(referenceSchema),
-    reasonCode: z.optional(listOf(conceptSchema)),
-    note: z.optional(listOf(annotationSchema)),
+    reasonCode: z.optional(listSchema(conceptSchema)),
+    note: z.optional(listSchema(annotationSchema)),
     dosage: z.optional(
-      listOf(
+      listSchema(
         z.strictObject({
           text: z.optional(textSchema),
           patientInstruction: z.optional(textSchema),
           route: z.optional(conceptSchema),
-          doseAndRate: z.optional(listOf(z.strictObject({ doseQuantity: quantitySchema }))),
+          doseAndRate: z.optional(listSchema(z.strictObject({ doseQuantity: quantitySchema }))),
         }),
       ),
     ),

@@ -7,7 +7,7 @@ import {
   dateTimeSchema,
   identifierSchema,
   instantSchema,
-  listOf,
+  listSchema,
   periodSchema,
   referenceSchema,
   resourceMembers,
@@ -18,12 +18,12 @@ import {
 const provision = z.strictObject({
   type: z.enum(['deny', 'permit']),
   period: z.optional(periodSchema),
-  actor: z.optional(listOf(z.strictObject({ role: conceptSchema, reference: referenceSchema }))),
-  action: z.optional(listOf(conceptSchema)),
-  securityLabel: z.optional(listOf(codingSchema)),
-  purpose: z.optional(listOf(codingSchema)),
-  class: z.optional(listOf(codingSchema)),
-  code: z.optional(listOf(conceptSchema)),
+  actor: z.optional(listSchema(z.strictObject({ role: conceptSchema, reference: referenceSchema }))),
+  action: z.optional(listSchema(conceptSchema)),
+  securityLabel: z.optional(listSchema(codingSchema)),
+  purpose: z.optional(listSchema(codingSchema)),
+  class: z.optional(listSchema(codingSchema)),
+  code: z.optional(listSchema(conceptSchema)),
   dataPeriod: z.optional(periodSchema),
 });
 
@@ -32,15 +32,15 @@ export const consentSchema = z
   .strictObject({
     resourceType: z.literal('Consent'),
     ...resourceMembers,
-    identifier: z.optional(listOf(identifierSchema)),
+    identifier: z.optional(listSchema(identifierSchema)),
     status: z.enum(['draft', 'proposed', 'active', 'rejected', 'inactive']),
     scope: conceptSchema,
-    category: listOf(conceptSchema),
+    category: listSchema(conceptSchema),
     patient: referenceSchema,
     dateTime: dateTimeSchema,
-    performer: z.optional(listOf(referenceSchema)),
-    organization: z.optional(listOf(referenceSchema)),
-    policy: z.optional(listOf(z.strictObject({ authority: z.optional(uriSchema), uri: uriSchema }))),
+    performer: z.optional(listSchema(referenceSchema)),
+    organization: z.optional(listSchema(referenceSchema)),
+    policy: z.optional(listSchema(z.strictObject({ authority: z.optional(uriSchema), uri: uriSchema }))),
     policyRule: z.optional(conceptSchema),
     provision,
   })
@@ -48,26 +48,26 @@ export const consentSchema = z
 
 const agent = z.strictObject({
   type: conceptSchema,
-  role: z.optional(listOf(conceptSchema)),
+  role: z.optional(listSchema(conceptSchema)),
   who: referenceSchema,
   altId: z.optional(textSchema),
   name: z.optional(textSchema),
   requestor: z.boolean(),
-  policy: z.optional(listOf(uriSchema)),
+  policy: z.optional(listSchema(uriSchema)),
   network: z.optional(
     z.strictObject({ address: textSchema, type: z.optional(z.enum(['1', '2', '3', '4', '5'])) }),
   ),
-  purposeOfUse: z.optional(listOf(conceptSchema)),
+  purposeOfUse: z.optional(listSchema(conceptSchema)),
 });
 
 const entity = z.strictObject({
   what: z.optional(referenceSchema),
   type: codingSchema,
   role: z.optional(codingSchema),
-  securityLabel: z.optional(listOf(codingSchema)),
+  securityLabel: z.optional(listSchema(codingSchema)),
   name: z.optional(textSchema),
   query: z.optional(base64Schema),
-  detail: z.optional(listOf(z.strictObject({ type: textSchema, valueString: textSchema }))),
+  detail: z.optional(listSchema(z.strictObject({ type: textSchema, valueString: textSchema }))),
 });
 
 /** http://hl7.org/fhir/R4/auditevent.html */
@@ -75,33 +75,33 @@ export const auditEventSchema = z.strictObject({
   resourceType: z.literal('AuditEvent'),
   ...resourceMembers,
   type: codingSchema,
-  subtype: z.optional(listOf(codingSchema)),
+  subtype: z.optional(listSchema(codingSchema)),
   action: z.optional(z.enum(['C', 'R', 'U', 'D', 'E'])),
   period: z.optional(periodSchema),
   recorded: instantSchema,
   outcome: z.enum(['0', '4', '8', '12']),
   outcomeDesc: z.optional(textSchema),
-  purposeOfEvent: z.optional(listOf(conceptSchema)),
-  agent: listOf(agent),
+  purposeOfEvent: z.optional(listSchema(conceptSchema)),
+  agent: listSchema(agent),
   source: z.strictObject({
     site: z.optional(textSchema),
     observer: referenceSchema,
-    type: z.optional(listOf(codingSchema)),
+    type: z.optional(listSchema(codingSchema)),
   }),
-  entity: z.optional(listOf(entity)),
+  entity: z.optional(listSchema(entity)),
 });
 
 /** http://hl7.org/fhir/R4/provenance.html */
 export const provenanceSchema = z.strictObject({
   resourceType: z.literal('Provenance'),
   ...resourceMembers,
-  target: listOf(referenceSchema),
+  target: listSchema(referenceSchema),
   occurredDateTime: z.optional(dateTimeSchema),
   recorded: instantSchema,
-  policy: z.optional(listOf(uriSchema)),
+  policy: z.optional(listSchema(uriSchema)),
   activity: z.optional(conceptSchema),
-  reason: z.optional(listOf(conceptSchema)),
-  agent: listOf(
+  reason: z.optional(listSchema(conceptSchema)),
+  agent: listSchema(
     z.strictObject({
       type: z.optional(conceptSchema),
       who: referenceSchema,
@@ -109,7 +109,7 @@ export const provenanceSchema = z.strictObject({
     }),
   ),
   entity: z.optional(
-    listOf(
+    listSchema(
       z.strictObject({
         role: z.enum(['derivation', 'revision', 'quotation', 'source', 'removal']),
         what: referenceSchema,
@@ -117,9 +117,9 @@ export const provenanceSchema = z.strictObject({
     ),
   ),
   signature: z.optional(
-    listOf(
+    listSchema(
       z.strictObject({
-        type: listOf(codingSchema),
+        type: listSchema(codingSchema),
         when: instantSchema,
         who: referenceSchema,
         targetFormat: z.optional(codeSchema),

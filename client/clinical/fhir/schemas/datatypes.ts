@@ -4,21 +4,21 @@ import * as z from 'zod/mini';
  * Data types of FHIR R4 as we write them: strict objects, so that a misspelt member is refused where it is made.
  * Import never comes through here. Sections named are of http://hl7.org/fhir/R4/datatypes.html.
  */
-export const TEXT_LENGTH_MAX = 4_000;
+export const FHIR_TEXT_LENGTH_MAX = 4_000;
 const LIST_MAX = 1_000;
 
 export const idSchema = z.string().check(z.regex(/^[A-Za-z0-9.-]{1,64}$/));
 export const uriSchema = z.string().check(z.maxLength(2_048), z.regex(/^[A-Za-z][A-Za-z0-9+.-]*:\S+$/));
 /** 2.24.0.1 code: no white space at the ends, single spaces inside. */
 export const codeSchema = z.string().check(z.maxLength(128), z.regex(/^[^\s]+(?: [^\s]+)*$/));
-export const textSchema = z.string().check(z.minLength(1), z.maxLength(TEXT_LENGTH_MAX));
+export const textSchema = z.string().check(z.minLength(1), z.maxLength(FHIR_TEXT_LENGTH_MAX));
 export const instantSchema = z.iso.datetime({ offset: true });
 export const dateSchema = z.string().check(z.regex(/^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/));
 export const dateTimeSchema = z.union([dateSchema, instantSchema]);
 export const base64Schema = z.base64();
 export const decimalSchema = z.number();
 
-export const listOf = <T extends z.ZodMiniType>(schema: T) =>
+export const listSchema = <T extends z.ZodMiniType>(schema: T) =>
   z.array(schema).check(z.minLength(1), z.maxLength(LIST_MAX));
 
 export const codingSchema = z.strictObject({
@@ -31,7 +31,7 @@ export const codingSchema = z.strictObject({
 
 /** A concept says something: a coding or a text. */
 export const conceptSchema = z
-  .strictObject({ coding: z.optional(listOf(codingSchema)), text: z.optional(textSchema) })
+  .strictObject({ coding: z.optional(listSchema(codingSchema)), text: z.optional(textSchema) })
   .check(z.refine((concept) => concept.coding !== undefined || concept.text !== undefined));
 
 export const periodSchema = z
@@ -105,9 +105,9 @@ export const humanNameSchema = z.strictObject({
   use: z.optional(z.enum(['usual', 'official', 'temp', 'nickname', 'anonymous', 'old', 'maiden'])),
   text: z.optional(textSchema),
   family: z.optional(textSchema),
-  given: z.optional(listOf(textSchema)),
-  prefix: z.optional(listOf(textSchema)),
-  suffix: z.optional(listOf(textSchema)),
+  given: z.optional(listSchema(textSchema)),
+  prefix: z.optional(listSchema(textSchema)),
+  suffix: z.optional(listSchema(textSchema)),
 });
 
 export const contactPointSchema = z.strictObject({
@@ -119,7 +119,7 @@ export const contactPointSchema = z.strictObject({
 export const addressSchema = z.strictObject({
   use: z.optional(z.enum(['home', 'work', 'temp', 'old', 'billing'])),
   text: z.optional(textSchema),
-  line: z.optional(listOf(textSchema)),
+  line: z.optional(listSchema(textSchema)),
   city: z.optional(textSchema),
   state: z.optional(textSchema),
   postalCode: z.optional(textSchema),
@@ -144,7 +144,7 @@ export const annotationSchema = z.strictObject({
   text: textSchema,
 });
 
-/** What we write as narrative is made of escaped text alone; see `narrativeOf`. */
+/** What we write as narrative is made of escaped text alone; see `listNarrative`. */
 export const narrativeSchema = z.strictObject({
   status: z.enum(['generated', 'extensions', 'additional', 'empty']),
   div: z
@@ -156,9 +156,9 @@ export const narrativeSchema = z.strictObject({
 });
 
 export const metaSchema = z.strictObject({
-  profile: z.optional(listOf(uriSchema)),
-  security: z.optional(listOf(codingSchema)),
-  tag: z.optional(listOf(codingSchema)),
+  profile: z.optional(listSchema(uriSchema)),
+  security: z.optional(listSchema(codingSchema)),
+  tag: z.optional(listSchema(codingSchema)),
   lastUpdated: z.optional(instantSchema),
 });
 

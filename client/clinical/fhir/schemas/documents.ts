@@ -8,7 +8,7 @@ import {
   dateTimeSchema,
   identifierSchema,
   instantSchema,
-  listOf,
+  listSchema,
   narrativeSchema,
   periodSchema,
   referenceSchema,
@@ -23,19 +23,19 @@ import { patientSchema } from './people.ts';
 export const documentReferenceSchema = z.strictObject({
   resourceType: z.literal('DocumentReference'),
   ...resourceMembers,
-  contained: z.optional(listOf(patientSchema)),
+  contained: z.optional(listSchema(patientSchema)),
   masterIdentifier: z.optional(identifierSchema),
-  identifier: z.optional(listOf(identifierSchema)),
+  identifier: z.optional(listSchema(identifierSchema)),
   status: z.enum(['current', 'superseded']),
   docStatus: z.optional(z.enum(['preliminary', 'final', 'amended'])),
   type: z.optional(conceptSchema),
-  category: z.optional(listOf(conceptSchema)),
+  category: z.optional(listSchema(conceptSchema)),
   subject: z.optional(referenceSchema),
   date: z.optional(instantSchema),
-  author: z.optional(listOf(referenceSchema)),
+  author: z.optional(listSchema(referenceSchema)),
   custodian: z.optional(referenceSchema),
   description: z.optional(textSchema),
-  content: listOf(z.strictObject({ attachment: attachmentSchema, format: z.optional(codingSchema) })),
+  content: listSchema(z.strictObject({ attachment: attachmentSchema, format: z.optional(codingSchema) })),
   context: z.optional(z.strictObject({ period: z.optional(periodSchema) })),
 });
 
@@ -53,13 +53,13 @@ export const binarySchema = z.strictObject({
 export const communicationSchema = z.strictObject({
   resourceType: z.literal('Communication'),
   ...resourceMembers,
-  inResponseTo: z.optional(listOf(referenceSchema)),
+  inResponseTo: z.optional(listSchema(referenceSchema)),
   status: z.literal('completed'),
   subject: referenceSchema,
   sent: instantSchema,
-  recipient: listOf(referenceSchema),
+  recipient: listSchema(referenceSchema),
   sender: referenceSchema,
-  payload: listOf(z.strictObject({ contentString: textSchema })),
+  payload: listSchema(z.strictObject({ contentString: textSchema })),
 });
 
 /** Medicines, allergies and problems: an IPS never leaves open whether there are none (ips-comp-1). */
@@ -70,7 +70,7 @@ const section = z
     title: textSchema,
     code: conceptSchema,
     text: narrativeSchema,
-    entry: z.optional(listOf(referenceSchema)),
+    entry: z.optional(listSchema(referenceSchema)),
     emptyReason: z.optional(conceptSchema),
   })
   .check(
@@ -90,11 +90,11 @@ export const compositionSchema = z.strictObject({
   type: conceptSchema,
   subject: referenceSchema,
   date: dateTimeSchema,
-  author: listOf(referenceSchema),
+  author: listSchema(referenceSchema),
   title: textSchema,
   confidentiality: z.optional(z.enum(['U', 'L', 'M', 'N', 'R', 'V'])),
   custodian: z.optional(referenceSchema),
-  section: listOf(section),
+  section: listSchema(section),
 });
 
 const imported = z.looseObject({ resourceType: z.string().check(z.regex(/^[A-Z][A-Za-z]{1,63}$/)) });

@@ -9,7 +9,7 @@ import {
   dateTimeSchema,
   humanNameSchema,
   identifierSchema,
-  listOf,
+  listSchema,
   periodSchema,
   referenceSchema,
   resourceMembers,
@@ -24,19 +24,19 @@ const communication = z.strictObject({ language: conceptSchema, preferred: z.opt
 export const patientSchema = z.strictObject({
   resourceType: z.literal('Patient'),
   ...resourceMembers,
-  identifier: z.optional(listOf(identifierSchema)),
+  identifier: z.optional(listSchema(identifierSchema)),
   active: z.optional(z.boolean()),
-  name: z.optional(listOf(humanNameSchema)),
-  telecom: z.optional(listOf(contactPointSchema)),
+  name: z.optional(listSchema(humanNameSchema)),
+  telecom: z.optional(listSchema(contactPointSchema)),
   gender: z.optional(genderSchema),
   birthDate: z.optional(dateSchema),
   deceasedBoolean: z.optional(z.boolean()),
   deceasedDateTime: z.optional(dateTimeSchema),
-  address: z.optional(listOf(addressSchema)),
+  address: z.optional(listSchema(addressSchema)),
   maritalStatus: z.optional(conceptSchema),
-  photo: z.optional(listOf(attachmentSchema)),
-  communication: z.optional(listOf(communication)),
-  generalPractitioner: z.optional(listOf(referenceSchema)),
+  photo: z.optional(listSchema(attachmentSchema)),
+  communication: z.optional(listSchema(communication)),
+  generalPractitioner: z.optional(listSchema(referenceSchema)),
   managingOrganization: z.optional(referenceSchema),
 });
 
@@ -44,24 +44,24 @@ export const patientSchema = z.strictObject({
 export const practitionerSchema = z.strictObject({
   resourceType: z.literal('Practitioner'),
   ...resourceMembers,
-  identifier: z.optional(listOf(identifierSchema)),
+  identifier: z.optional(listSchema(identifierSchema)),
   active: z.optional(z.boolean()),
-  name: z.optional(listOf(humanNameSchema)),
-  telecom: z.optional(listOf(contactPointSchema)),
-  address: z.optional(listOf(addressSchema)),
+  name: z.optional(listSchema(humanNameSchema)),
+  telecom: z.optional(listSchema(contactPointSchema)),
+  address: z.optional(listSchema(addressSchema)),
   gender: z.optional(genderSchema),
   birthDate: z.optional(dateSchema),
   qualification: z.optional(
-    listOf(
+    listSchema(
       z.strictObject({
-        identifier: z.optional(listOf(identifierSchema)),
+        identifier: z.optional(listSchema(identifierSchema)),
         code: conceptSchema,
         period: z.optional(periodSchema),
         issuer: z.optional(referenceSchema),
       }),
     ),
   ),
-  communication: z.optional(listOf(conceptSchema)),
+  communication: z.optional(listSchema(conceptSchema)),
 });
 
 /** http://hl7.org/fhir/R4/organization.html; org-1 wants an identifier or a name. */
@@ -69,13 +69,13 @@ export const organizationSchema = z
   .strictObject({
     resourceType: z.literal('Organization'),
     ...resourceMembers,
-    identifier: z.optional(listOf(identifierSchema)),
+    identifier: z.optional(listSchema(identifierSchema)),
     active: z.optional(z.boolean()),
-    type: z.optional(listOf(conceptSchema)),
+    type: z.optional(listSchema(conceptSchema)),
     name: z.optional(textSchema),
-    alias: z.optional(listOf(textSchema)),
-    telecom: z.optional(listOf(contactPointSchema)),
-    address: z.optional(listOf(addressSchema)),
+    alias: z.optional(listSchema(textSchema)),
+    telecom: z.optional(listSchema(contactPointSchema)),
+    address: z.optional(listSchema(addressSchema)),
     partOf: z.optional(referenceSchema),
   })
   .check(z.refine(({ identifier, name }) => identifier !== undefined || name !== undefined));
@@ -84,7 +84,7 @@ export const organizationSchema = z
 export const deviceSchema = z.strictObject({
   resourceType: z.literal('Device'),
   ...resourceMembers,
-  identifier: z.optional(listOf(identifierSchema)),
+  identifier: z.optional(listSchema(identifierSchema)),
   status: z.optional(z.enum(['active', 'inactive', 'entered-in-error', 'unknown'])),
   manufacturer: z.optional(textSchema),
   manufactureDate: z.optional(dateTimeSchema),
@@ -92,7 +92,7 @@ export const deviceSchema = z.strictObject({
   lotNumber: z.optional(textSchema),
   serialNumber: z.optional(textSchema),
   deviceName: z.optional(
-    listOf(
+    listSchema(
       z.strictObject({
         name: textSchema,
         type: z.enum([
@@ -109,8 +109,8 @@ export const deviceSchema = z.strictObject({
   modelNumber: z.optional(textSchema),
   partNumber: z.optional(textSchema),
   type: z.optional(conceptSchema),
-  version: z.optional(listOf(z.strictObject({ type: z.optional(conceptSchema), value: codeSchema }))),
+  version: z.optional(listSchema(z.strictObject({ type: z.optional(conceptSchema), value: codeSchema }))),
   patient: z.optional(referenceSchema),
   owner: z.optional(referenceSchema),
-  note: z.optional(listOf(z.strictObject({ text: textSchema }))),
+  note: z.optional(listSchema(z.strictObject({ text: textSchema }))),
 });

@@ -1,10 +1,10 @@
 import { measureBloodPressure } from '../../vitals/measure.ts';
-import { foundReading } from '../observation-item.ts';
-import type { Found } from '../import-item.ts';
-import { digestOf, SeenTable } from '../digest-set.ts';
+import { observationItem } from '../observation-item.ts';
+import type { ParsedItem } from '../import-item.ts';
+import { digest64, DigestSet } from '../digest-set.ts';
 
 /** One value of a pressure, as a Record of the export has it. */
-export interface HalfPressure {
+export interface PressureComponent {
   readonly isUpper: boolean;
   readonly source: string;
   readonly unit: string;
@@ -19,18 +19,18 @@ const WAITING_MAX = 500_000;
 /** Apps that write the two values one after the other need no longer. */
 const APART_MS_MAX = 5_000;
 
-const keyOf = ({ isUpper, source, start, end, value }: HalfPressure): string =>
+const keyOf = ({ isUpper, source, start, end, value }: PressureComponent): string =>
   `${isUpper ? 'upper' : 'lower'}|${source}|${start}|${end}|${value}`;
 
 /**
  * Joins the two values of each blood pressure. Which belong together says the export's Correlation; values that none
  * names are joined when they stand alone within a few seconds, and are reported otherwise.
  */
-export class PressurePairs {
+export class BloodPressurePairer {
   readonly #subject: string;
-  readonly #waiting = new Map<string, HalfPressure>();
-  readonly #joined = new SeenTable();
-  #open: HalfPressure[] | undefined;
+  readonly #waiting = new Map<string, PressureComponent>();
+  readonly #joined = new DigestSet();
+  #open: PressureComponent[] | undefined;
 
   constructor(subject: string) {
     this.#subject = subject;
@@ -40,7 +40,7 @@ export class PressurePairs {
     this.#open = [];
   }
 
-  *closeCorrelation(): Generator<Found> {
+  *closeCorrelation(): Generator<ParsedItem> {
     const [upper, lower] = [true, false].map((isUpper) =>
       this.#open?.find((half) => half.isUpper === isUpper),
     );
@@ -48,20 +48,20 @@ export class PressurePairs {
     if (!upper || !lower) return;
     for (const half of [upper, lower]) {
       // Every value of a correlation stands in the file a second time, before it or behind it.
-      if (!this.#waiting.delete(keyOf(half))) this.#joined.add(...digestOf(keyOf(half)));
+      if (!this.#waiting.delete(keyOf(half))) this.#joined.add(...digest64(keyOf(half)));
     }
     yield this.#pressure(upper, lower);
   }
 
-  *add(half: HalfPressure): Generator<Found> {
+  *add(half: PressureComponent): Generator<ParsedItem> {
     if (this.#open) this.#open.push(half);
-    else if (this.#joined.has(...digestOf(keyOf(half)))) return;
+    else if (this.#joined.has(...digest64(keyOf(half)))) return;
     else if (this.#waiting.size >= WAITING_MAX) yield { kind: 'reject', line: half.line, code: 'too-large' };
     else this.#waiting.set(keyOf(half), half);
   }
 
   /** Values that no correlation named. */
-  *finish(): Generator<Found> {
+  *finish(): Generator<ParsedItem> {
     const left = [...this.#waiting.values()].map((half) => ({ half, timeMs: Date.parse(half.start) }));
     this.#waiting.clear();
     left.sort(
@@ -94,11 +94,11 @@ export class PressurePairs {
     }
   }
 
-  #pressure(upper: HalfPressure, lower: HalfPressure): Found {
+  #pressure(upper: PressureComponent, lower: PressureComponent): ParsedItem {
     const { source, start, end } = upper;
     const key = `pressure|${source}|${start}|${end}|${upper.value}|${lower.value}`;
     const line = Math.max(upper.line, lower.line);
-    return foundReading(
+    return observationItem(
       line,
       key,
       (id) =>

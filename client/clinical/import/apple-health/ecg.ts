@@ -1,11 +1,11 @@
 import { encodeResource } from '../../fhir/encode-resource.ts';
 import { recordEcg } from '../../vitals/measure.ts';
-import { textOf } from '../streams/text-decoding.ts';
-import type { ByteSource, Found } from '../import-item.ts';
-import { digestOf } from '../digest-set.ts';
-import type { Reading } from '../deduplicate.ts';
-import { fhirTime, writtenTime } from '../table/parse-time.ts';
-import { numberIn } from '../table/parse-value.ts';
+import { decodeTextStream } from '../streams/text-decoding.ts';
+import type { ByteSource, ParsedItem } from '../import-item.ts';
+import { digest64 } from '../digest-set.ts';
+import type { ByteCounter } from '../deduplicate.ts';
+import { toFhirDateTime, parseTimeCell } from '../table/parse-time.ts';
+import { parseNumberCell } from '../table/parse-value.ts';
 
 /** Half a minute at 512 a second takes 150 KB; ten times as much is no electrocardiogram of a watch. */
 const LENGTH_MAX = 2 * 1024 * 1024;
@@ -14,16 +14,16 @@ const HEADER_LINES_MAX = 16;
 const RATE = /,"?\s*(\d+(?:[.,]\d+)?)\s*h(?:ert)?z/i;
 
 /** `Sample Rate,512 hertz` among the first lines, which no table has. */
-export const isEcg = (head: string): boolean => RATE.test(head.split('\n', HEADER_LINES_MAX).join('\n'));
+export const isAppleEcg = (head: string): boolean => RATE.test(head.split('\n', HEADER_LINES_MAX).join('\n'));
 
 /** An electrocardiogram as a watch writes it: who, when and how fast, then a sample a line in microvolts. */
-export async function* foundInEcg(
+export async function* parseAppleEcg(
   source: ByteSource,
   subject: string,
-  reading: Reading,
-): AsyncGenerator<Found> {
+  reading: ByteCounter,
+): AsyncGenerator<ParsedItem> {
   let text = '';
-  for await (const piece of textOf(source, reading)) {
+  for await (const piece of decodeTextStream(source, reading)) {
     text += piece;
     if (text.length > LENGTH_MAX) return yield { kind: 'reject', line: 1, code: 'too-large' };
   }
@@ -32,12 +32,13 @@ export async function* foundInEcg(
     .slice(0, HEADER_LINES_MAX)
     .map((line) => line.slice(line.indexOf(',') + 1).replaceAll('"', ''));
   const times = values.flatMap((value) => {
-    const written = writtenTime(value);
-    const said = written?.clock === undefined ? undefined : fhirTime(written, {}, Date.now());
+    const written = parseTimeCell(value);
+    const said = written?.clock === undefined ? undefined : toFhirDateTime(written, {}, Date.now());
     return said !== undefined && 'iso' in said ? said.iso : [];
   });
   const [effective] = times;
-  const hertz = numberIn(RATE.exec(lines.slice(0, HEADER_LINES_MAX).join('\n'))?.[1] ?? '', false) ?? 0;
+  const hertz =
+    parseNumberCell(RATE.exec(lines.slice(0, HEADER_LINES_MAX).join('\n'))?.[1] ?? '', false) ?? 0;
   if (effective === undefined) return yield { kind: 'reject', line: 1, code: 'bad-time' };
   // In a list of samples with their number, the sample is the last.
   const microvolts = lines.flatMap((line) => {
@@ -46,11 +47,11 @@ export async function* foundInEcg(
   });
   if (microvolts.length === 0 || hertz <= 0) return yield { kind: 'reject', line: 1, code: 'bad-value' };
   const key = `ecg|${effective}|${microvolts.length}`;
-  const id = `r-${digestOf(key)
+  const id = `r-${digest64(key)
     .map((word) => word.toString(16).padStart(8, '0'))
     .join('')}`;
   const result =
-    values[values.indexOf(values.find((value) => writtenTime(value)?.clock !== undefined) ?? '') + 1];
+    values[values.indexOf(values.find((value) => parseTimeCell(value)?.clock !== undefined) ?? '') + 1];
   const ecg = recordEcg(
     { hertz, leads: [{ lead: 'I', microvolts }] },
     { id, subject, effective, performer: subject },

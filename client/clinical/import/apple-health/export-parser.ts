@@ -14,16 +14,16 @@ import {
   WEIGHT,
 } from '../../vitals/vital-sign-codes.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { PressurePairs } from './blood-pressure.ts';
-import { StepMinutes } from './step-deduplication.ts';
-import { textOf } from '../streams/text-decoding.ts';
-import { foundReading } from '../observation-item.ts';
-import type { ByteSource, Found, ImportItem, ImportOptions } from '../import-item.ts';
-import { ToldOnce } from '../warning-counter.ts';
-import { sortOut } from '../deduplicate.ts';
-import type { Reading } from '../deduplicate.ts';
-import { fhirTime, writtenTime } from '../table/parse-time.ts';
-import { withoutForbidden, withoutForbiddenReferences } from '../streams/xml-characters.ts';
+import { BloodPressurePairer } from './blood-pressure.ts';
+import { StepSourceByMinute } from './step-deduplication.ts';
+import { decodeTextStream } from '../streams/text-decoding.ts';
+import { observationItem } from '../observation-item.ts';
+import type { ByteSource, ParsedItem, ImportItem, ImportOptions } from '../import-item.ts';
+import { WarningCounter } from '../warning-counter.ts';
+import { deduplicate } from '../deduplicate.ts';
+import type { ByteCounter } from '../deduplicate.ts';
+import { toFhirDateTime, parseTimeCell } from '../table/parse-time.ts';
+import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
 /** More text than any element of an export has between two tags: beyond it the file is no export. */
 const ELEMENT_LENGTH_MAX = 4 * 1024 * 1024;
@@ -52,8 +52,8 @@ function timeOf(text = ''): string | undefined {
   const iso = match && `${match[1]}T${match[2]}${match[3]}:${match[4]}`;
   if (iso && !Number.isNaN(Date.parse(iso))) return iso;
   // Phones with a clock of twelve hours have written it their way.
-  const written = writtenTime(text);
-  const said = written && fhirTime(written, {}, Date.now());
+  const written = parseTimeCell(text);
+  const said = written && toFhirDateTime(written, {}, Date.now());
   return said && 'iso' in said && said.iso.includes('T') ? said.iso : undefined;
 }
 
@@ -71,17 +71,17 @@ const OTHER_ELEMENTS = new Set(['Workout', 'ActivitySummary', 'Audiogram', 'Visi
 
 /** Reads tags into findings; what was found waits in `found` until it is taken. */
 class ExportReader {
-  found: Found[] = [];
+  found: ParsedItem[] = [];
   isRooted = false;
   readonly #subject: string;
-  readonly #pressures: PressurePairs;
-  readonly #steps = new StepMinutes();
-  readonly #once = new ToldOnce();
+  readonly #pressures: BloodPressurePairer;
+  readonly #steps = new StepSourceByMinute();
+  readonly #once = new WarningCounter();
   #inCorrelation = 0;
 
   constructor(subject: string) {
     this.#subject = subject;
-    this.#pressures = new PressurePairs(subject);
+    this.#pressures = new BloodPressurePairer(subject);
   }
 
   open({ name, attributes }: SaxesTagPlain, line: number): void {
@@ -101,7 +101,7 @@ class ExportReader {
   }
 
   /** What nothing came for, and what is told once. */
-  *finish(): Generator<Found> {
+  *finish(): Generator<ParsedItem> {
     yield* this.#pressures.finish();
     yield* this.#once.take();
   }
@@ -139,10 +139,10 @@ class ExportReader {
     else this.found.push(...this.#pressures.add({ ...tag, isUpper: type === SYSTOLIC, line }));
   }
 
-  #reading(sign: VitalSign, tag: RecordTag, line: number, column: string): Found {
+  #reading(sign: VitalSign, tag: RecordTag, line: number, column: string): ParsedItem {
     const { type, source, unit, start, end, value } = tag;
     const key = `${type}|${source}|${unit}|${start}|${end}|${value}`;
-    return foundReading(
+    return observationItem(
       line,
       key,
       (id) => {
@@ -168,11 +168,11 @@ const CUT_REFERENCE = /&[^;\s]{0,10}$/;
 const STRANGE_ATTRIBUTE = /attribute|whitespace between/;
 
 /** @throws RecordsError behind what came before the break */
-export async function* foundInExport(
+export async function* parseAppleHealthExport(
   source: ByteSource,
   subject: string,
-  reading: Reading,
-): AsyncGenerator<Found> {
+  reading: ByteCounter,
+): AsyncGenerator<ParsedItem> {
   const parser = new SaxesParser();
   const reader = new ExportReader(subject);
   let sinceTag = 0;
@@ -195,14 +195,14 @@ export async function* foundInExport(
     }
   };
   let rest = '';
-  for await (const text of textOf(source, reading)) {
-    const clean = withoutForbidden(text);
+  for await (const text of decodeTextStream(source, reading)) {
+    const clean = stripInvalidXmlCharacters(text);
     for (let at = 0; at < clean.length && !failure; at += SLICE_LENGTH) {
       const slice = rest + clean.slice(at, at + SLICE_LENGTH);
       rest = CUT_REFERENCE.exec(slice)?.[0] ?? '';
       const whole = slice.slice(0, slice.length - rest.length);
       sinceTag += whole.length;
-      parse(() => parser.write(withoutForbiddenReferences(whole)));
+      parse(() => parser.write(stripInvalidXmlReferences(whole)));
       if (sinceTag > ELEMENT_LENGTH_MAX)
         failure = new RecordsError('too-large', { bytesMax: ELEMENT_LENGTH_MAX });
       yield* reader.found;
@@ -234,6 +234,11 @@ export function importAppleHealth(
   source: ByteSource,
   options: ImportOptions & { readonly subject: string },
 ): AsyncGenerator<ImportItem> {
-  const reading: Reading = { bytesRead: 0 };
-  return sortOut('apple-health', foundInExport(source, options.subject, reading), reading, options);
+  const reading: ByteCounter = { bytesRead: 0 };
+  return deduplicate(
+    'apple-health',
+    parseAppleHealthExport(source, options.subject, reading),
+    reading,
+    options,
+  );
 }

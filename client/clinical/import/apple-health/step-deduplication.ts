@@ -7,7 +7,7 @@ const WALK_MINUTES_MAX = 60;
  * Who counted in each minute. A phone in the pocket and a watch on the wrist both write the steps of one walk: they are
  * taken from the one that comes first in the export. A byte a minute, only for days with steps.
  */
-export class StepMinutes {
+export class StepSourceByMinute {
   readonly #days = new Map<number, Uint8Array>();
   readonly #sources = new Map<string, number>();
 

@@ -1,7 +1,7 @@
 import { ZipPassThrough } from 'fflate';
 
 /** CRC-32 and length of a stream, as gzip and zip record them. fflate computes these when it writes, but never checks them. */
-export class Checksum {
+export class Crc32 {
   // An uncompressed zip entry is fflate's only public way to its CRC-32.
   readonly #entry = new ZipPassThrough('');
 

@@ -1,8 +1,8 @@
 import { Gunzip } from 'fflate';
 import { concatBytes } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
-import { slicesOf, viewOf } from '../streams/byte-reader.ts';
-import { Checksum } from './crc32.ts';
+import { readSlices, toDataView } from '../streams/byte-reader.ts';
+import { Crc32 } from './crc32.ts';
 import type { ByteSource } from '../import-item.ts';
 
 /** CRC-32 and length. */
@@ -17,15 +17,15 @@ const HEADER_BYTES_MAX = 4096;
  */
 export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
   const parts: Uint8Array[] = [];
-  let checksum = new Checksum();
+  let checksum = new Crc32();
   let recent: Uint8Array = new Uint8Array(0);
   let position = 0;
   const endMember = (end: number): void => {
-    const trailer = viewOf(recent);
+    const trailer = toDataView(recent);
     const at = recent.length - (position - end) - TRAILER_BYTES;
     if (!checksum.matches(trailer.getUint32(at, true), trailer.getUint32(at + 4, true)))
       throw new RecordsError('file-damaged');
-    checksum = new Checksum();
+    checksum = new Crc32();
   };
   const inflater = new Gunzip((data) => {
     checksum.add(data);
@@ -43,6 +43,6 @@ export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
     }
     return parts.splice(0);
   };
-  for await (const slice of slicesOf(source)) yield* push(slice, false);
+  for await (const slice of readSlices(source)) yield* push(slice, false);
   yield* push(new Uint8Array(0), true);
 }

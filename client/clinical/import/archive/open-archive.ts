@@ -1,13 +1,13 @@
 import { RecordsError } from '../../records-error.ts';
-import { ByteReader, slicesOf } from '../streams/byte-reader.ts';
-import { kindOf } from '../detect-format.ts';
-import { foundIn } from '../parse-file.ts';
-import type { OpenOptions } from '../parse-file.ts';
-import type { ByteSource, Found } from '../import-item.ts';
-import { ToldOnce } from '../warning-counter.ts';
+import { ByteReader, readSlices } from '../streams/byte-reader.ts';
+import { detectFormat } from '../detect-format.ts';
+import { parseFile } from '../parse-file.ts';
+import type { OpenRecordsOptions } from '../parse-file.ts';
+import type { ByteSource, ParsedItem } from '../import-item.ts';
+import { WarningCounter } from '../warning-counter.ts';
 import { peek } from '../streams/peek.ts';
-import type { Reading } from '../deduplicate.ts';
-import { StepDays } from '../table/step-deduplication.ts';
+import type { ByteCounter } from '../deduplicate.ts';
+import { StepSourceByDay } from '../table/step-deduplication.ts';
 import { unzip, verifyZip } from './zip.ts';
 import type { ZipEntry } from './zip.ts';
 
@@ -27,11 +27,11 @@ const isRead = (entry: ZipEntry): boolean =>
  */
 export async function openArchive(
   open: () => ByteSource,
-  options: OpenOptions,
-  reading: Reading,
-): Promise<AsyncGenerator<Found>> {
+  options: OpenRecordsOptions,
+  reading: ByteCounter,
+): Promise<AsyncGenerator<ParsedItem>> {
   const entries = await verifyZip(open, isRead);
-  return foundInEntries(
+  return parseArchiveEntries(
     open,
     entries.filter((entry) => !isSkipped(entry)),
     options,
@@ -39,21 +39,21 @@ export async function openArchive(
   );
 }
 
-async function* counted(source: ByteSource, reading: Reading): AsyncGenerator<Uint8Array> {
-  for await (const slice of slicesOf(source)) {
+async function* counted(source: ByteSource, reading: ByteCounter): AsyncGenerator<Uint8Array> {
+  for await (const slice of readSlices(source)) {
     reading.bytesRead += slice.length;
     yield slice;
   }
 }
 
-async function* foundInEntries(
+async function* parseArchiveEntries(
   open: () => ByteSource,
   entries: readonly ZipEntry[],
-  options: OpenOptions,
-  reading: Reading,
-): AsyncGenerator<Found> {
-  const once = new ToldOnce();
-  const together = { stepDays: new StepDays(), ...options };
+  options: OpenRecordsOptions,
+  reading: ByteCounter,
+): AsyncGenerator<ParsedItem> {
+  const once = new WarningCounter();
+  const together = { stepDays: new StepSourceByDay(), ...options };
   const reader = new ByteReader(counted(open(), reading));
   let failure: RecordsError | undefined;
   try {
@@ -65,10 +65,10 @@ async function* foundInEntries(
       }
       try {
         const file = await peek(unzip(reader, entry));
-        const kind = kindOf(file.head, file.isWhole, name);
+        const kind = detectFormat(file.head, file.isWhole, name);
         if (kind === 'zip' || kind === 'gzip') once.add('file-unknown', 1, { column: name });
         else
-          for await (const found of foundIn(kind, file, { ...together, name }, { bytesRead: 0 }))
+          for await (const found of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))
             yield { ...found, part: name };
       } catch (error) {
         if (!(error instanceof RecordsError)) throw error;

@@ -5,9 +5,9 @@
 import { Inflate, strFromU8 } from 'fflate';
 import { concatBytes, equalBytes } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
-import { ByteReader, viewOf } from '../streams/byte-reader.ts';
-import { Checksum } from './crc32.ts';
-import { PACKINGS } from '../detect-format.ts';
+import { ByteReader, toDataView } from '../streams/byte-reader.ts';
+import { Crc32 } from './crc32.ts';
+import { ZIP_COMPRESSION_METHODS } from '../detect-format.ts';
 import type { ByteSource } from '../import-item.ts';
 
 const FILES_MAX = 100_000;
@@ -61,7 +61,7 @@ export async function verifyZip(
 export async function* unzip(reader: ByteReader, entry: ZipEntry): AsyncGenerator<Uint8Array> {
   await skipHeader(reader, entry);
   const end = reader.position + entry.packedSize;
-  const checksum = new Checksum();
+  const checksum = new Crc32();
   const parts: Uint8Array[] = [];
   const inflater = new Inflate((data) => void parts.push(data));
   let size = 0;
@@ -85,7 +85,7 @@ export async function* unzip(reader: ByteReader, entry: ZipEntry): AsyncGenerato
 /** No checksum covers an entry's name and method, so they are compared with their copies in the local header (4.3.7). */
 async function skipHeader(reader: ByteReader, { offset, method, rawName }: ZipEntry): Promise<void> {
   await reader.skipTo(offset);
-  const header = viewOf(await reader.bytes(LOCAL_BYTES));
+  const header = toDataView(await reader.bytes(LOCAL_BYTES));
   const name = await reader.bytes(header.getUint16(26, true));
   if (
     header.getUint32(0, true) !== LOCAL ||
@@ -122,7 +122,7 @@ async function locateDirectory(source: ByteSource): Promise<{ count: number; siz
     tail = concatBytes(tail, chunk.subarray(-TAIL_BYTES)).subarray(-TAIL_BYTES);
     length += chunk.length;
   }
-  const view = viewOf(tail);
+  const view = toDataView(tail);
   let end = tail.length - END_BYTES;
   while (view.getUint32(end, true) !== END) end -= 1;
   const locator = end - LOCATOR_64_BYTES;
@@ -142,11 +142,11 @@ async function locateDirectory(source: ByteSource): Promise<{ count: number; siz
 
 /** One header of the central directory (4.3.12). */
 async function readEntry(reader: ByteReader): Promise<ZipEntry> {
-  const header = viewOf(await reader.bytes(CENTRAL_BYTES));
+  const header = toDataView(await reader.bytes(CENTRAL_BYTES));
   if (header.getUint32(0, true) !== CENTRAL) throw damaged();
   const [flags, method] = [header.getUint16(8, true), header.getUint16(10, true)];
   const rawName = await reader.bytes(header.getUint16(28, true));
-  const extra = viewOf(await reader.bytes(header.getUint16(30, true)));
+  const extra = toDataView(await reader.bytes(header.getUint16(30, true)));
   await reader.skipTo(reader.position + header.getUint16(32, true));
   let wideFields = 0;
   const field = (at: number): number => {
@@ -156,7 +156,7 @@ async function readEntry(reader: ByteReader): Promise<ZipEntry> {
   return {
     name: strFromU8(rawName, (flags & UTF_8) === 0),
     rawName,
-    isSupported: (flags & ENCRYPTED) === 0 && PACKINGS.includes(method),
+    isSupported: (flags & ENCRYPTED) === 0 && ZIP_COMPRESSION_METHODS.includes(method),
     method,
     crc: header.getUint32(16, true),
     // In the order of the Zip64 field.

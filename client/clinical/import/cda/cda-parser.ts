@@ -3,11 +3,11 @@ import { toBase64 } from '../../fhir/attachment.ts';
 import { encodeResource } from '../../fhir/encode-resource.ts';
 import type { Authored } from '../../fhir/encode-resource.ts';
 import { RecordsError } from '../../records-error.ts';
-import { cdaNarrativeOf, dayOf } from './narrative.ts';
-import { textOf } from '../streams/text-decoding.ts';
-import type { ByteSource, Found } from '../import-item.ts';
-import { digestOf } from '../digest-set.ts';
-import type { Reading } from '../deduplicate.ts';
+import { extractCdaNarrative, parseHl7Date } from './narrative.ts';
+import { decodeTextStream } from '../streams/text-decoding.ts';
+import type { ByteSource, ParsedItem } from '../import-item.ts';
+import { digest64 } from '../digest-set.ts';
+import type { ByteCounter } from '../deduplicate.ts';
 
 /** Half of what a record may be: base64 adds a third. */
 const DOCUMENT_BYTES_MAX = Math.floor(RESOURCE_BYTES_MAX / 2);
@@ -23,8 +23,8 @@ const base64Of = (text: string): { data: string; size: number } => {
  * When a document was made, as precise as it says: an instant where it names a zone, else the day, month or year, which
  * FHIR takes as a period alone.
  */
-function madeAt(value: string): Pick<Authored<'DocumentReference'>, 'date' | 'context'> {
-  const day = dayOf(value.replace(/[+-]\d{4}$/, ''));
+function documentTime(value: string): Pick<Authored<'DocumentReference'>, 'date' | 'context'> {
+  const day = parseHl7Date(value.replace(/[+-]\d{4}$/, ''));
   if (day === undefined) return {};
   const [, hour, minute, second = '00', zone, rest] =
     /^\d{8}([01]\d|2[0-3])([0-5]\d)([0-5]\d)?(?:\.\d+)?([+-]\d\d)(\d\d)$/.exec(value) ?? [];
@@ -37,7 +37,7 @@ function madeAt(value: string): Pick<Authored<'DocumentReference'>, 'date' | 'co
  * Whose a document is, by its own word, inside the record: a mother keeps the letters of her child, and they must not
  * read as hers. One that names nobody, or several, is of whoever imports it.
  */
-function personIn(
+function documentPatient(
   people: readonly string[],
   subject: string,
 ): Pick<Authored<'DocumentReference'>, 'contained' | 'subject'> {
@@ -54,19 +54,19 @@ function personIn(
  * A clinical document (HL7 CDA, C-CDA) as a document that people can read, with the original beside it. Its entries do not
  * become records of their own: what it says of allergies or drugs stands in its text.
  */
-export async function* foundInCda(
+export async function* parseCda(
   source: ByteSource,
   subject: string,
-  reading: Reading,
-): AsyncGenerator<Found> {
+  reading: ByteCounter,
+): AsyncGenerator<ParsedItem> {
   let document = '';
-  for await (const piece of textOf(source, reading)) {
+  for await (const piece of decodeTextStream(source, reading)) {
     document += piece;
     if (document.length > DOCUMENT_BYTES_MAX)
       throw new RecordsError('too-large', { bytesMax: DOCUMENT_BYTES_MAX });
   }
-  const narrative = cdaNarrativeOf(document);
-  const id = digestOf(document)
+  const narrative = extractCdaNarrative(document);
+  const id = digest64(document)
     .map((word) => word.toString(16).padStart(8, '0'))
     .join('');
   const title = narrative.title.slice(0, 120) || 'Clinical document';
@@ -87,8 +87,8 @@ export async function* foundInCda(
     id: `d-${id}`,
     status: 'current',
     type: { text: title },
-    ...personIn(narrative.people, subject),
-    ...madeAt(narrative.made),
+    ...documentPatient(narrative.people, subject),
+    ...documentTime(narrative.made),
     content: [
       { attachment: { contentType: 'text/plain', ...base64Of(readable), title } },
       ...(narrative.file ? [{ attachment: { ...narrative.file, title } }] : []),

@@ -8,7 +8,7 @@ const MARKS = new Map([
 ]);
 /** In a table: nothing written, the same as above, and a cell that goes on. */
 const [EMPTY, ABOVE, ON] = ['–', '″', '…'];
-const UNSAID = new Set([EMPTY, ABOVE, ON]);
+const PLACEHOLDER_CELLS = new Set([EMPTY, ABOVE, ON]);
 const SPAN_MAX = 20;
 
 interface Table {
@@ -72,13 +72,13 @@ export class NarrativeLines {
       this.#write('\n');
     } else if (name === 'tr' && table) {
       this.#fill(table);
-      const isSaid = table.cells.some((cell) => !UNSAID.has(cell));
+      const isSaid = table.cells.some((cell) => !PLACEHOLDER_CELLS.has(cell));
       // A table inside a cell has no columns beside those of the outer one.
       const isInner = this.#sinks.length > 1;
       if (isSaid) this.#write(`\n${isInner ? table.cells.join('; ') : `| ${table.cells.join(' | ')} |`}`);
     } else if ((name === 'td' || name === 'th') && table) {
       const { columns = 1, rows = 1 } = this.#spans.pop() ?? {};
-      const cell = linesOf(this.#sinks.pop() ?? '').filter((line) => line !== '');
+      const cell = trimmedLines(this.#sinks.pop() ?? '').filter((line) => line !== '');
       for (let i = 0; i < columns; i += 1) table.below[table.cells.length + i] = rows - 1;
       table.cells.push(cell.join(' / ') || EMPTY, ...Array.from({ length: columns - 1 }, () => ON));
     }
@@ -90,7 +90,7 @@ export class NarrativeLines {
   }
 
   toString(): string {
-    return linesOf(this.#sinks[0] ?? '')
+    return trimmedLines(this.#sinks[0] ?? '')
       .join('\n')
       .replaceAll(/\n{3,}/g, '\n\n')
       .trim();
@@ -109,5 +109,5 @@ export class NarrativeLines {
   }
 }
 
-const linesOf = (text: string): string[] =>
+const trimmedLines = (text: string): string[] =>
   text.split('\n').map((line) => line.replaceAll(/ +/g, ' ').trim());

@@ -1,7 +1,7 @@
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../../records-error.ts';
 import { NarrativeLines } from './narrative-lines.ts';
-import { withoutForbidden, withoutForbiddenReferences } from '../streams/xml-characters.ts';
+import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
 /** What people read of a CDA document. */
 export interface CdaNarrative {
@@ -64,7 +64,7 @@ class NarrativeReader {
         this.#made = said('value');
         return;
       case `${PERSON}/birthTime`:
-        this.#person += `, ${dayOf(said('value')) ?? ''}`;
+        this.#person += `, ${parseHl7Date(said('value')) ?? ''}`;
         return;
       case BODY:
         if (said('compression') !== '') this.#lines.line('(The document is packed inside the original.)');
@@ -125,7 +125,7 @@ class NarrativeReader {
 }
 
 /** The date in a time of HL7, as precise as it is written: `2026`, `2026-03`, `2026-03-13`. */
-export function dayOf(value: string): string | undefined {
+export function parseHl7Date(value: string): string | undefined {
   const [, year, month, day] =
     /^(\d{4})(?:(0[1-9]|1[0-2])(?:(0[1-9]|[12]\d|3[01])(?:\d.*)?)?)?$/.exec(value) ?? [];
   const date = [year, month, day].filter(Boolean).join('-');
@@ -138,7 +138,7 @@ export function dayOf(value: string): string | undefined {
  * own texts stay out of it, since a range behind the wrong result would be read as that result's.
  * @throws RecordsError `breaks-off`, `too-large`
  */
-export function cdaNarrativeOf(document: string): CdaNarrative {
+export function extractCdaNarrative(document: string): CdaNarrative {
   const parser = new SaxesParser();
   const reader = new NarrativeReader();
   const localOf = (name: string): string => name.slice(name.indexOf(':') + 1);
@@ -152,7 +152,7 @@ export function cdaNarrativeOf(document: string): CdaNarrative {
   parser.on('cdata', (text) => reader.text(text));
   parser.on('closetag', ({ name }) => reader.close(localOf(name)));
   try {
-    parser.write(withoutForbiddenReferences(withoutForbidden(document))).close();
+    parser.write(stripInvalidXmlReferences(stripInvalidXmlCharacters(document))).close();
   } catch (error) {
     if (error instanceof RecordsError) throw error;
     throw new RecordsError('breaks-off', { line: parser.line });

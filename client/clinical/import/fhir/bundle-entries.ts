@@ -8,7 +8,7 @@ const isDeletion = (entry: JsonObject): boolean =>
   /^(?:204|410)\b/.test(textOf(at(entry, 'response', 'status')) ?? '');
 
 /** The record of which an entry of a history is a version: its own id, or the place where it was. */
-export function identityOf(entry: JsonObject): string | undefined {
+export function bundleEntryKey(entry: JsonObject): string | undefined {
   const [type, id] = [textOf(at(entry, 'resource', 'resourceType')), textOf(at(entry, 'resource', 'id'))];
   if (type !== undefined && id !== undefined) return `${type}/${id}`;
   const url = textOf(entry['fullUrl']) ?? textOf(at(entry, 'request', 'url')) ?? '';
@@ -44,7 +44,7 @@ function isNewer(entry: JsonObject, before: JsonObject): boolean {
 function newestOf(entries: readonly JsonObject[]): Map<string, JsonObject> {
   const newest = new Map<string, JsonObject>();
   for (const entry of entries) {
-    const identity = identityOf(entry);
+    const identity = bundleEntryKey(entry);
     if (identity === undefined) continue;
     const before = newest.get(identity);
     if (before === undefined || isNewer(entry, before)) newest.set(identity, entry);
@@ -56,7 +56,7 @@ function newestOf(entries: readonly JsonObject[]): Map<string, JsonObject> {
  * Why an entry of a Bundle is no record of the patient, by the meaning that the type of the Bundle gives it; undefined
  * for one that is. http://hl7.org/fhir/R4/bundle.html
  */
-export function standingsOf(bundle: JsonObject): (RejectCode | undefined)[] {
+export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefined)[] {
   const list = Array.isArray(bundle['entry']) ? bundle['entry'] : [];
   const entries = list.filter(isObject);
   // A transaction deletes too.
@@ -68,7 +68,7 @@ export function standingsOf(bundle: JsonObject): (RejectCode | undefined)[] {
     if (!isObject(entry)) return undefined;
     if (textOf(at(entry, 'search', 'mode')) === 'outcome') return 'server-remark';
     if (newest === undefined) return undefined;
-    const last = newest.get(identityOf(entry) ?? '');
+    const last = newest.get(bundleEntryKey(entry) ?? '');
     if (last === undefined) return undefined;
     if (isDeletion(last)) return 'deleted';
     return last === entry ? undefined : 'older-version';

@@ -4,17 +4,17 @@ import {
   parseResource,
   RESOURCE_BYTES_MAX,
 } from '../../parse-bundle.ts';
-import { elementsOf, memberOf, spanOfValue, startOfMember } from '../../json-span.ts';
-import type { Span } from '../../json-span.ts';
+import { jsonElements, findJsonMember, jsonValueSpan, jsonMemberStart } from '../../json-span.ts';
+import type { JsonSpan } from '../../json-span.ts';
 import { RecordsError } from '../../records-error.ts';
 import { isObject } from '../../resource.ts';
 import type { Resource } from '../../resource.ts';
-import { hasNextPage, standingsOf } from './bundle-entries.ts';
-import { linesOf } from '../streams/byte-lines.ts';
-import type { ByteSource, Found, ImportItem, ImportOptions, RejectCode } from '../import-item.ts';
-import { sortOut } from '../deduplicate.ts';
-import type { Reading } from '../deduplicate.ts';
-import { deletedBy } from '../retraction.ts';
+import { hasNextPage, bundleEntryRejections } from './bundle-entries.ts';
+import { readByteLines } from '../streams/byte-lines.ts';
+import type { ByteSource, ParsedItem, ImportItem, ImportOptions, RejectCode } from '../import-item.ts';
+import { deduplicate } from '../deduplicate.ts';
+import type { ByteCounter } from '../deduplicate.ts';
+import { deletedResource } from '../retraction.ts';
 
 const REASONS: Readonly<Record<string, RejectCode>> = {
   'not-json': 'not-json',
@@ -41,7 +41,12 @@ function lineCounter(bytes: Uint8Array, first = 1): LineAt {
 }
 
 /** One resource, or what a Bundle in its place holds. */
-function* foundInResource(line: number, bytes: Uint8Array, lineAt: LineAt, depth: number): Generator<Found> {
+function* parseResourceSpan(
+  line: number,
+  bytes: Uint8Array,
+  lineAt: LineAt,
+  depth: number,
+): Generator<ParsedItem> {
   let resource;
   try {
     resource = parseResource(bytes);
@@ -55,13 +60,13 @@ function* foundInResource(line: number, bytes: Uint8Array, lineAt: LineAt, depth
   else if (resourceType !== 'Bundle') yield { kind: 'record', line, bytes, resource };
   else if (depth >= DEPTH_MAX) yield { kind: 'reject', line, code: 'too-large' };
   else {
-    const overview = overviewOf(bytes);
-    if (overview) yield* foundInBundle(bytes, overview, lineAt, depth);
+    const overview = outlineJson(bytes);
+    if (overview) yield* parseBundleEntries(bytes, overview, lineAt, depth);
   }
 }
 
 /** What is known of a JSON text once it was parsed; the parsed text itself is large, and is not kept. */
-interface Overview {
+interface JsonOutline {
   /** `list` for a list, empty for what is no FHIR. */
   readonly type: string;
   /** Of a Bundle: why each entry is no record. */
@@ -70,7 +75,7 @@ interface Overview {
 }
 
 /** Undefined for what is no JSON. @throws RecordsError `not-a-bundle` */
-function overviewOf(bytes: Uint8Array): Overview | undefined {
+function outlineJson(bytes: Uint8Array): JsonOutline | undefined {
   let value: unknown;
   try {
     value = JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes));
@@ -82,32 +87,32 @@ function overviewOf(bytes: Uint8Array): Overview | undefined {
   const type = isObject(value) && typeof value['resourceType'] === 'string' ? value['resourceType'] : '';
   if (!isObject(value) || type !== 'Bundle') return { type, standings: [], hasNextPage: false };
   if (value['entry'] !== undefined && !Array.isArray(value['entry'])) throw new RecordsError('not-a-bundle');
-  return { type, standings: standingsOf(value), hasNextPage: hasNextPage(value) };
+  return { type, standings: bundleEntryRejections(value), hasNextPage: hasNextPage(value) };
 }
 
 /** The entries of a Bundle. @throws RecordsError `ambiguous`, `too-large` */
-function* foundInBundle(
+function* parseBundleEntries(
   bytes: Uint8Array,
-  { standings, hasNextPage: hasNext }: Overview,
+  { standings, hasNextPage: hasNext }: JsonOutline,
   lineAt: LineAt,
   depth: number,
-): Generator<Found> {
+): Generator<ParsedItem> {
   if (standings.length > BUNDLE_ENTRIES_MAX)
     throw new RecordsError('too-large', { entriesMax: BUNDLE_ENTRIES_MAX });
   if (hasNext) yield { kind: 'reject', line: lineAt(0), code: 'more-pages' };
-  const list = memberOf(bytes, spanOfValue(bytes, 0), 'entry');
+  const list = findJsonMember(bytes, jsonValueSpan(bytes, 0), 'entry');
   let i = 0;
-  for (const element of list ? elementsOf(bytes, list) : []) {
-    yield* foundInEntry(bytes, element, { lineAt, depth, standing: standings[i] });
+  for (const element of list ? jsonElements(bytes, list) : []) {
+    yield* parseBundleEntry(bytes, element, { lineAt, depth, standing: standings[i] });
     i += 1;
   }
 }
 
-function* foundInEntry(
+function* parseBundleEntry(
   bytes: Uint8Array,
-  element: Span,
+  element: JsonSpan,
   { lineAt, depth, standing }: { lineAt: LineAt; depth: number; standing?: RejectCode | undefined },
-): Generator<Found> {
+): Generator<ParsedItem> {
   const line = lineAt(element.start);
   if (bytes[element.start] !== OPEN_OBJECT) return yield { kind: 'reject', line, code: 'not-a-resource' };
   if (standing === 'deleted')
@@ -115,13 +120,13 @@ function* foundInEntry(
   if (standing !== undefined) return yield { kind: 'reject', line, code: standing };
   let span;
   try {
-    span = memberOf(bytes, element, 'resource');
+    span = findJsonMember(bytes, element, 'resource');
   } catch {
     return yield { kind: 'reject', line, code: 'ambiguous' };
   }
   if (!span) return;
   const { start } = span;
-  const found = foundInResource(
+  const found = parseResourceSpan(
     lineAt(start),
     bytes.slice(start, span.end),
     (at) => lineAt(start + at),
@@ -133,42 +138,42 @@ function* foundInEntry(
       : one;
 }
 
-function urlOf(bytes: Uint8Array, element: Span): { url?: string } {
-  const span = memberOf(bytes, element, 'fullUrl');
+function urlOf(bytes: Uint8Array, element: JsonSpan): { url?: string } {
+  const span = findJsonMember(bytes, element, 'fullUrl');
   const url: unknown = span && JSON.parse(new TextDecoder().decode(bytes.subarray(span.start, span.end)));
   return typeof url === 'string' ? { url } : {};
 }
 
-function deletionIn(bytes: Uint8Array, { start, end }: Span): { withdraws?: Resource } {
+function deletionIn(bytes: Uint8Array, { start, end }: JsonSpan): { withdraws?: Resource } {
   const entry: unknown = JSON.parse(new TextDecoder().decode(bytes.subarray(start, end)));
-  const withdraws = isObject(entry) ? deletedBy(entry) : undefined;
+  const withdraws = isObject(entry) ? deletedResource(entry) : undefined;
   return withdraws === undefined ? {} : { withdraws };
 }
 
 /** A resource a line. */
-export async function* foundInLines(source: ByteSource, reading: Reading): AsyncGenerator<Found> {
-  for await (const { line, bytes } of linesOf(source, reading, RESOURCE_BYTES_MAX)) {
+export async function* parseFhirNdjson(source: ByteSource, reading: ByteCounter): AsyncGenerator<ParsedItem> {
+  for await (const { line, bytes } of readByteLines(source, reading, RESOURCE_BYTES_MAX)) {
     if (bytes === null) yield { kind: 'reject', line, code: 'too-large' };
-    else yield* foundInLine(line, bytes);
+    else yield* parseNdjsonLine(line, bytes);
   }
 }
 
-function* foundInLine(line: number, bytes: Uint8Array): Generator<Found> {
+function* parseNdjsonLine(line: number, bytes: Uint8Array): Generator<ParsedItem> {
   const first = bytes.find((byte) => byte !== 0x20 && byte !== 0x09);
   if (first === undefined) return;
-  if (first !== OPEN_ARRAY) return yield* foundInResource(line, bytes, () => line, 0);
-  if (isJson(bytes)) yield* foundInList(bytes, () => line);
+  if (first !== OPEN_ARRAY) return yield* parseResourceSpan(line, bytes, () => line, 0);
+  if (isJson(bytes)) yield* parseResourceList(bytes, () => line);
   else yield { kind: 'reject', line, code: 'not-json' };
 }
 
 /** FHIR Bulk Data: a resource a line, of any type, each kept byte for byte; of a Bundle what is in it. */
 export function importNdjson(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
-  const reading: Reading = { bytesRead: 0 };
-  return sortOut('ndjson', foundInLines(source, reading), reading, options);
+  const reading: ByteCounter = { bytesRead: 0 };
+  return deduplicate('ndjson', parseFhirNdjson(source, reading), reading, options);
 }
 
 /** @throws RecordsError `too-large` */
-export async function collect(source: ByteSource, reading: Reading): Promise<Uint8Array> {
+export async function readAllBytes(source: ByteSource, reading: ByteCounter): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   for await (const part of source) {
     reading.bytesRead += part.length;
@@ -186,9 +191,9 @@ export async function collect(source: ByteSource, reading: Reading): Promise<Uin
 }
 
 /** The resources of a JSON list. */
-function* foundInList(bytes: Uint8Array, lineAt: LineAt): Generator<Found> {
-  for (const { start, end } of elementsOf(bytes, spanOfValue(bytes, 0)))
-    yield* foundInResource(lineAt(start), bytes.slice(start, end), (at) => lineAt(start + at), 0);
+function* parseResourceList(bytes: Uint8Array, lineAt: LineAt): Generator<ParsedItem> {
+  for (const { start, end } of jsonElements(bytes, jsonValueSpan(bytes, 0)))
+    yield* parseResourceSpan(lineAt(start), bytes.slice(start, end), (at) => lineAt(start + at), 0);
 }
 
 const isJson = (bytes: Uint8Array): boolean => {
@@ -201,18 +206,18 @@ const isJson = (bytes: Uint8Array): boolean => {
 };
 
 /** One JSON text. @throws RecordsError as `importBundle` */
-export async function* foundInDocument(source: ByteSource, reading: Reading): AsyncGenerator<Found> {
-  const whole = await collect(source, reading);
+export async function* parseFhirJson(source: ByteSource, reading: ByteCounter): AsyncGenerator<ParsedItem> {
+  const whole = await readAllBytes(source, reading);
   const marked = whole[0] === 0xef && whole[1] === 0xbb && whole[2] === 0xbf;
   const bytes = marked ? whole.subarray(3) : whole;
   const lineAt = lineCounter(bytes);
-  const overview = overviewOf(bytes);
-  if (overview === undefined) return yield* foundInBroken(bytes, lineAt);
+  const overview = outlineJson(bytes);
+  if (overview === undefined) return yield* parseMalformedJson(bytes, lineAt);
   if (overview.type === '') throw new RecordsError('not-a-bundle');
-  if (overview.type === 'list') return yield* foundInList(bytes, lineAt);
-  if (overview.type === 'Bundle') return yield* foundInBundle(bytes, overview, lineAt, 0);
-  const { start, end } = spanOfValue(bytes, 0);
-  yield* foundInResource(lineAt(start), bytes.slice(start, end), lineAt, 0);
+  if (overview.type === 'list') return yield* parseResourceList(bytes, lineAt);
+  if (overview.type === 'Bundle') return yield* parseBundleEntries(bytes, overview, lineAt, 0);
+  const { start, end } = jsonValueSpan(bytes, 0);
+  yield* parseResourceSpan(lineAt(start), bytes.slice(start, end), lineAt, 0);
 }
 
 /**
@@ -220,23 +225,23 @@ export async function* foundInDocument(source: ByteSource, reading: Reading): As
  * before the break is taken.
  * @throws RecordsError `breaks-off`, `not-json`
  */
-function* foundInBroken(bytes: Uint8Array, lineAt: LineAt): Generator<Found> {
+function* parseMalformedJson(bytes: Uint8Array, lineAt: LineAt): Generator<ParsedItem> {
   const end = bytes.indexOf(0x0a);
   if (end > 0 && isJson(bytes.subarray(0, end))) {
     for (let [start, line] = [0, 1]; start < bytes.length; line += 1) {
       const next = bytes.indexOf(0x0a, start);
       const stop = next < 0 ? bytes.length : next;
-      yield* foundInLine(line, bytes.slice(start, bytes[stop - 1] === 0x0d ? stop - 1 : stop));
+      yield* parseNdjsonLine(line, bytes.slice(start, bytes[stop - 1] === 0x0d ? stop - 1 : stop));
       start = stop + 1;
     }
     return;
   }
   try {
-    spanOfValue(bytes, 0);
+    jsonValueSpan(bytes, 0);
   } catch {
     // It ends too soon.
     const start = bytes[0] === OPEN_ARRAY ? 0 : startOfEntries(bytes);
-    if (start !== undefined) yield* foundBeforeBreak(bytes, start, lineAt);
+    if (start !== undefined) yield* parseTruncatedBundle(bytes, start, lineAt);
     throw new RecordsError('breaks-off', { line: lineAt(bytes.length) });
   }
   throw new RecordsError('not-json');
@@ -244,16 +249,16 @@ function* foundInBroken(bytes: Uint8Array, lineAt: LineAt): Generator<Found> {
 
 function startOfEntries(bytes: Uint8Array): number | undefined {
   try {
-    return startOfMember(bytes, 0, 'entry');
+    return jsonMemberStart(bytes, 0, 'entry');
   } catch {
     return undefined;
   }
 }
 
-function* foundBeforeBreak(bytes: Uint8Array, start: number, lineAt: LineAt): Generator<Found> {
-  const elements = elementsOf(bytes, { start, end: bytes.length });
+function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt): Generator<ParsedItem> {
+  const elements = jsonElements(bytes, { start, end: bytes.length });
   for (;;) {
-    let element: Span;
+    let element: JsonSpan;
     try {
       const next = elements.next();
       if (next.done) return;
@@ -262,10 +267,10 @@ function* foundBeforeBreak(bytes: Uint8Array, start: number, lineAt: LineAt): Ge
     } catch {
       return;
     }
-    if (start > 0) yield* foundInEntry(bytes, element, { lineAt, depth: 0 });
+    if (start > 0) yield* parseBundleEntry(bytes, element, { lineAt, depth: 0 });
     else {
       const slice = bytes.slice(element.start, element.end);
-      yield* foundInResource(lineAt(element.start), slice, (at) => lineAt(element.start + at), 0);
+      yield* parseResourceSpan(lineAt(element.start), slice, (at) => lineAt(element.start + at), 0);
     }
   }
 }
@@ -277,6 +282,6 @@ function* foundBeforeBreak(bytes: Uint8Array, start: number, lineAt: LineAt): Ge
  * @throws RecordsError `not-json`, `not-a-bundle`, `ambiguous`, `too-large`; `breaks-off` behind what came before the break
  */
 export function importBundle(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
-  const reading: Reading = { bytesRead: 0 };
-  return sortOut('bundle', foundInDocument(source, reading), reading, options);
+  const reading: ByteCounter = { bytesRead: 0 };
+  return deduplicate('bundle', parseFhirJson(source, reading), reading, options);
 }

@@ -1,10 +1,10 @@
 import { SaxesParser } from 'saxes';
 import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
 import { RecordsError } from '../../records-error.ts';
-import { textOf } from '../streams/text-decoding.ts';
+import { decodeTextStream } from '../streams/text-decoding.ts';
 import { FHIR_ELEMENTS } from './element-table.ts';
 import type { ByteSource } from '../import-item.ts';
-import type { Reading } from '../deduplicate.ts';
+import type { ByteCounter } from '../deduplicate.ts';
 
 interface Shape {
   readonly isList: boolean;
@@ -52,7 +52,7 @@ function shapeOf(type: string, name: string): Shape {
 }
 
 /** One element on its way to JSON. */
-interface Open {
+interface OpenElement {
   readonly name: string;
   readonly shape: Shape;
   readonly members: Map<string, string | (string | null)[]>;
@@ -65,7 +65,7 @@ const jsonOf = ({ kind }: Shape, value: string): string =>
     ? value
     : JSON.stringify(value);
 
-const textOfMembers = (members: Open['members']): string =>
+const textOfMembers = (members: OpenElement['members']): string =>
   `{${[...members]
     .map(
       ([name, value]) =>
@@ -74,7 +74,7 @@ const textOfMembers = (members: Open['members']): string =>
     .join(',')}}`;
 
 /** Puts a finished element into its parent, by the rules of http://hl7.org/fhir/R4/json.html#primitive. */
-function close(parent: Open['members'], { name, shape, members, value }: Open): void {
+function close(parent: OpenElement['members'], { name, shape, members, value }: OpenElement): void {
   const own = value === undefined ? undefined : jsonOf(shape, value);
   const rest = members.size === 0 ? undefined : textOfMembers(members);
   if (!shape.isList) {
@@ -105,9 +105,9 @@ const XHTML = 'http://www.w3.org/1999/xhtml';
  * text its marks. The text lies in memory whole, at most `BUNDLE_BYTES_MAX`.
  * @throws RecordsError `breaks-off`, `too-large`
  */
-export async function fhirXmlToJson(source: ByteSource, reading: Reading): Promise<Uint8Array> {
+export async function fhirXmlToJson(source: ByteSource, reading: ByteCounter): Promise<Uint8Array> {
   const parser = new SaxesParser({ xmlns: true });
-  const open: Open[] = [];
+  const open: OpenElement[] = [];
   let root = '';
   let markup = '';
   let markupDepth = 0;
@@ -131,7 +131,7 @@ export async function fhirXmlToJson(source: ByteSource, reading: Reading): Promi
       isResource || parent === undefined
         ? { ...TEXT, type: tag.local }
         : shapeOf(parent.shape.type, tag.local);
-    const members: Open['members'] = new Map();
+    const members: OpenElement['members'] = new Map();
     if (isResource) members.set('resourceType', JSON.stringify(tag.local));
     for (const name of ['id', 'url'])
       if (!isResource && tag.attributes[name]) members.set(name, JSON.stringify(tag.attributes[name].value));
@@ -159,7 +159,7 @@ export async function fhirXmlToJson(source: ByteSource, reading: Reading): Promi
     } else close(parent.members, done);
   });
   try {
-    for await (const text of textOf(source, reading)) {
+    for await (const text of decodeTextStream(source, reading)) {
       if (reading.bytesRead > BUNDLE_BYTES_MAX)
         throw new RecordsError('too-large', { bytesMax: BUNDLE_BYTES_MAX });
       parser.write(text);

@@ -1,5 +1,5 @@
 import type { ByteSource } from '../import-item.ts';
-import type { Reading } from '../deduplicate.ts';
+import type { ByteCounter } from '../deduplicate.ts';
 
 const NEWLINE = 0x0a;
 
@@ -10,9 +10,9 @@ export interface ByteLine {
 }
 
 /** Lines of a source, in bounded memory. Ends are LF or CRLF; a byte order mark is taken off. */
-export async function* linesOf(
+export async function* readByteLines(
   source: ByteSource,
-  reading: Reading,
+  reading: ByteCounter,
   bytesMax: number,
 ): AsyncGenerator<ByteLine> {
   let parts: Uint8Array[] = [];

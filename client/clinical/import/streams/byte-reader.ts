@@ -6,13 +6,13 @@ import type { ByteSource } from '../import-item.ts';
 const SLICE_BYTES = 16 * 1024;
 
 /** A source in slices that are safe to decompress. */
-export async function* slicesOf(source: ByteSource): AsyncGenerator<Uint8Array, void> {
+export async function* readSlices(source: ByteSource): AsyncGenerator<Uint8Array, void> {
   for await (const chunk of source)
     for (let at = 0; at < chunk.length; at += SLICE_BYTES) yield chunk.subarray(at, at + SLICE_BYTES);
 }
 
 /** For little-endian fields. Reading beyond the end throws a RangeError. */
-export const viewOf = (bytes: Uint8Array): DataView =>
+export const toDataView = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
 /** Reads ranges of a stream, front to back. A range that is behind it or beyond the end is `file-damaged`. */
@@ -22,7 +22,7 @@ export class ByteReader {
   #position = 0;
 
   constructor(source: ByteSource) {
-    this.#slices = slicesOf(source);
+    this.#slices = readSlices(source);
   }
 
   get position(): number {

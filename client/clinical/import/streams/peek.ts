@@ -1,7 +1,7 @@
 import type { ByteSource } from '../import-item.ts';
 
 /** Of the beginning of a file: more than the document type of a phone's export. */
-export const HEAD_BYTES = 64 * 1024;
+export const PEEK_BYTES = 64 * 1024;
 
 export interface Peeked {
   readonly head: Uint8Array;
@@ -16,7 +16,7 @@ export async function peek(source: ByteSource): Promise<Peeked> {
   const parts: Uint8Array[] = [];
   let length = 0;
   let isWhole = false;
-  while (length < HEAD_BYTES && !isWhole) {
+  while (length < PEEK_BYTES && !isWhole) {
     const next = await iterator.next();
     isWhole = next.done === true;
     if (next.done === true) break;
@@ -39,5 +39,5 @@ export async function peek(source: ByteSource): Promise<Peeked> {
       await iterator.return?.();
     }
   };
-  return { head: head.subarray(0, HEAD_BYTES), isWhole, source: all() };
+  return { head: head.subarray(0, PEEK_BYTES), isWhole, source: all() };
 }

@@ -1,13 +1,13 @@
 import type { ByteSource } from '../import-item.ts';
-import type { Reading } from '../deduplicate.ts';
+import type { ByteCounter } from '../deduplicate.ts';
 
 /** What is decoded at a time. Always cut at the same places, so that the result does not depend on the pieces that come. */
 const BLOCK_BYTES = 64 * 1024;
 
 /** The bytes of a source in blocks of one size, the last one shorter. */
-export async function* blocksOf(
+export async function* readFixedBlocks(
   source: ByteSource,
-  reading: Reading,
+  reading: ByteCounter,
   size = BLOCK_BYTES,
 ): AsyncGenerator<Uint8Array> {
   let block = new Uint8Array(size);
@@ -29,7 +29,7 @@ export async function* blocksOf(
 }
 
 /** By its mark, or by the empty halves of its plain letters, which no other text has. */
-export function utf16Of(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
+export function detectUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le';
   if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be';
   const sample = head.subarray(0, 256);
@@ -77,7 +77,7 @@ function declaredIn(head: Uint8Array): string | undefined {
 }
 
 /** The encoding under which most of a text is known. */
-const encodingOf = (bytes: Uint8Array, knownIn: (text: string) => number): string =>
+const guessEncoding = (bytes: Uint8Array, knownIn: (text: string) => number): string =>
   BY_LANGUAGE.map((encoding) => ({
     encoding,
     score: knownIn(new TextDecoder(encoding).decode(bytes)),
@@ -88,18 +88,18 @@ const encodingOf = (bytes: Uint8Array, knownIn: (text: string) => number): strin
  * block on that is no UTF-8.
  * @param knownIn how much of a text is known, where its words tell the language
  */
-export async function* textOf(
+export async function* decodeTextStream(
   source: ByteSource,
-  reading: Reading,
+  reading: ByteCounter,
   knownIn: (text: string) => number = () => 0,
 ): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
   let rest = new Uint8Array(0);
   let isFirst = true;
   let declared: string | undefined;
-  for await (const block of blocksOf(source, reading)) {
+  for await (const block of readFixedBlocks(source, reading)) {
     if (isFirst) {
-      const encoding = utf16Of(block);
+      const encoding = detectUtf16(block);
       if (encoding !== undefined) decoder = new TextDecoder(encoding);
       declared = declaredIn(block);
     }
@@ -114,11 +114,11 @@ export async function* textOf(
     const end = endOfWhole(bytes);
     rest = bytes.slice(end);
     try {
-      yield withoutMark(
+      yield stripBom(
         new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes.subarray(0, end)),
       );
     } catch {
-      decoder = new TextDecoder(declared ?? encodingOf(bytes, knownIn));
+      decoder = new TextDecoder(declared ?? guessEncoding(bytes, knownIn));
       rest = new Uint8Array(0);
       yield decoder.decode(bytes, { stream: true });
     }
@@ -128,4 +128,4 @@ export async function* textOf(
 }
 
 /** A mark at the head of the file; files that were joined have it in the middle as well. */
-const withoutMark = (text: string): string => text.replaceAll('\uFEFF', '');
+const stripBom = (text: string): string => text.replaceAll('\uFEFF', '');

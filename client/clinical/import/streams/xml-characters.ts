@@ -3,11 +3,11 @@
 const FORBIDDEN = /[\u0000-\u0008\u000B\u000C\u000E-\u001F\uFFFE\uFFFF]/g;
 const FORBIDDEN_REFERENCE = /&#(?:x0*(?:[0-8bcef]|1[\da-f])|0*(?:[0-8]|1[124-9]|2\d|3[01]));/gi;
 
-export function withoutForbidden(text: string): string {
+export function stripInvalidXmlCharacters(text: string): string {
   FORBIDDEN.lastIndex = 0;
   return FORBIDDEN.test(text) ? text.replaceAll(FORBIDDEN, '') : text;
 }
 
 /** @param text in which no reference is cut */
-export const withoutForbiddenReferences = (text: string): string =>
+export const stripInvalidXmlReferences = (text: string): string =>
   text.includes('&#') ? text.replaceAll(FORBIDDEN_REFERENCE, '') : text;

@@ -1,15 +1,15 @@
 import { knownUnit } from '../../vitals/units.ts';
 import { GLUCOSE } from '../../vitals/vital-sign-codes.ts';
-import { isSummary, roleOfWords } from './column-names.ts';
-import type { Role } from './column-names.ts';
+import { isAggregateHeading, columnRoleFor } from './column-names.ts';
+import type { ColumnRole } from './column-names.ts';
 
 /** What the heading of a column says. */
-export interface Heading {
+export interface ColumnHeading {
   /** As it stands in the file. */
   readonly text: string;
   /** The same without unit, accents, case and marks. */
   readonly words: string;
-  readonly role?: Role;
+  readonly role?: ColumnRole;
   /** UCUM, or as it was written when it is none of ours. */
   readonly unit?: string;
   /** The unit as it stands in brackets. */
@@ -23,7 +23,7 @@ const BRACKETS = /[([{<]([^)\]}>]*)[)\]}>]?/g;
 const NO_UNIT = /^(?:[ymdhs:./\-\sta]+|utc|gmt|local|optional|manual|oral|ear|forehead)$/i;
 
 /** Small letters parted by one space: `HeartRate`, `heart_rate` and `Heart rate` are the same. */
-export const wordsOf = (text: string): string =>
+export const normalizeHeading = (text: string): string =>
   text
     .replaceAll(/(\p{Ll})(\p{Lu})/gu, '$1 $2')
     .toLowerCase()
@@ -39,13 +39,13 @@ function splitUnit(name: string): readonly [string, string] | undefined {
   const parts = name.split(/[\s_,:]+/).filter((part) => part !== '');
   for (const count of [1, 2, 3]) {
     const unit = knownUnit(parts.slice(-count).join(' '));
-    const before = wordsOf(parts.slice(0, -count).join(' '));
+    const before = normalizeHeading(parts.slice(0, -count).join(' '));
     if (unit !== undefined && before !== '' && parts.length > count) return [before, unit];
   }
   return undefined;
 }
 
-export function headingOf(text: string): Heading {
+export function parseHeading(text: string): ColumnHeading {
   // Samsung puts the name of the table before that of the column.
   const written = text
     .normalize('NFKC')
@@ -53,22 +53,23 @@ export function headingOf(text: string): Heading {
     .replace(/^com\.[a-z_.]+\.(?=\w+$)/, '');
   const inBrackets = [...written.matchAll(BRACKETS)].map(([, inner = '']) => inner.trim());
   const name = written.replaceAll(BRACKETS, ' ').trim();
-  const words = wordsOf(name);
+  const words = normalizeHeading(name);
   const summary =
-    isSummary(words) ||
+    isAggregateHeading(words) ||
     inBrackets.some(
-      (inner) => !inner.includes('/') && knownUnit(inner) === undefined && isSummary(wordsOf(inner)),
+      (inner) =>
+        !inner.includes('/') && knownUnit(inner) === undefined && isAggregateHeading(normalizeHeading(inner)),
     );
   const noted = inBrackets.find((inner) => knownUnit(inner) !== undefined);
   const foreign = inBrackets.find(
-    (inner) => inner !== '' && !NO_UNIT.test(inner) && !isSummary(wordsOf(inner)),
+    (inner) => inner !== '' && !NO_UNIT.test(inner) && !isAggregateHeading(normalizeHeading(inner)),
   );
   const bracketText = noted ?? foreign;
   const bracketUnit = noted === undefined ? foreign : knownUnit(noted);
-  const split = roleOfWords(words) === undefined ? splitUnit(name) : undefined;
+  const split = columnRoleFor(words) === undefined ? splitUnit(name) : undefined;
   const own = knownUnit(name);
   const [plain, unit] = split ?? [words, bracketUnit ?? own];
-  const named = roleOfWords(plain);
+  const named = columnRoleFor(plain);
   // "Reading [mg/dL]", or "mg/dL" alone: the one measure that has this unit. "Ketones (mmol/L)" is another.
   const isUnitAlone = named === 'value' || own !== undefined;
   const role = isUnitAlone && unit !== undefined ? (roleOfUnit(unit) ?? named) : named;
@@ -82,5 +83,5 @@ export function headingOf(text: string): Heading {
 }
 
 /** A column that is called by its unit alone, where only one measure has it. */
-const roleOfUnit = (unit: string): Role | undefined =>
+const roleOfUnit = (unit: string): ColumnRole | undefined =>
   unit === 'mg/dL' || unit === 'mmol/L' ? GLUCOSE : undefined;

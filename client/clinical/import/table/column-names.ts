@@ -14,7 +14,7 @@ import {
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 
 /** What a column holds. `pressure` is `121/79` in one cell; `kind` names the measure of `value` in every row. */
-export type Role =
+export type ColumnRole =
   | VitalSign
   | 'pressure'
   | 'time'
@@ -30,7 +30,7 @@ export type Role =
  * Headings as devices, apps and people write them: small letters, words parted by one space, without accents, brackets
  * and units. To teach the import a new heading, add it to its row.
  */
-const HEADINGS: readonly (readonly [Role, string])[] = [
+const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
   [
     HEART_RATE,
     `heart rate, heartrate, pulse, pulse rate, hr, pr, bpm, beats per minute, heart beat, puls, pulsfrequenz, herzfrequenz,
@@ -154,7 +154,7 @@ const FILLERS = new Set(
 
 /** In this order a time is taken from when a row has several: when it was measured before when it was typed in. */
 const RANKS = new Map<string, number>();
-const ROLES = new Map<string, Role>();
+const ROLES = new Map<string, ColumnRole>();
 for (const [role, words] of HEADINGS)
   for (const word of words.split(',')) {
     const heading = word.replaceAll(/\s+/g, ' ').trim();
@@ -162,7 +162,7 @@ for (const [role, words] of HEADINGS)
     RANKS.set(heading, RANKS.size);
   }
 
-export const roleOfWords = (words: string): Role | undefined => {
+export const columnRoleFor = (words: string): ColumnRole | undefined => {
   const core = words.split(' ').filter((word) => !FILLERS.has(word));
   const role = ROLES.get(words) ?? ROLES.get(core.join(' '));
   if (role !== undefined) return role;
@@ -176,15 +176,15 @@ export const COLUMN_MEANINGS: readonly string[] = HEADINGS.flatMap(([role, words
     ? (words.split(',')[0] ?? '').trim()
     : [],
 );
-export const rankOfTime = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
+export const timeColumnRank = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
 
 /** Words of a column that sums up several readings: no reading of its own. */
 const SUMMARIES =
   /(?:^| )(?:avg|average|mean|median|min|minimum|max|maximum|lowest|highest|resting|nightly|durchschnitt|mittelwert|mittlere|ruhe|ruhepuls|moyenne|promedio|media|medio|gemiddelde|srednia|srednie|medel|snitt)(?: |$)/;
-export const isSummary = (words: string): boolean => SUMMARIES.test(words);
+export const isAggregateHeading = (words: string): boolean => SUMMARIES.test(words);
 
 /** A table that a device or an app writes, where its headings alone do not say everything. */
-export interface TableForm {
+export interface DeviceTableFormat {
   readonly name: string;
   /** Headings that it has, among others. */
   readonly headings: readonly string[];
@@ -205,7 +205,7 @@ export interface TableForm {
 }
 
 /** To teach the import another device whose headings leave something open, add a row. */
-export const TABLE_FORMS: readonly TableForm[] = [
+export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
   {
     name: 'Samsung Health',
     headings: ['start time', 'time offset', 'count'],

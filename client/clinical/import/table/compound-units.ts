@@ -5,5 +5,5 @@ const PARTS: Readonly<Record<string, readonly [string, number]>> = {
   '[ft_i]': ['[in_i]', 12],
 };
 /** The unit in which people write what is left of a whole number of this one; undefined when they do not. */
-export const partOfUnit = (ucum: string): readonly [string, number] | undefined =>
+export const minorUnit = (ucum: string): readonly [string, number] | undefined =>
   Object.hasOwn(PARTS, ucum) ? PARTS[ucum] : undefined;

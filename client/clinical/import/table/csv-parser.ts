@@ -1,15 +1,15 @@
 import { RecordsError } from '../../records-error.ts';
-import { textOf } from '../streams/text-decoding.ts';
-import type { ByteSource, Found, ImportAnswers, ImportItem, ImportOptions } from '../import-item.ts';
-import { sortOut } from '../deduplicate.ts';
-import type { Reading } from '../deduplicate.ts';
-import { columnsOf, isHeading, isMeasure, isOtherHeading } from './layout.ts';
-import type { Column } from './layout.ts';
-import { RowReader } from './csv-rows.ts';
-import type { Row } from './csv-rows.ts';
-import { Section } from './section.ts';
-import type { StepDays } from './step-deduplication.ts';
-import { writtenTime } from './parse-time.ts';
+import { decodeTextStream } from '../streams/text-decoding.ts';
+import type { ByteSource, ParsedItem, ImportAnswers, ImportItem, ImportOptions } from '../import-item.ts';
+import { deduplicate } from '../deduplicate.ts';
+import type { ByteCounter } from '../deduplicate.ts';
+import { parseHeaderRow, isHeaderRow, isMeasureColumn, isUnrelatedHeaderRow } from './layout.ts';
+import type { ImportColumn } from './layout.ts';
+import { CsvRowReader } from './csv-rows.ts';
+import type { CsvRow } from './csv-rows.ts';
+import { TableSection } from './section.ts';
+import type { StepSourceByDay } from './step-deduplication.ts';
+import { parseTimeCell } from './parse-time.ts';
 
 /** So much is looked at to find out what parts the columns and where their heading is. */
 const HEAD_LENGTH = 64 * 1024;
@@ -19,18 +19,18 @@ const TITLES_MAX = 100;
 const COLUMNS_MAX = 256;
 const SEPARATORS = [',', ';', '\t', '|'];
 
-interface Beginning {
+interface DetectedHeader {
   readonly separator: string;
   readonly line: number;
   readonly score: number;
 }
 
 /** The separator under which a heading row shows most, titles above it passed over. */
-function beginningOf(head: string, isWhole: boolean, answers: ImportAnswers): Beginning | undefined {
+function detectHeader(head: string, isWhole: boolean, answers: ImportAnswers): DetectedHeader | undefined {
   const found = SEPARATORS.flatMap((separator) => {
     for (const { line, fields } of headRows(head, isWhole, separator)) {
-      const columns = fields === null ? [] : columnsOf(fields, answers);
-      if (!isHeading(columns)) continue;
+      const columns = fields === null ? [] : parseHeaderRow(fields, answers);
+      if (!isHeaderRow(columns)) continue;
       return { separator, line, score: columns.filter(({ role }) => role !== undefined).length };
     }
     return [];
@@ -38,34 +38,38 @@ function beginningOf(head: string, isWhole: boolean, answers: ImportAnswers): Be
   return found.toSorted((a, b) => b.score - a.score)[0];
 }
 
-function headRows(head: string, isWhole: boolean, separator: string): Row[] {
-  const reader = new RowReader(separator);
+function headRows(head: string, isWhole: boolean, separator: string): CsvRow[] {
+  const reader = new CsvRowReader(separator);
   const rows = [...reader.push(head), ...(isWhole ? reader.end() : [])];
   return rows.slice(0, TITLES_MAX).filter(({ fields }) => (fields?.length ?? 0) <= COLUMNS_MAX);
 }
 
 /** What the columns of a table without a time or a measure are called, for the person to say what they hold. */
-function* unread(line: number, columns: readonly Column[]): Generator<Found> {
+function* unread(line: number, columns: readonly ImportColumn[]): Generator<ParsedItem> {
   for (const column of columns)
-    if (column.role !== 'time' && !isMeasure(column) && column.text !== '')
+    if (column.role !== 'time' && !isMeasureColumn(column) && column.text !== '')
       yield { kind: 'reject', line, code: 'column-unknown', about: { column: column.text } };
 }
 
 /** Why a table is none of ours, with its most telling row: which columns it has, and what is not among them. */
-function* strangeTable(head: string, isWhole: boolean, answers: ImportAnswers): Generator<Found> {
+function* unrecognizedTableError(
+  head: string,
+  isWhole: boolean,
+  answers: ImportAnswers,
+): Generator<ParsedItem> {
   const [best] = SEPARATORS.flatMap((separator) =>
     headRows(head, isWhole, separator).map(({ line, fields }) => {
-      const columns = columnsOf(fields ?? [], answers).filter(({ text }) => text !== '');
+      const columns = parseHeaderRow(fields ?? [], answers).filter(({ text }) => text !== '');
       const known = columns.filter(({ role }) => role !== undefined).length;
       return { line, columns, score: known * COLUMNS_MAX + columns.length };
     }),
   ).toSorted((a, b) => b.score - a.score || a.line - b.line);
   const { line = 1, columns = [] } = best ?? {};
   // Data from the first row on.
-  if (columns.some(({ text }) => writtenTime(text) !== undefined))
+  if (columns.some(({ text }) => parseTimeCell(text) !== undefined))
     throw new RecordsError('no-table', { line });
   const hasTime = columns.some(({ role }) => role === 'time');
-  const hasMeasure = columns.some(isMeasure);
+  const hasMeasure = columns.some(isMeasureColumn);
   yield* unread(line, columns);
   const code =
     columns.length < 2 ? 'no-table' : hasTime && !hasMeasure ? 'no-measure-column' : 'no-time-column';
@@ -73,12 +77,12 @@ function* strangeTable(head: string, isWhole: boolean, answers: ImportAnswers): 
 }
 
 /** @throws RecordsError `no-table`, `no-time-column`, `no-measure-column` */
-export async function* foundInRows(
+export async function* parseCsv(
   source: ByteSource,
-  options: TableOptions,
-  reading: Reading,
-): AsyncGenerator<Found> {
-  const pieces = textOf(source, reading, (text) => beginningOf(text, false, options)?.score ?? 0);
+  options: TableImportOptions,
+  reading: ByteCounter,
+): AsyncGenerator<ParsedItem> {
+  const pieces = decodeTextStream(source, reading, (text) => detectHeader(text, false, options)?.score ?? 0);
   let head = '';
   let isWhole = false;
   while (head.length < HEAD_LENGTH && !isWhole) {
@@ -86,20 +90,20 @@ export async function* foundInRows(
     isWhole = done === true;
     head += value ?? '';
   }
-  const beginning = beginningOf(head, isWhole, options);
-  if (beginning === undefined) return yield* strangeTable(head, isWhole, options);
-  const reader = new RowReader(beginning.separator);
-  let section: Section | undefined;
+  const beginning = detectHeader(head, isWhole, options);
+  if (beginning === undefined) return yield* unrecognizedTableError(head, isWhole, options);
+  const reader = new CsvRowReader(beginning.separator);
+  let section: TableSection | undefined;
   let isAfterGap = false;
-  const take = function* (rows: Iterable<Row>): Generator<Found> {
+  const take = function* (rows: Iterable<CsvRow>): Generator<ParsedItem> {
     for (const row of rows) {
       if (row.line < beginning.line) continue;
-      const columns = section?.isData(row) === true ? [] : columnsOf(row.fields ?? [], options);
-      if (isHeading(columns)) {
+      const columns = section?.isData(row) === true ? [] : parseHeaderRow(row.fields ?? [], options);
+      if (isHeaderRow(columns)) {
         if (section) yield* section.end();
-        section = new Section(row.line, columns, options);
+        section = new TableSection(row.line, columns, options);
         reader.width = columns.length;
-      } else if (isOtherHeading(columns, isAfterGap)) {
+      } else if (isUnrelatedHeaderRow(columns, isAfterGap)) {
         if (section) yield* section.end();
         section = undefined;
         yield* unread(row.line, columns);
@@ -115,14 +119,14 @@ export async function* foundInRows(
   if (section) yield* section.end();
 }
 
-export type TableOptions = ImportOptions &
+export type TableImportOptions = ImportOptions &
   ImportAnswers & {
     readonly subject: string;
     /** Of the file. */
     readonly name?: string;
     readonly nowMs?: number;
     /** Of all files that are imported together. */
-    readonly stepDays?: StepDays;
+    readonly stepDays?: StepSourceByDay;
   };
 
 /**
@@ -131,7 +135,7 @@ export type TableOptions = ImportOptions &
  * gives an Observation for each measure, and one for both pressures. What is not read is reported, columns at the end.
  * @throws RecordsError `no-table`, `no-time-column`, `no-measure-column`
  */
-export function importCsv(source: ByteSource, options: TableOptions): AsyncGenerator<ImportItem> {
-  const reading: Reading = { bytesRead: 0 };
-  return sortOut('csv', foundInRows(source, options, reading), reading, options);
+export function importCsv(source: ByteSource, options: TableImportOptions): AsyncGenerator<ImportItem> {
+  const reading: ByteCounter = { bytesRead: 0 };
+  return deduplicate('csv', parseCsv(source, options, reading), reading, options);
 }

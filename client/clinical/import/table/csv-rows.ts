@@ -4,7 +4,7 @@ import Papa from 'papaparse';
 const ROW_LENGTH_MAX = 64 * 1024;
 
 /** One row with the line on which it begins; no fields when a quote in it does not end. */
-export interface Row {
+export interface CsvRow {
   readonly line: number;
   readonly fields: readonly string[] | null;
 }
@@ -28,7 +28,7 @@ const plainDigits = (text: string): string =>
     : text;
 
 /** Rows of a text that comes in pieces (RFC 4180 with any separator and any line ends), in bounded memory. */
-export class RowReader {
+export class CsvRowReader {
   readonly #separator: string;
   #text = '';
   #line: number;
@@ -44,7 +44,7 @@ export class RowReader {
   }
 
   /** The rows that are whole. */
-  *push(piece: string): Generator<Row> {
+  *push(piece: string): Generator<CsvRow> {
     // One kind of line end, also where its two characters come in two pieces.
     const text = this.#endsInReturn && piece.startsWith('\n') ? piece.slice(1) : piece;
     this.#endsInReturn = piece === '' ? this.#endsInReturn : piece.endsWith('\r');
@@ -54,12 +54,12 @@ export class RowReader {
   }
 
   /** What is left when the text has ended. */
-  *end(): Generator<Row> {
+  *end(): Generator<CsvRow> {
     if (this.#text !== '' && !this.#text.endsWith('\n')) this.#text += '\n';
     yield* this.#rows(true);
   }
 
-  *#rows(isLast: boolean): Generator<Row> {
+  *#rows(isLast: boolean): Generator<CsvRow> {
     while (this.#text !== '') {
       const parser = new Papa.Parser({ delimiter: this.#separator, newline: '\n' });
       const { data, meta } = parser.parse(this.#text, 0, true) as {

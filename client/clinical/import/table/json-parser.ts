@@ -1,11 +1,11 @@
 import Papa from 'papaparse';
 import { isObject, objectsOf } from '../../resource.ts';
 import type { JsonObject } from '../../resource.ts';
-import { foundInRows } from './csv-parser.ts';
-import type { TableOptions } from './csv-parser.ts';
-import { collect, foundInDocument } from '../fhir/json-parser.ts';
-import type { ByteSource, Found } from '../import-item.ts';
-import type { Reading } from '../deduplicate.ts';
+import { parseCsv } from './csv-parser.ts';
+import type { TableImportOptions } from './csv-parser.ts';
+import { readAllBytes, parseFhirJson } from '../fhir/json-parser.ts';
+import type { ByteSource, ParsedItem } from '../import-item.ts';
+import type { ByteCounter } from '../deduplicate.ts';
 
 /** The members of an object as columns; of an object within it, each by its own name. */
 function cellsOf(row: JsonObject): Record<string, unknown> {
@@ -42,21 +42,21 @@ function parsed(bytes: Uint8Array): unknown {
 /**
  * Readings as JSON, as apps and devices write them: a list of objects is a table, whose headings are the names of the
  * members. Lines are counted in readings.
- * @throws RecordsError as `foundInRows`, and as `foundInDocument` for what has no list
+ * @throws RecordsError as `parseCsv`, and as `parseFhirJson` for what has no list
  */
-export async function* foundInJson(
+export async function* parseJsonTable(
   source: ByteSource,
-  options: TableOptions,
-  reading: Reading,
-): AsyncGenerator<Found> {
-  const bytes = await collect(source, reading);
+  options: TableImportOptions,
+  reading: ByteCounter,
+): AsyncGenerator<ParsedItem> {
+  const bytes = await readAllBytes(source, reading);
   const value = parsed(bytes);
   const tables = isFhir(value) ? [] : tablesIn(value);
-  if (tables.length === 0) return yield* foundInDocument([bytes], { bytesRead: 0 });
+  if (tables.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
   for (const table of tables) {
     const rows = table.map(cellsOf);
     const columns = [...new Set(rows.flatMap(Object.keys))];
     const text = Papa.unparse({ fields: columns, data: rows as unknown[] });
-    yield* foundInRows([new TextEncoder().encode(text)], options, { bytesRead: 0 });
+    yield* parseCsv([new TextEncoder().encode(text)], options, { bytesRead: 0 });
   }
 }

@@ -1,24 +1,24 @@
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
-import { partOfUnit } from './compound-units.ts';
+import { minorUnit } from './compound-units.ts';
 import { DIASTOLIC, RESPIRATION, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 import type { ImportAnswers } from '../import-item.ts';
-import { headingOf, wordsOf } from './column-heading.ts';
-import type { Heading } from './column-heading.ts';
-import { rankOfTime, roleOfWords, TABLE_FORMS } from './column-names.ts';
-import type { Role, TableForm } from './column-names.ts';
-import { isNone, markShownBy, quantityIn, unitThatFits } from './parse-value.ts';
+import { parseHeading, normalizeHeading } from './column-heading.ts';
+import type { ColumnHeading } from './column-heading.ts';
+import { timeColumnRank, columnRoleFor, DEVICE_TABLE_FORMATS } from './column-names.ts';
+import type { ColumnRole, DeviceTableFormat } from './column-names.ts';
+import { isBlankCell, inferDecimalMark, parseQuantityCell, inferUnit } from './parse-value.ts';
 import type { DecimalMark } from './parse-value.ts';
-import { orderShownBy, writtenTime } from './parse-time.ts';
-import type { DateOrder, WrittenTime } from './parse-time.ts';
-import { zoneMeant, zoneOf } from './time-zone.ts';
-import type { Zone } from './time-zone.ts';
+import { inferDateOrder, parseTimeCell } from './parse-time.ts';
+import type { DateOrder, TimeCell } from './parse-time.ts';
+import { resolveTimeZoneInput, parseTimeZone } from './time-zone.ts';
+import type { ImportTimeZone } from './time-zone.ts';
 
-export interface Column extends Heading {
+export interface ImportColumn extends ColumnHeading {
   readonly index: number;
 }
 /** A column of one measure, or of both pressures. */
-export interface MeasureColumn extends Column {
+export interface MeasureColumn extends ImportColumn {
   readonly role: VitalSign | 'pressure';
   /** Its own, the person's, the device's, or the only one that its values allow. */
   readonly unit?: string;
@@ -29,35 +29,35 @@ export interface MeasureColumn extends Column {
 }
 
 /** What every column of a table means, and by which habits its cells are written. */
-export interface Layout {
+export interface TableLayout {
   readonly line: number;
-  readonly columns: readonly Column[];
-  readonly form?: TableForm;
+  readonly columns: readonly ImportColumn[];
+  readonly form?: DeviceTableFormat;
   readonly measures: readonly MeasureColumn[];
   /** One column, or one with the date and one with the clock. */
-  readonly times: readonly Column[];
+  readonly times: readonly ImportColumn[];
   readonly at: Readonly<
     Partial<Record<'zone' | 'unit' | 'kind' | 'value' | 'event' | 'person' | 'control', number>>
   >;
   /** Whom the rows are about, where a column says it. */
   readonly people: readonly string[];
   readonly mark?: DecimalMark;
-  readonly zone?: Zone;
+  readonly zone?: ImportTimeZone;
   readonly order?: DateOrder;
 }
 
 /** Whether a person may say that a column holds this. */
-export const isColumnMeaning = (text: string): boolean => roleOfWords(wordsOf(text)) !== undefined;
+export const isColumnMeaning = (text: string): boolean => columnRoleFor(normalizeHeading(text)) !== undefined;
 
-const isSign = (role: Role | undefined): role is VitalSign => typeof role === 'object';
-export const isMeasure = (column: Column): column is MeasureColumn =>
+const isSign = (role: ColumnRole | undefined): role is VitalSign => typeof role === 'object';
+export const isMeasureColumn = (column: ImportColumn): column is MeasureColumn =>
   isSign(column.role) || column.role === 'pressure';
 
 /** What is known of a table before it is read: what the person said, and how its file is called. */
-export type Known = ImportAnswers & { readonly name?: string };
+export type TableHints = ImportAnswers & { readonly name?: string };
 
-const formOf = (names: readonly string[], { name = '' }: Known): TableForm | undefined =>
-  TABLE_FORMS.find(
+const formOf = (names: readonly string[], { name = '' }: TableHints): DeviceTableFormat | undefined =>
+  DEVICE_TABLE_FORMATS.find(
     ({ headings, file }) =>
       file?.test(name) !== false && headings.every((heading) => names.includes(heading)),
   );
@@ -68,23 +68,26 @@ const FOOD =
 const SUGAR = /^(?:sugars?|zucker|azucar|sucre|cukier)(?: |$)/;
 
 /** The columns of a heading row, by their words and by what the person said of them. */
-export function columnsOf(row: readonly string[], answers: Known): Column[] {
+export function parseHeaderRow(row: readonly string[], answers: TableHints): ImportColumn[] {
   const said = new Map(
-    Object.entries(answers.columns ?? {}).map(([name, meaning]) => [wordsOf(name), wordsOf(meaning)]),
+    Object.entries(answers.columns ?? {}).map(([name, meaning]) => [
+      normalizeHeading(name),
+      normalizeHeading(meaning),
+    ]),
   );
-  const headings = row.map(headingOf);
+  const headings = row.map(parseHeading);
   const form = formOf(
     headings.map(({ words }) => words),
     answers,
   );
-  const isFood = row.filter((text) => FOOD.test(wordsOf(text))).length > 1;
-  const columns = headings.map(({ role: found, ...plain }, index): Column => {
+  const isFood = row.filter((text) => FOOD.test(normalizeHeading(text))).length > 1;
+  const columns = headings.map(({ role: found, ...plain }, index): ImportColumn => {
     const isEaten = isFood && SUGAR.test(plain.words);
     const own = form?.columns?.[plain.words] ?? (found === 'value' ? form?.value : undefined) ?? found;
-    const heading: Heading = own === undefined || isEaten ? plain : { ...plain, role: own };
-    const meaning = said.get(heading.words) ?? said.get(wordsOf(plain.text));
+    const heading: ColumnHeading = own === undefined || isEaten ? plain : { ...plain, role: own };
+    const meaning = said.get(heading.words) ?? said.get(normalizeHeading(plain.text));
     if (meaning === undefined) return { ...heading, index };
-    const role = roleOfWords(meaning);
+    const role = columnRoleFor(meaning);
     const { isSummary: _, role: __, ...rest } = heading;
     return { ...rest, index, ...(role === undefined ? {} : { role }) };
   });
@@ -98,15 +101,16 @@ export function columnsOf(row: readonly string[], answers: Known): Column[] {
 }
 
 /** A heading row names a time and a measure; data do not. */
-export const isHeading = (columns: readonly Column[]): boolean =>
+export const isHeaderRow = (columns: readonly ImportColumn[]): boolean =>
   columns.some(({ role }) => role === 'time') &&
-  (columns.some(isMeasure) || ['kind', 'value'].every((role) => columns.some((one) => one.role === role)));
+  (columns.some(isMeasureColumn) ||
+    ['kind', 'value'].every((role) => columns.some((one) => one.role === role)));
 
 /**
  * A heading row of a table without a measure, such as of meals or sleep: what stands under it is in none of our columns.
  * @param isAfterGap an empty line or a title stands before it
  */
-export const isOtherHeading = (columns: readonly Column[], isAfterGap: boolean): boolean => {
+export const isUnrelatedHeaderRow = (columns: readonly ImportColumn[], isAfterGap: boolean): boolean => {
   const named = columns.filter(({ text }) => text !== '');
   return (
     named.length > 1 &&
@@ -116,12 +120,12 @@ export const isOtherHeading = (columns: readonly Column[], isAfterGap: boolean):
 };
 
 /** @param rows some of the first, by which the habits of the table show */
-export function layoutOf(
+export function inferTableLayout(
   line: number,
-  columns: readonly Column[],
+  columns: readonly ImportColumn[],
   rows: readonly (readonly string[])[],
-  answers: Known,
-): Layout {
+  answers: TableHints,
+): TableLayout {
   const form = formOf(
     columns.map(({ words }) => words),
     answers,
@@ -129,8 +133,8 @@ export function layoutOf(
   const times = timesOf(columns, rows);
   const mark = markOf(columns, rows);
   const order = answers.dateOrder ?? orderOf(times, rows);
-  const zone = zoneOf(form?.zone ?? '') ?? zoneMeant(answers.zone ?? '');
-  const place = (role: Role): number => columns.findIndex((column) => column.role === role);
+  const zone = parseTimeZone(form?.zone ?? '') ?? resolveTimeZoneInput(answers.zone ?? '');
+  const place = (role: ColumnRole): number => columns.findIndex((column) => column.role === role);
   const at = {
     zone: place('zone'),
     unit: place('unit'),
@@ -152,7 +156,7 @@ export function layoutOf(
     people: [...new Set(cellsOf(rows, at.person))],
     measures: joined(
       columns
-        .filter(isMeasure)
+        .filter(isMeasureColumn)
         .map((column) => breathsOr(column, rows))
         .map((column) => withUnit(column, rows, { answers, form, mark, hasUnits: at.unit >= 0 })),
       rows,
@@ -165,14 +169,14 @@ export function layoutOf(
 }
 
 const cellsOf = (rows: readonly (readonly string[])[], index: number): string[] =>
-  rows.map((row) => (row[index] ?? '').trim()).filter((cell) => !isNone(cell));
+  rows.map((row) => (row[index] ?? '').trim()).filter((cell) => !isBlankCell(cell));
 
 function withUnit(
   column: MeasureColumn,
   rows: readonly (readonly string[])[],
   known: {
     answers: ImportAnswers;
-    form: TableForm | undefined;
+    form: DeviceTableFormat | undefined;
     mark: DecimalMark | undefined;
     hasUnits: boolean;
   },
@@ -182,8 +186,8 @@ function withUnit(
   const said = (known.answers.units ?? []).find(
     ({ measure, unit }) =>
       (measure === undefined ||
-        wordsOf(measure) === column.words ||
-        roleOfWords(wordsOf(measure)) === role) &&
+        normalizeHeading(measure) === column.words ||
+        columnRoleFor(normalizeHeading(measure)) === role) &&
       fitsSign(unit, role),
   );
   // A unit that the file names and we know stands above what was said for the rest of it.
@@ -191,9 +195,11 @@ function withUnit(
     return column;
   const unit = said?.unit ?? known.form?.units?.find((one) => fitsSign(one, role));
   if (unit !== undefined) return { ...column, unit: knownUnit(unit) ?? unit };
-  const quantities = cellsOf(rows, column.index).flatMap((cell) => quantityIn(cell, role, known.mark) ?? []);
+  const quantities = cellsOf(rows, column.index).flatMap(
+    (cell) => parseQuantityCell(cell, role, known.mark) ?? [],
+  );
   const plain = quantities.filter(({ unit: own }) => own === undefined).map(({ value }) => value);
-  const inferred = known.hasUnits ? undefined : unitThatFits(role, plain, known.mark);
+  const inferred = known.hasUnits ? undefined : inferUnit(role, plain, known.mark);
   return inferred === undefined ? column : { ...column, unit: inferred, isUnitInferred: true };
 }
 
@@ -219,38 +225,41 @@ function joined(
 }
 
 function isRestOf(column: MeasureColumn, next: MeasureColumn, rows: readonly (readonly string[])[]): boolean {
-  const [part, count] = partOfUnit(column.unit ?? '') ?? [];
+  const [part, count] = minorUnit(column.unit ?? '') ?? [];
   if (part === undefined || count === undefined || next.unit !== part || next.role !== column.role)
     return false;
   const numbers = [column, next].map(({ index }) => cellsOf(rows, index).map((cell) => Number(cell)));
   return (numbers[0] ?? []).every(Number.isInteger) && (numbers[1] ?? []).every((rest) => rest < count);
 }
 
-const isStrange = (column: Column, rows: readonly (readonly string[])[]): boolean =>
+const isStrange = (column: ImportColumn, rows: readonly (readonly string[])[]): boolean =>
   cellsOf(rows, column.index).length > 0 && timesIn(column, rows).length === 0;
 
 const fitsSign = (unit: string, sign: VitalSign): boolean =>
   convertUnit(1, knownUnit(unit) ?? unit, sign.ucum) !== undefined;
 
-function markOf(columns: readonly Column[], rows: readonly (readonly string[])[]): DecimalMark | undefined {
+function markOf(
+  columns: readonly ImportColumn[],
+  rows: readonly (readonly string[])[],
+): DecimalMark | undefined {
   const marks = new Set<DecimalMark>();
-  for (const { index } of columns.filter((column) => isMeasure(column) || column.role === 'value'))
+  for (const { index } of columns.filter((column) => isMeasureColumn(column) || column.role === 'value'))
     for (const cell of cellsOf(rows, index)) {
-      const mark = cell.includes('/') ? undefined : markShownBy(cell);
+      const mark = cell.includes('/') ? undefined : inferDecimalMark(cell);
       if (mark !== undefined) marks.add(mark);
     }
   return marks.size === 1 ? [...marks][0] : undefined;
 }
 
-const timesIn = (column: Column, rows: readonly (readonly string[])[]): WrittenTime[] =>
-  cellsOf(rows, column.index).flatMap((cell) => writtenTime(cell) ?? []);
+const timesIn = (column: ImportColumn, rows: readonly (readonly string[])[]): TimeCell[] =>
+  cellsOf(rows, column.index).flatMap((cell) => parseTimeCell(cell) ?? []);
 
 /** The column that has date and clock; otherwise one for each. */
-function timesOf(columns: readonly Column[], rows: readonly (readonly string[])[]): Column[] {
+function timesOf(columns: readonly ImportColumn[], rows: readonly (readonly string[])[]): ImportColumn[] {
   const named = columns
     .filter(({ role }) => role === 'time')
-    .toSorted((a, b) => rankOfTime(a.words) - rankOfTime(b.words));
-  const has = (test: (time: WrittenTime) => boolean): Column | undefined =>
+    .toSorted((a, b) => timeColumnRank(a.words) - timeColumnRank(b.words));
+  const has = (test: (time: TimeCell) => boolean): ImportColumn | undefined =>
     named.find((column) => timesIn(column, rows).some(test));
   const whole = has(({ date, clock, epochMs }) => epochMs !== undefined || (date && clock) !== undefined);
   if (whole) return [whole];
@@ -262,16 +271,19 @@ function timesOf(columns: readonly Column[], rows: readonly (readonly string[])[
   return found.length === 0 ? named.slice(0, 1) : [...new Set(found)];
 }
 
-function orderOf(times: readonly Column[], rows: readonly (readonly string[])[]): DateOrder | undefined {
+function orderOf(
+  times: readonly ImportColumn[],
+  rows: readonly (readonly string[])[],
+): DateOrder | undefined {
   const shown = new Set(
-    times.flatMap((column) => timesIn(column, rows)).flatMap((time) => orderShownBy(time) ?? []),
+    times.flatMap((column) => timesIn(column, rows)).flatMap((time) => inferDateOrder(time) ?? []),
   );
   return shown.size === 1 ? [...shown][0] : undefined;
 }
 
 /** The systolic and the diastolic columns that stand for one measurement each: the first with the first. */
 export function pressurePairs(
-  layout: Layout,
+  layout: TableLayout,
 ): (readonly [MeasureColumn | undefined, MeasureColumn | undefined])[] {
   const [upper, lower] = [SYSTOLIC, DIASTOLIC].map((sign) =>
     layout.measures.filter(({ role }) => role === sign),

@@ -1,13 +1,13 @@
-import { offsetOfLocal, offsetText, zoneOf } from './time-zone.ts';
-import type { Zone } from './time-zone.ts';
+import { utcOffsetAtLocalTime, formatUtcOffset, parseTimeZone } from './time-zone.ts';
+import type { ImportTimeZone } from './time-zone.ts';
 
 /** Which of the numbers of `03/04/2026` is the day. */
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
-export interface TimeRules {
+export interface TimeCellOptions {
   /** Of times that name none. */
-  readonly zone?: Zone | undefined;
+  readonly zone?: ImportTimeZone | undefined;
   /** Of dates in which day and month could be either. */
   readonly order?: DateOrder | undefined;
 }
@@ -20,16 +20,16 @@ interface Clock {
 }
 
 /** What somebody wrote into a cell for a time, taken apart; the zone is whatever text stood behind it. */
-export interface WrittenTime {
+export interface TimeCell {
   /** Year, month and day; of a date in figures whose order is open the three as they stand. */
   readonly date?: readonly [number, number, number];
   readonly isOpen?: boolean;
   readonly clock?: Clock;
-  readonly zone?: Zone;
+  readonly zone?: ImportTimeZone;
   readonly epochMs?: number;
 }
 
-export type TimeFault = 'bad-time' | 'zone-missing' | 'date-order-missing';
+export type TimeCellError = 'bad-time' | 'zone-missing' | 'date-order-missing';
 
 /** Nobody's measurement is older, and a clock that is more than a year ahead is wrong. */
 const YEAR_MIN = 1900;
@@ -86,7 +86,7 @@ const plain = (text: string): string =>
     .normalize('NFD')
     .replaceAll(/\p{M}|\./gu, '');
 
-function dateOf(text: string): Pick<WrittenTime, 'date' | 'isOpen'> | undefined {
+function dateOf(text: string): Pick<TimeCell, 'date' | 'isOpen'> | undefined {
   const compact = /^(\d{4})(\d{2})(\d{2})$/.exec(text);
   const written = compact ?? /^(\d{4})\s?[-./年]\s?(\d{1,2})\s?[-./月]\s?(\d{1,2})日?$/.exec(text);
   if (written) return { date: [Number(written[1]), Number(written[2]), Number(written[3])] };
@@ -104,7 +104,7 @@ function dateOf(text: string): Pick<WrittenTime, 'date' | 'isOpen'> | undefined 
 const yearOf = (figures: number): number => (figures < 100 ? 2000 + figures : figures);
 
 /** Takes apart what a cell says of a time: date, clock, zone, or seconds since 1970. Undefined when it says none. */
-export function writtenTime(cell: string): WrittenTime | undefined {
+export function parseTimeCell(cell: string): TimeCell | undefined {
   const text = cell.trim().replaceAll(/[\s\u202F\u00A0]+/g, ' ');
   if (UNIX_MILLISECONDS.test(text)) return { epochMs: Number(text) };
   if (UNIX_SECONDS.test(text)) return { epochMs: Math.round(Number(text) * 1000) };
@@ -123,13 +123,13 @@ export function writtenTime(cell: string): WrittenTime | undefined {
   const said = Number(match[1]);
   if (half !== undefined && (said < 1 || said > 12)) return undefined;
   const hour = half === undefined ? said : (said % 12) + (half.startsWith('p') ? 12 : 0);
-  const zone = LETTERS.get(match[6]?.toUpperCase() ?? '') ?? zoneOf(match[6] ?? '');
+  const zone = LETTERS.get(match[6]?.toUpperCase() ?? '') ?? parseTimeZone(match[6] ?? '');
   const clock = { hour, minute: Number(match[2]), second: Number(match[3] ?? 0), fraction: match[4] ?? '' };
   return { ...date, clock, ...(zone === undefined ? {} : { zone }) };
 }
 
 /** The order that a date in figures shows by itself: its day is above 12. */
-export function orderShownBy({ date, isOpen }: WrittenTime): DateOrder | undefined {
+export function inferDateOrder({ date, isOpen }: TimeCell): DateOrder | undefined {
   if (date === undefined || isOpen !== true) return undefined;
   const [first, second, year] = date;
   // Of 26-03-13 the first could be the year as well.
@@ -138,7 +138,7 @@ export function orderShownBy({ date, isOpen }: WrittenTime): DateOrder | undefin
 }
 
 /** Year, month, day; null when the order is open. No day at all when it contradicts the order. */
-function calendarOf({ date, isOpen }: WrittenTime, order: DateOrder | undefined, nowMs: number) {
+function calendarOf({ date, isOpen }: TimeCell, order: DateOrder | undefined, nowMs: number) {
   const [a, b, c] = date ?? [0, 0, 0];
   if (isOpen !== true) return [a, b, c] as const;
   if (order === 'ymd') return [yearOf(a), b, c] as const;
@@ -146,7 +146,7 @@ function calendarOf({ date, isOpen }: WrittenTime, order: DateOrder | undefined,
   const isRecent = (year: number): boolean => year <= thisYear + 1 && year > thisYear - 5;
   // 26-03-13 is of 2013, unless the year came first.
   if (order === undefined && c < 32 && isRecent(2000 + a) && !isRecent(yearOf(c))) return null;
-  const sure = orderShownBy({ date: [a, b, c], isOpen }) ?? order ?? (a === b ? 'dmy' : undefined);
+  const sure = inferDateOrder({ date: [a, b, c], isOpen }) ?? order ?? (a === b ? 'dmy' : undefined);
   if (sure === undefined) return null;
   return order !== undefined && sure !== order
     ? ([0, 0, 0] as const)
@@ -161,11 +161,11 @@ const two = (value: number): string => String(value).padStart(2, '0');
  * The time as FHIR writes it: with its zone, or a day alone where no clock was written.
  * @param nowMs what lies more than a year behind it is no measurement
  */
-export function fhirTime(
-  written: WrittenTime,
-  rules: TimeRules,
+export function toFhirDateTime(
+  written: TimeCell,
+  rules: TimeCellOptions,
   nowMs: number,
-): { readonly iso: string } | { readonly fault: TimeFault } {
+): { readonly iso: string } | { readonly fault: TimeCellError } {
   if (written.epochMs !== undefined) {
     if (written.epochMs > nowMs + AHEAD_MS_MAX) return { fault: 'bad-time' };
     return { iso: new Date(written.epochMs).toISOString().replace('.000', '') };
@@ -185,5 +185,5 @@ export function fhirTime(
   if (zone === undefined) return { fault: 'zone-missing' };
   const parts = /[1-9]/.test(fraction) ? `.${fraction}` : '';
   const clock = `${two(hour)}:${two(minute)}:${two(second)}${parts}`;
-  return { iso: `${date}T${clock}${offsetText(offsetOfLocal(zone, localMs))}` };
+  return { iso: `${date}T${clock}${formatUtcOffset(utcOffsetAtLocalTime(zone, localMs))}` };
 }

@@ -1,5 +1,5 @@
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
-import { partOfUnit } from './compound-units.ts';
+import { minorUnit } from './compound-units.ts';
 import { STEPS } from '../../vitals/vital-sign-codes.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 
@@ -8,7 +8,7 @@ export type DecimalMark = '.' | ',';
 
 /** What devices and spreadsheets write into a cell that has no value. */
 const NONE = /^(?:[-–—.?]+|null|nil|none|n\/?a|n\.a\.|nan|#n\/a|undefined|k\.?\s?a\.?|leer)$/i;
-export const isNone = (cell: string): boolean => cell === '' || NONE.test(cell);
+export const isBlankCell = (cell: string): boolean => cell === '' || NONE.test(cell);
 
 const QUANTITY = /^([+-]?\d[\d.,'’\s\u00A0\u202F]*(?:e[+-]?\d{1,2}\b)?)(.*)$/isu;
 const EXPONENT = /^[+-]?\d+(?:[.,]\d+)?e[+-]?\d{1,2}$/i;
@@ -17,7 +17,7 @@ const IN_PARTS = /^(\d{1,3})\s?([^\d\s.,]+)\.?\s?(\d{1,2}(?:[.,]\d+)?)\s?([^\d\s
 const GROUPED = /^[+-]?\d{1,3}(?:([.,])\d{3})(?:\1\d{3})*$/;
 
 /** The decimal mark that a number shows by itself; undefined when it could be one between thousands. */
-export function markShownBy(cell: string): DecimalMark | undefined {
+export function inferDecimalMark(cell: string): DecimalMark | undefined {
   const digits = (QUANTITY.exec(cell)?.[1] ?? '').trim();
   const marks = digits.replaceAll(/[^.,]/g, '');
   if (marks === '' || GROUPED.test(digits)) return undefined;
@@ -29,7 +29,7 @@ export function markShownBy(cell: string): DecimalMark | undefined {
  * A number as people write it, with marks or spaces between thousands. One mark before three digits stands between
  * thousands in whole numbers, and before a fraction in others, unless the table shows another habit.
  */
-export function numberIn(text: string, isWhole: boolean, mark?: DecimalMark): number | undefined {
+export function parseNumberCell(text: string, isWhole: boolean, mark?: DecimalMark): number | undefined {
   const digits = text.trim().replaceAll(/(?<=\d)['’\s\u00A0\u202F](?=\d{3}(?!\d))/gu, '');
   const single = /^([+-]?\d+)([.,])(\d+)$/.exec(digits);
   const grouped = GROUPED.exec(digits);
@@ -40,7 +40,7 @@ export function numberIn(text: string, isWhole: boolean, mark?: DecimalMark): nu
     value = Number(digits.replaceAll(/[.,]/g, ''));
   else if (single) value = Number(`${single[1]}.${single[3]}`);
   else {
-    const shown = markShownBy(digits);
+    const shown = inferDecimalMark(digits);
     const [whole = '', fraction = ''] = shown === undefined ? [] : digits.split(shown);
     if (!GROUPED.test(whole) || !/^\d+$/.test(fraction)) return undefined;
     value = Number(`${whole.replaceAll(/[.,]/g, '')}.${fraction}`);
@@ -49,16 +49,16 @@ export function numberIn(text: string, isWhole: boolean, mark?: DecimalMark): nu
 }
 
 /** A value with the unit that its cell names, as UCUM or as it was written. */
-export interface Quantity {
+export interface CellQuantity {
   readonly value: number;
   readonly unit?: string;
 }
 
 /** A quantity in a unit and its part, as one in the part. */
-function inParts(cell: string): Quantity | undefined {
+function inParts(cell: string): CellQuantity | undefined {
   const [, whole = '', unit = '', rest = '', restUnit = ''] =
     IN_PARTS.exec(cell.replaceAll('’', "'").replaceAll(/''|”/g, '"')) ?? [];
-  const [part, count] = partOfUnit(knownUnit(unit) ?? '') ?? [];
+  const [part, count] = minorUnit(knownUnit(unit) ?? '') ?? [];
   if (part === undefined || count === undefined) return undefined;
   const value = Number(rest.replace(',', '.'));
   const isPart = value < count && (restUnit === '' || knownUnit(restUnit) === part);
@@ -66,11 +66,15 @@ function inParts(cell: string): Quantity | undefined {
 }
 
 /** `121`, `121 mmHg`, `10.432` steps, `5'9"`; undefined when it is no number. */
-export function quantityIn(cell: string, sign: VitalSign, mark?: DecimalMark): Quantity | undefined {
+export function parseQuantityCell(
+  cell: string,
+  sign: VitalSign,
+  mark?: DecimalMark,
+): CellQuantity | undefined {
   const parts = inParts(cell);
   if (parts) return parts;
   const match = QUANTITY.exec(cell);
-  const value = match && numberIn(match[1] ?? '', sign === STEPS, mark);
+  const value = match && parseNumberCell(match[1] ?? '', sign === STEPS, mark);
   // 7:0 is a typing error, and no unit begins so.
   if (!match || value === undefined || value === null || /^[:;=]/.test(match[2] ?? '')) return undefined;
   // A degree of nobody knows what is no unit.
@@ -89,18 +93,18 @@ const IN_USE: Readonly<Record<string, readonly string[]>> = {
 const POUNDS_MIN_WITH_COMMA = 100;
 
 /** Units that a number of this sign may be in, best known first. */
-export const unitsInUse = (sign: VitalSign): readonly string[] => IN_USE[sign.ucum] ?? [sign.ucum];
+export const commonUnits = (sign: VitalSign): readonly string[] => IN_USE[sign.ucum] ?? [sign.ucum];
 
 /**
  * The one unit in which all of these numbers can be true of a living person; undefined when several can, and always for
  * glucose, where a wrong guess makes a low value a high one.
  */
-export function unitThatFits(
+export function inferUnit(
   sign: VitalSign,
   values: readonly number[],
   mark?: DecimalMark,
 ): string | undefined {
-  const units = unitsInUse(sign);
+  const units = commonUnits(sign);
   if (units.length === 1) return units[0];
   if (sign.ucum === 'mmol/L' || values.length === 0) return undefined;
   const [low, high] = sign.plausible;

@@ -1,24 +1,30 @@
 import { measure, measureBloodPressure } from '../../vitals/measure.ts';
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
-import { partOfUnit } from './compound-units.ts';
+import { minorUnit } from './compound-units.ts';
 import { DIASTOLIC, STEPS, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import type { TableOptions } from './csv-parser.ts';
-import { foundReading } from '../observation-item.ts';
-import type { Found } from '../import-item.ts';
-import { ToldOnce } from '../warning-counter.ts';
-import { DAYS_SINCE, daysIn, daysSinceShownBy, isDayNumber, textOfDays } from './serial-date.ts';
-import type { DaysSince } from './serial-date.ts';
-import { headingOf } from './column-heading.ts';
-import { layoutOf, pressurePairs } from './layout.ts';
-import type { Column, Layout, MeasureColumn } from './layout.ts';
-import type { Row } from './csv-rows.ts';
-import { StepDays } from './step-deduplication.ts';
-import { isNone, quantityIn, unitsInUse } from './parse-value.ts';
-import type { Quantity } from './parse-value.ts';
-import { fhirTime, writtenTime } from './parse-time.ts';
-import type { WrittenTime } from './parse-time.ts';
-import { zoneOf } from './time-zone.ts';
+import type { TableImportOptions } from './csv-parser.ts';
+import { observationItem } from '../observation-item.ts';
+import type { ParsedItem } from '../import-item.ts';
+import { WarningCounter } from '../warning-counter.ts';
+import {
+  SPREADSHEET_EPOCHS,
+  parseSerialDate,
+  inferSpreadsheetEpoch,
+  isSerialDate,
+  formatSerialDate,
+} from './serial-date.ts';
+import type { SpreadsheetEpoch } from './serial-date.ts';
+import { parseHeading } from './column-heading.ts';
+import { inferTableLayout, pressurePairs } from './layout.ts';
+import type { ImportColumn, TableLayout, MeasureColumn } from './layout.ts';
+import type { CsvRow } from './csv-rows.ts';
+import { StepSourceByDay } from './step-deduplication.ts';
+import { isBlankCell, parseQuantityCell, commonUnits } from './parse-value.ts';
+import type { CellQuantity } from './parse-value.ts';
+import { toFhirDateTime, parseTimeCell } from './parse-time.ts';
+import type { TimeCell } from './parse-time.ts';
+import { parseTimeZone } from './time-zone.ts';
 
 /** Rows that are looked at before the first is read: they show the order of dates, the decimal mark and the units. */
 const ROWS_BEFORE = 2_000;
@@ -30,41 +36,41 @@ const NO = /^(?:0|no|false|nein|non|nee|off)$/i;
 const DAY_AS_NAME = /(?:^|\/)(\d{4}-\d{2}-\d{2})\.\w+$/;
 
 /** A heading row with the rows under it; some files have several. */
-export class Section {
+export class TableSection {
   readonly #line: number;
-  readonly #columns: readonly Column[];
-  readonly #options: TableOptions;
+  readonly #columns: readonly ImportColumn[];
+  readonly #options: TableImportOptions;
   readonly #nowMs: number;
-  #waiting: Row[] = [];
-  #layout: Layout | undefined;
+  #waiting: CsvRow[] = [];
+  #layout: TableLayout | undefined;
   #pairs: ReturnType<typeof pressurePairs> = [];
   /** A day that stands alone above its readings, or in the name of the file. */
-  #day: WrittenTime | undefined;
-  #daysSince: DaysSince | undefined;
-  readonly #stepDays: StepDays;
+  #day: TimeCell | undefined;
+  #daysSince: SpreadsheetEpoch | undefined;
+  readonly #stepDays: StepSourceByDay;
   /** Of a table of days that has several rows for each, the one that counts most. */
-  readonly #sums = new Map<string, { readonly found: Found; readonly count: number }>();
+  readonly #sums = new Map<string, { readonly found: ParsedItem; readonly count: number }>();
   /** What one answer mends, and what no column says: told once, at the end. */
-  readonly #once = new ToldOnce();
+  readonly #once = new WarningCounter();
 
-  constructor(line: number, columns: readonly Column[], options: TableOptions) {
+  constructor(line: number, columns: readonly ImportColumn[], options: TableImportOptions) {
     this.#line = line;
     this.#columns = columns;
     this.#options = options;
     this.#nowMs = options.nowMs ?? Date.now();
-    this.#stepDays = options.stepDays ?? new StepDays();
-    this.#day = writtenTime(DAY_AS_NAME.exec(options.name ?? '')?.[1] ?? '');
+    this.#stepDays = options.stepDays ?? new StepSourceByDay();
+    this.#day = parseTimeCell(DAY_AS_NAME.exec(options.name ?? '')?.[1] ?? '');
   }
 
   /** Whether this row can be no other heading: its time is one. */
-  isData({ fields }: Row): boolean {
+  isData({ fields }: CsvRow): boolean {
     return this.#columns.some(
       ({ role, index }) =>
         role === 'time' && /\d/.test(fields?.[index] ?? '') && fields?.[index] !== undefined,
     );
   }
 
-  *push(row: Row): Generator<Found> {
+  *push(row: CsvRow): Generator<ParsedItem> {
     if (this.#layout) yield* this.#read(row, this.#layout);
     else {
       this.#waiting.push(row);
@@ -72,15 +78,15 @@ export class Section {
     }
   }
 
-  *#begin(): Generator<Found> {
+  *#begin(): Generator<ParsedItem> {
     const rows = this.#waiting;
     this.#waiting = [];
     if (rows.length === 0) this.#once.add('no-rows', this.#line, {});
     const columns = withUnitsBelow(this.#columns, rows[0]?.fields ?? []);
     if (columns !== this.#columns) rows.shift();
     const days = this.#timeIndexes().flatMap((index) => rows.map(({ fields }) => fields?.[index] ?? ''));
-    this.#daysSince = this.#options.daysSince ?? daysSinceShownBy(days, this.#nowMs);
-    const layout = layoutOf(
+    this.#daysSince = this.#options.daysSince ?? inferSpreadsheetEpoch(days, this.#nowMs);
+    const layout = inferTableLayout(
       this.#line,
       columns,
       rows.flatMap((row) => (row.fields === null ? [] : [this.#cellsOf(row.fields)])),
@@ -101,27 +107,27 @@ export class Section {
     if (this.#daysSince !== undefined)
       for (const index of this.#timeIndexes()) {
         const cell = cells[index] ?? '';
-        if (isDayNumber(cell)) cells[index] = textOfDays(daysIn(cell), this.#daysSince);
+        if (isSerialDate(cell)) cells[index] = formatSerialDate(parseSerialDate(cell), this.#daysSince);
       }
     return cells;
   }
 
-  *end(): Generator<Found> {
+  *end(): Generator<ParsedItem> {
     if (!this.#layout) yield* this.#begin();
     for (const { found } of this.#sums.values()) yield found;
     yield* this.#once.take();
   }
 
-  *#read({ line, fields }: Row, layout: Layout): Generator<Found> {
+  *#read({ line, fields }: CsvRow, layout: TableLayout): Generator<ParsedItem> {
     if (fields === null) return yield { kind: 'reject', line, code: 'bad-row' };
     const cells = this.#cellsOf(fields);
     for (const { index, role, text, isSummary } of layout.columns)
-      if (role === undefined && index !== layout.at.event && !isNone(cells[index] ?? ''))
+      if (role === undefined && index !== layout.at.event && !isBlankCell(cells[index] ?? ''))
         this.#once.add(isSummary ? 'column-summary' : 'column-unknown', this.#line, {
           column: text || `${index + 1}`,
         });
     const hasValue = [...layout.measures.map(({ index }) => index), layout.at.value ?? -1].some(
-      (index) => !isNone(cells[index] ?? ''),
+      (index) => !isBlankCell(cells[index] ?? ''),
     );
     const time = this.#timeOf(cells, layout, hasValue);
     if (!hasValue) return;
@@ -130,7 +136,7 @@ export class Section {
     if (event && !event.readings.includes((cells[layout.at.event ?? -1] ?? '').toLowerCase()))
       return yield { kind: 'reject', line, code: 'not-a-reading', about: { column: event.heading } };
     const control = cells[layout.at.control ?? -1] ?? '';
-    if (!isNone(control) && !NO.test(control))
+    if (!isBlankCell(control) && !NO.test(control))
       return yield {
         kind: 'reject',
         line,
@@ -140,29 +146,29 @@ export class Section {
     const column = layout.times.map(({ text }) => text).join(' + ');
     if (time === undefined) {
       const counted = this.#columns.find(
-        ({ role, index }) => role === 'time' && isDayNumber(cells[index] ?? ''),
+        ({ role, index }) => role === 'time' && isSerialDate(cells[index] ?? ''),
       );
       if (counted) {
-        const choices = DAYS_SINCE.map((since) =>
-          textOfDays(daysIn(cells[counted.index] ?? ''), since, false),
+        const choices = SPREADSHEET_EPOCHS.map((since) =>
+          formatSerialDate(parseSerialDate(cells[counted.index] ?? ''), since, false),
         );
         return this.#once.add('date-number', line, { column: counted.text, choices });
       }
       return yield { kind: 'reject', line, code: 'bad-time', about: { column } };
     }
     const zoned = this.#inPlace(time, cells[layout.at.zone ?? -1], layout);
-    const said = fhirTime(zoned, layout, this.#nowMs);
+    const said = toFhirDateTime(zoned, layout, this.#nowMs);
     const person = cells[layout.at.person ?? -1] ?? '';
     if ('iso' in said)
       for (const found of this.#values(line, cells, said.iso, layout))
         if (layout.form?.days && found.kind === 'record') this.#sum(found, said.iso, cells, layout);
-        else yield found.kind === 'record' && !isNone(person) ? { ...found, person } : found;
+        else yield found.kind === 'record' && !isBlankCell(person) ? { ...found, person } : found;
     else if (said.fault === 'bad-time') yield { kind: 'reject', line, code: 'bad-time', about: { column } };
     else this.#once.add(said.fault, line, { column });
   }
 
   /** Keeps the row of a day that counts all devices, or else the one that counts most. */
-  #sum(found: Found, day: string, cells: readonly string[], { form, at, measures }: Layout): void {
+  #sum(found: ParsedItem, day: string, cells: readonly string[], { form, at, measures }: TableLayout): void {
     const isAll = cells[at.event ?? -1] === form?.days?.all;
     const count = isAll ? Infinity : Number(cells[measures[0]?.index ?? -1]);
     const most = this.#sums.get(day);
@@ -171,9 +177,9 @@ export class Section {
   }
 
   /** Whether a row is about the person whose record this is; of several people somebody has to say who that is. */
-  #isWanted(line: number, cells: readonly string[], { at, people, columns }: Layout): boolean {
+  #isWanted(line: number, cells: readonly string[], { at, people, columns }: TableLayout): boolean {
     const person = cells[at.person ?? -1] ?? '';
-    if (isNone(person)) return true;
+    if (isBlankCell(person)) return true;
     const about = { column: columns[at.person ?? -1]?.text ?? '' };
     const wanted = this.#options.people ?? (people.length > 1 ? undefined : people);
     if (wanted?.includes(person)) return true;
@@ -183,10 +189,10 @@ export class Section {
   }
 
   /** Date and clock of the row, in one cell or two, under the day above if it names none. */
-  #timeOf(cells: readonly string[], layout: Layout, hasValue: boolean): WrittenTime | undefined {
-    const parts = layout.times.map(({ index }) => writtenTime(cells[index] ?? ''));
+  #timeOf(cells: readonly string[], layout: TableLayout, hasValue: boolean): TimeCell | undefined {
+    const parts = layout.times.map(({ index }) => parseTimeCell(cells[index] ?? ''));
     if (parts.some((part) => part === undefined)) return undefined;
-    const written: WrittenTime = Object.assign({}, ...parts);
+    const written: TimeCell = Object.assign({}, ...parts);
     const time = layout.form?.days ? dayOf(written) : written;
     if (!hasValue) {
       if (time.date !== undefined && time.clock === undefined) this.#day = time;
@@ -197,20 +203,30 @@ export class Section {
   }
 
   /** With the zone that its row names. Times of a form that writes UTC are shown in that zone. */
-  #inPlace(time: WrittenTime, cell: string | undefined, layout: Layout): WrittenTime {
-    const zone = cell === undefined ? undefined : zoneOf(cell);
+  #inPlace(time: TimeCell, cell: string | undefined, layout: TableLayout): TimeCell {
+    const zone = cell === undefined ? undefined : parseTimeZone(cell);
     if (zone === undefined || time.zone !== undefined || time.clock === undefined) return time;
     if (layout.form?.zone === undefined || typeof zone !== 'number') return { ...time, zone };
-    const utc = fhirTime(time, { ...layout, zone: 0 }, this.#nowMs);
+    const utc = toFhirDateTime(time, { ...layout, zone: 0 }, this.#nowMs);
     if (!('iso' in utc)) return time;
-    return { ...writtenTime(new Date(Date.parse(utc.iso) + zone * 60_000).toISOString().slice(0, -1)), zone };
+    return {
+      ...parseTimeCell(new Date(Date.parse(utc.iso) + zone * 60_000).toISOString().slice(0, -1)),
+      zone,
+    };
   }
 
-  *#values(line: number, cells: readonly string[], effective: string, layout: Layout): Generator<Found> {
+  *#values(
+    line: number,
+    cells: readonly string[],
+    effective: string,
+    layout: TableLayout,
+  ): Generator<ParsedItem> {
     const { subject } = this.#options;
     const context = { subject, effective, performer: subject };
-    const valueOf = (column: MeasureColumn | undefined, sign: VitalSign): Found | Quantity | undefined =>
-      column && this.#quantity(line, cells, column, sign, layout);
+    const valueOf = (
+      column: MeasureColumn | undefined,
+      sign: VitalSign,
+    ): ParsedItem | CellQuantity | undefined => column && this.#quantity(line, cells, column, sign, layout);
     for (const pair of this.#pairs) {
       const [upper, lower] = [valueOf(pair[0], SYSTOLIC), valueOf(pair[1], DIASTOLIC)];
       for (const one of [upper, lower]) if (one && 'kind' in one) yield one;
@@ -236,7 +252,7 @@ export class Section {
             { value: Number(both[2]), ...unit },
             { ...context, column: column.text },
           );
-        else if (!isNone(cells[column.index] ?? ''))
+        else if (!isBlankCell(cells[column.index] ?? ''))
           yield { kind: 'reject', line, code: 'bad-value', about: { column: column.text } };
         continue;
       }
@@ -252,7 +268,7 @@ export class Section {
         continue;
       }
       const key = `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.value}`;
-      yield foundReading(line, key, (id) => measure(sign, quantity, { ...context, id }), {
+      yield observationItem(line, key, (id) => measure(sign, quantity, { ...context, id }), {
         column: column.text,
         ...(quantity.unit === undefined ? {} : { unit: quantity.unit }),
       });
@@ -263,15 +279,16 @@ export class Section {
   #measuresOf(
     line: number,
     cells: readonly string[],
-    { measures, at, columns }: Layout,
+    { measures, at, columns }: TableLayout,
   ): readonly MeasureColumn[] {
     const value = columns[at.value ?? -1];
     if (at.kind === undefined || at.kind < 0 || value === undefined) return measures;
     const text = (cells[at.kind] ?? '').replace(/^HK(?:Quantity|Category)TypeIdentifier/, '');
-    const kind = headingOf(text);
+    const kind = parseHeading(text);
     const { role } = kind;
     if (role === undefined || (typeof role !== 'object' && role !== 'pressure')) {
-      if (!isNone(cells[at.value ?? -1] ?? '')) this.#once.add('measure-unknown', line, { column: text });
+      if (!isBlankCell(cells[at.value ?? -1] ?? ''))
+        this.#once.add('measure-unknown', line, { column: text });
       return measures;
     }
     return [...measures, { ...value, ...(kind.unit === undefined ? {} : { unit: kind.unit }), role }];
@@ -283,12 +300,12 @@ export class Section {
     cells: readonly string[],
     column: MeasureColumn,
     sign: VitalSign,
-    { mark, at }: Layout,
-  ): Found | Quantity | undefined {
+    { mark, at }: TableLayout,
+  ): ParsedItem | CellQuantity | undefined {
     const cell = cells[column.index] ?? '';
-    if (isNone(cell)) return undefined;
+    if (isBlankCell(cell)) return undefined;
     const about = { column: column.text };
-    const quantity = withRest(quantityIn(cell, sign, mark), column, cells);
+    const quantity = withRest(parseQuantityCell(cell, sign, mark), column, cells);
     if (quantity === undefined) {
       const isBound = /^(?:[<>≤≥]|low|high|lo|hi|niedrig|hoch)/i.test(cell);
       return { kind: 'reject', line, code: isBound ? 'not-a-number' : 'bad-value', about };
@@ -299,7 +316,7 @@ export class Section {
       column.unit ??
       (inRow !== undefined && convertUnit(1, inRow, sign.ucum) !== undefined ? inRow : undefined);
     if (unit !== undefined) return { value: quantity.value, unit };
-    const choices = unitsInUse(sign);
+    const choices = commonUnits(sign);
     if (choices.length === 1) return { value: quantity.value };
     this.#once.add('unit-missing', this.#line, { ...about, choices });
     return undefined;
@@ -308,19 +325,19 @@ export class Section {
 
 const DAY_MS = 24 * 3_600_000;
 /** The day whose midnight it is, wherever that was. */
-function dayOf(time: WrittenTime): WrittenTime {
+function dayOf(time: TimeCell): TimeCell {
   const { clock: _, zone: __, epochMs, ...day } = time;
   if (epochMs === undefined) return day;
-  return writtenTime(new Date(Math.round(epochMs / DAY_MS) * DAY_MS).toISOString().slice(0, 10)) ?? {};
+  return parseTimeCell(new Date(Math.round(epochMs / DAY_MS) * DAY_MS).toISOString().slice(0, 10)) ?? {};
 }
 
 /** With what stands in the column beside it, in the part of its unit. */
 function withRest(
-  quantity: Quantity | undefined,
+  quantity: CellQuantity | undefined,
   { rest, unit = '' }: MeasureColumn,
   cells: readonly string[],
-): Quantity | undefined {
-  const [part, count] = partOfUnit(unit) ?? [];
+): CellQuantity | undefined {
+  const [part, count] = minorUnit(unit) ?? [];
   if (rest === undefined || part === undefined || count === undefined || quantity === undefined)
     return quantity;
   return { value: quantity.value * count + Number(cells[rest] || 0), unit: part };
@@ -331,7 +348,7 @@ const plainText = (field: string): string =>
   (/[^\u0020-\u007E]/.test(field) ? field.normalize('NFKC') : field).trim();
 
 /** The columns with the units of a second heading row, if the first row under the heading is one. */
-function withUnitsBelow(columns: readonly Column[], row: readonly string[]): readonly Column[] {
+function withUnitsBelow(columns: readonly ImportColumn[], row: readonly string[]): readonly ImportColumn[] {
   const units = row.map((cell) => knownUnit(cell.replaceAll(/[()[\]]/g, '')));
   const isUnits = units.some((unit) => unit !== undefined) && !row.some((cell) => /\d{2}/.test(cell));
   if (!isUnits) return columns;
@@ -343,11 +360,11 @@ function withUnitsBelow(columns: readonly Column[], row: readonly string[]): rea
 
 const pressure = (
   line: number,
-  upper: Quantity,
-  lower: Quantity,
+  upper: CellQuantity,
+  lower: CellQuantity,
   { column, ...context }: { subject: string; effective: string; performer: string; column: string },
-): Found =>
-  foundReading(
+): ParsedItem =>
+  observationItem(
     line,
     `pressure|${context.effective}|${upper.value}|${lower.value}`,
     (id) => measureBloodPressure(upper, lower, { ...context, id }),

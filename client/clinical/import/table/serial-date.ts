@@ -1,31 +1,31 @@
 /** The year from whose beginning a spreadsheet counts days; 1904 in files that began on an old Mac. */
-export const DAYS_SINCE = [1900, 1904] as const;
-export type DaysSince = (typeof DAYS_SINCE)[number];
+export const SPREADSHEET_EPOCHS = [1900, 1904] as const;
+export type SpreadsheetEpoch = (typeof SPREADSHEET_EPOCHS)[number];
 
 /** Days of the years 1982 to 2068, whichever way they are counted. */
 const DAY_NUMBER = /^[345]\d{4}(?:[.,]\d+)?$/;
-export const isDayNumber = (cell: string): boolean => DAY_NUMBER.test(cell);
+export const isSerialDate = (cell: string): boolean => DAY_NUMBER.test(cell);
 
 const DAY_MS = 86_400_000;
 const DAYS_BETWEEN = 1_462;
 
 /** The moment that a count of days means, as if it were UTC, to the second. */
-const msOfDays = (days: number, since: DaysSince): number =>
+const msOfDays = (days: number, since: SpreadsheetEpoch): number =>
   Date.UTC(1899, 11, 30) + Math.round((days + (since === 1904 ? DAYS_BETWEEN : 0)) * 86_400) * 1000;
 
 /** `2026-03-13`, with the clock where the count has a fraction; a clock alone has no day. */
-export function textOfDays(days: number, since: DaysSince, hasClock = days % 1 !== 0): string {
+export function formatSerialDate(days: number, since: SpreadsheetEpoch, hasClock = days % 1 !== 0): string {
   const iso = new Date(msOfDays(days, since)).toISOString();
   if (days < 1) return iso.slice(11, 19);
   return hasClock ? iso.slice(0, 19).replace('T', ' ') : iso.slice(0, 10);
 }
 
-export const daysIn = (cell: string): number => Number(cell.replace(',', '.'));
+export const parseSerialDate = (cell: string): number => Number(cell.replace(',', '.'));
 
 /** The one way to count that puts none of these days into the future; undefined when both do, or there are none. */
-export function daysSinceShownBy(cells: readonly string[], nowMs: number): DaysSince | undefined {
-  const days = cells.filter(isDayNumber).map(daysIn);
-  const isPast = (since: DaysSince): boolean =>
+export function inferSpreadsheetEpoch(cells: readonly string[], nowMs: number): SpreadsheetEpoch | undefined {
+  const days = cells.filter(isSerialDate).map(parseSerialDate);
+  const isPast = (since: SpreadsheetEpoch): boolean =>
     days.every((count) => msOfDays(count, since) <= nowMs + DAY_MS);
   return days.length > 0 && isPast(1900) && !isPast(1904) ? 1900 : undefined;
 }

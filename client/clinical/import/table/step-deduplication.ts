@@ -2,7 +2,7 @@
  * Who counted the steps of each day. The files of one phone have them several times, as sums and in parts, and so have
  * phones and watches beside each other: a day is taken from the first table that has it.
  */
-export class StepDays {
+export class StepSourceByDay {
   readonly #tables = new Map<string, string>();
 
   /** @param time as FHIR writes it; @param file by its name */

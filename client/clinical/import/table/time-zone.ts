@@ -1,11 +1,11 @@
 /** Where local times were written: minutes ahead of UTC, or a place whose summer time counts. */
-export type Zone = number | string;
+export type ImportTimeZone = number | string;
 
 const OFFSET = /^(?:utc|gmt)?\s*(?:([+-])\s?(\d{1,2})(?::?(\d{2}))?)?$/i;
 const HOUR_MS = 3_600_000;
 
 /** `+01:00`, `UTC+0100`, `UTC`, `Z` or an IANA name such as `Europe/Berlin`; undefined when it is none. */
-export function zoneOf(text: string): Zone | undefined {
+export function parseTimeZone(text: string): ImportTimeZone | undefined {
   const written = text.trim();
   if (written === '') return undefined;
   if (/^z$/i.test(written)) return 0;
@@ -25,10 +25,11 @@ export function zoneOf(text: string): Zone | undefined {
 }
 
 /** As a person answers: also by the city alone after which a zone is called. */
-export function zoneMeant(answer: string): Zone | undefined {
+export function resolveTimeZoneInput(answer: string): ImportTimeZone | undefined {
   const city = `/${answer.trim().toLowerCase().replaceAll(' ', '_')}`;
   return (
-    zoneOf(answer) ?? Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(city))
+    parseTimeZone(answer) ??
+    Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(city))
   );
 }
 
@@ -46,7 +47,7 @@ function offsetAt(place: string, timeMs: number): number {
     formats.get(place) ?? new Intl.DateTimeFormat('en', { timeZone: place, timeZoneName: 'longOffset' });
   formats.set(place, format);
   const name = format.formatToParts(hour * HOUR_MS).find(({ type }) => type === 'timeZoneName')?.value;
-  const offset = zoneOf(name ?? '');
+  const offset = parseTimeZone(name ?? '');
   if (known.size >= KNOWN_MAX) known.clear();
   const minutes = typeof offset === 'number' ? offset : 0;
   known.set(key, minutes);
@@ -57,7 +58,7 @@ function offsetAt(place: string, timeMs: number): number {
  * Minutes ahead of UTC of a local time, given as if it were UTC. Where clocks are set back it is the first of the two,
  * where they are set forward the time before it goes on, as calendars do (RFC 5545, 3.3.5).
  */
-export function offsetOfLocal(zone: Zone, localMs: number): number {
+export function utcOffsetAtLocalTime(zone: ImportTimeZone, localMs: number): number {
   if (typeof zone === 'number') return zone;
   const [before, after] = [localMs - 24 * HOUR_MS, localMs + 24 * HOUR_MS].map((ms) => offsetAt(zone, ms));
   const fits = [before, after].find(
@@ -67,7 +68,7 @@ export function offsetOfLocal(zone: Zone, localMs: number): number {
 }
 
 /** `+01:00`, or `Z`. */
-export function offsetText(minutes: number): string {
+export function formatUtcOffset(minutes: number): string {
   if (minutes === 0) return 'Z';
   const two = (value: number): string => String(value).padStart(2, '0');
   const size = Math.abs(minutes);

@@ -1,5 +1,5 @@
-import { textOfDays } from './serial-date.ts';
-import type { DaysSince } from './serial-date.ts';
+import { formatSerialDate } from './serial-date.ts';
+import type { SpreadsheetEpoch } from './serial-date.ts';
 
 /** How the number in a cell is shown. */
 export interface CellFormat {
@@ -33,7 +33,7 @@ function formatOf(code: string): CellFormat {
 }
 
 /** The formats of a workbook, in the order in which its cells name them. */
-export function formatsOf(
+export function readCellFormats(
   read: (handlers: {
     open(name: string, said: (attribute: string) => string | undefined): void;
     close(name: string): void;
@@ -57,17 +57,17 @@ export function formatsOf(
 }
 
 /** What a cell shows, in the one spelling that no reader of tables takes for another. */
-export function cellText(
+export function workbookCellText(
   type: string,
   value: string,
   format: CellFormat | undefined,
-  since: DaysSince,
+  since: SpreadsheetEpoch,
 ): string {
   if (type === 'e') return '';
   if (type !== 'n') return value;
   const number = Number(value);
   if (format?.hasDate === true || format?.hasClock === true)
-    return textOfDays(number, since, format.hasClock || number % 1 !== 0);
+    return formatSerialDate(number, since, format.hasClock || number % 1 !== 0);
   // Spreadsheets write 64.3 as 64.299999999999997.
   const shown = String(Number((number * (format?.isPercent === true ? 100 : 1)).toPrecision(14)));
   // Three digits behind a point could be thousands.

@@ -1,13 +1,13 @@
 import { RecordsError } from '../../records-error.ts';
-import { foundInRows } from './csv-parser.ts';
-import type { TableOptions } from './csv-parser.ts';
-import type { ByteSource, Found } from '../import-item.ts';
-import { ToldOnce } from '../warning-counter.ts';
-import type { Reading } from '../deduplicate.ts';
-import { PART_BYTES_MAX, Workbook, WORKBOOK_BYTES_MAX } from './xlsx-workbook.ts';
+import { parseCsv } from './csv-parser.ts';
+import type { TableImportOptions } from './csv-parser.ts';
+import type { ByteSource, ParsedItem } from '../import-item.ts';
+import { WarningCounter } from '../warning-counter.ts';
+import type { ByteCounter } from '../deduplicate.ts';
+import { WORKBOOK_PART_BYTES_MAX, Workbook, WORKBOOK_BYTES_MAX } from './xlsx-workbook.ts';
 import { verifyZip } from '../archive/zip.ts';
 
-async function bytesOf(source: ByteSource, reading: Reading): Promise<Uint8Array> {
+async function bytesOf(source: ByteSource, reading: ByteCounter): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let length = 0;
   for await (const part of source) {
@@ -27,32 +27,32 @@ async function bytesOf(source: ByteSource, reading: Reading): Promise<Uint8Array
 
 /**
  * The readings on every sheet of an Excel workbook, each with its sheet.
- * @throws RecordsError `file-damaged` before the first reading; as `foundInRows` does, when no sheet is a table of readings
+ * @throws RecordsError `file-damaged` before the first reading; as `parseCsv` does, when no sheet is a table of readings
  */
-export async function* foundInWorkbook(
+export async function* parseXlsx(
   source: ByteSource,
-  options: TableOptions,
-  reading: Reading,
-): AsyncGenerator<Found> {
+  options: TableImportOptions,
+  reading: ByteCounter,
+): AsyncGenerator<ParsedItem> {
   const bytes = await bytesOf(source, reading);
   // Larger parts are refused when they are used.
   await verifyZip(
     () => [bytes],
-    ({ size }) => size <= PART_BYTES_MAX,
+    ({ size }) => size <= WORKBOOK_PART_BYTES_MAX,
   );
   const { sheets, daysSince } = new Workbook(bytes);
   const [only, ...others] = sheets;
   const known = { daysSince, ...options };
-  if (only && others.length === 0) return yield* foundInRows(only.rows(), known, { bytesRead: 0 });
-  const once = new ToldOnce();
+  if (only && others.length === 0) return yield* parseCsv(only.rows(), known, { bytesRead: 0 });
+  const once = new WarningCounter();
   let failure: RecordsError | undefined;
   let isRead = false;
   /** Of sheets that are no tables of readings: it matters when all are none. */
-  const strange: Found[] = [];
+  const strange: ParsedItem[] = [];
   for (const { name, rows } of sheets) {
-    let waiting: Found[] | undefined = [];
+    let waiting: ParsedItem[] | undefined = [];
     try {
-      for await (const found of foundInRows(rows(), known, { bytesRead: 0 })) {
+      for await (const found of parseCsv(rows(), known, { bytesRead: 0 })) {
         const one = { ...found, part: name };
         if (found.kind === 'reject' && waiting) waiting.push(one);
         else {

@@ -1,13 +1,13 @@
 import { unzipSync } from 'fflate';
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../../records-error.ts';
-import { cellText, formatsOf } from './xlsx-cells.ts';
-import type { DaysSince } from './serial-date.ts';
+import { workbookCellText, readCellFormats } from './xlsx-cells.ts';
+import type { SpreadsheetEpoch } from './serial-date.ts';
 import type { CellFormat } from './xlsx-cells.ts';
 
 /** Packed and unpacked; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
-export const PART_BYTES_MAX = 256 * 1024 * 1024;
+export const WORKBOOK_PART_BYTES_MAX = 256 * 1024 * 1024;
 const SLICE_BYTES = 64 * 1024;
 
 interface Handlers {
@@ -47,7 +47,7 @@ function columnOf(place: string): number {
   return Math.max(0, column - 1);
 }
 
-export interface Sheet {
+export interface Worksheet {
   readonly name: string;
   /** Its rows as a table between tabs, a line each, so that lines are counted as the spreadsheet counts them. */
   readonly rows: () => Generator<Uint8Array>;
@@ -58,15 +58,15 @@ export class Workbook {
   readonly #archive: Uint8Array;
   readonly #texts: string[] = [];
   readonly #formats: readonly CellFormat[];
-  readonly sheets: readonly Sheet[];
+  readonly sheets: readonly Worksheet[];
   /** From where its days are counted. */
-  readonly daysSince: DaysSince;
+  readonly daysSince: SpreadsheetEpoch;
 
   /** @throws RecordsError `breaks-off`, `too-large` */
   constructor(archive: Uint8Array) {
     this.#archive = archive;
     const sheets: { name: string; id: string }[] = [];
-    let daysSince: DaysSince = 1900;
+    let daysSince: SpreadsheetEpoch = 1900;
     all(this.#part('xl/workbook.xml'), {
       open: (name, said) => {
         if (name === 'workbookPr' && /^(?:1|true)$/.test(said('date1904') ?? '')) daysSince = 1904;
@@ -82,7 +82,7 @@ export class Workbook {
         for (const key of [said('Id'), said('Type')?.replace(/^.*\//, '')]) targets.set(key ?? '', path);
       },
     });
-    this.#formats = formatsOf((handlers) => all(this.#part(targets.get('styles')), handlers));
+    this.#formats = readCellFormats((handlers) => all(this.#part(targets.get('styles')), handlers));
     this.#readTexts(targets.get('sharedStrings'));
     this.sheets = sheets.map(({ name, id }) => ({ name, rows: () => this.#rows(targets.get(id)) }));
   }
@@ -93,8 +93,8 @@ export class Workbook {
       const parts = unzipSync(this.#archive, {
         filter: ({ name, originalSize }) => {
           if (name !== path) return false;
-          if (originalSize > PART_BYTES_MAX)
-            throw new RecordsError('too-large', { bytesMax: PART_BYTES_MAX });
+          if (originalSize > WORKBOOK_PART_BYTES_MAX)
+            throw new RecordsError('too-large', { bytesMax: WORKBOOK_PART_BYTES_MAX });
           return true;
         },
       });
@@ -149,7 +149,7 @@ export class Workbook {
         if (name === 'c' && value !== '') {
           while (cells.length < column) cells.push('');
           const text = type === 's' ? (this.#texts[Number(value)] ?? '') : value;
-          cells[column] = quoted(cellText(type, text, this.#formats[style], this.daysSince));
+          cells[column] = quoted(workbookCellText(type, text, this.#formats[style], this.daysSince));
         } else if (name === 'row') out += `${cells.join('\t')}\n`;
       },
     });

@@ -1,8 +1,8 @@
-import { HintAndProblem } from './field.tsx';
+import { HintAndError } from './field.tsx';
 import type { FieldProps } from './field.tsx';
-import { problemOf } from './form.tsx';
+import { findFieldError } from './form.tsx';
 
-export interface Choice<V extends string> {
+export interface ChoiceOption<V extends string> {
   value: V;
   label: string;
   hint?: string;
@@ -10,7 +10,7 @@ export interface Choice<V extends string> {
 }
 
 interface GroupProps<V extends string> extends FieldProps {
-  choices: readonly Choice<V>[];
+  choices: readonly ChoiceOption<V>[];
 }
 
 function Group<V extends string>(
@@ -21,14 +21,14 @@ function Group<V extends string>(
   },
 ) {
   const { name, label, choices, type, problems } = props;
-  const isWrong = problemOf(problems, name) !== undefined;
+  const isWrong = findFieldError(problems, name) !== undefined;
   return (
     <fieldset
       class={isWrong ? 'field is-wrong' : 'field'}
       aria-describedby={props.hint === undefined ? undefined : `${name}-hint`}
     >
       <legend>{label}</legend>
-      <HintAndProblem {...props} />
+      <HintAndError {...props} />
       {choices.map((choice, i) => {
         // The first one has the plain id, so that a problem of the field leads to it.
         const id = i === 0 ? name : `${name}-${choice.value}`;

@@ -1,9 +1,9 @@
 import { dateText, minuteText } from '../../i18n/format.ts';
-import { describing, Frame } from './field.tsx';
+import { fieldAriaProps, FieldWrapper } from './field.tsx';
 import type { FieldProps } from './field.tsx';
 
 /** A day as it was typed, with its month in letters: a browser shows the field in an order of its own. */
-function writtenOut(value: string, withTime: boolean): string {
+function longDateText(value: string, withTime: boolean): string {
   const atMs = Date.parse(value);
   if (Number.isNaN(atMs)) return '';
   return withTime ? minuteText(atMs) : dateText(atMs, 'UTC');
@@ -19,12 +19,12 @@ export function DateField(
     withTime?: boolean;
   },
 ) {
-  const written = writtenOut(props.value, props.withTime === true);
+  const written = longDateText(props.value, props.withTime === true);
   return (
-    <Frame {...props}>
+    <FieldWrapper {...props}>
       <div class="input-row">
         <input
-          {...describing(props)}
+          {...fieldAriaProps(props)}
           type={props.withTime === true ? 'datetime-local' : 'date'}
           class="input is-medium"
           value={props.value}
@@ -38,6 +38,6 @@ export function DateField(
           </bdi>
         )}
       </div>
-    </Frame>
+    </FieldWrapper>
   );
 }

@@ -4,7 +4,7 @@ import { Button } from '../button.tsx';
 import { Notice } from '../notice.tsx';
 
 /** Says that what stands in a form was typed before, and lets it go. */
-export function DraftNote({
+export function DraftNotice({
   restored,
   onDiscard,
 }: {

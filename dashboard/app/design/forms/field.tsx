@@ -1,27 +1,27 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
-import { problemOf } from './form.tsx';
-import type { Problem } from './form.tsx';
+import { findFieldError } from './form.tsx';
+import type { FieldError } from './form.tsx';
 
 export interface FieldProps {
   /** Also the id: a problem of this name is shown here. */
   name: string;
   label: string;
   hint?: string;
-  problems?: readonly Problem[];
+  problems?: readonly FieldError[];
   isOptional?: boolean;
 }
 
-interface Describing {
+interface FieldAriaProps {
   id: string;
   name: string;
   'aria-describedby': string | undefined;
   'aria-invalid': boolean;
 }
 
-export function describing({ name, hint, problems }: FieldProps): Describing {
-  const isWrong = problemOf(problems, name) !== undefined;
+export function fieldAriaProps({ name, hint, problems }: FieldProps): FieldAriaProps {
+  const isWrong = findFieldError(problems, name) !== undefined;
   const ids = [...(hint === undefined ? [] : [`${name}-hint`]), ...(isWrong ? [`${name}-error`] : [])];
   return {
     id: name,
@@ -32,8 +32,8 @@ export function describing({ name, hint, problems }: FieldProps): Describing {
 }
 
 /** Hint and problem of a field, in the order in which they are read. */
-export function HintAndProblem({ name, hint, problems }: FieldProps) {
-  const problem = problemOf(problems, name);
+export function HintAndError({ name, hint, problems }: FieldProps) {
+  const problem = findFieldError(problems, name);
   return (
     <>
       {hint === undefined ? null : (
@@ -51,15 +51,15 @@ export function HintAndProblem({ name, hint, problems }: FieldProps) {
   );
 }
 
-export function Frame(props: FieldProps & { children: ComponentChildren }) {
-  const isWrong = problemOf(props.problems, props.name) !== undefined;
+export function FieldWrapper(props: FieldProps & { children: ComponentChildren }) {
+  const isWrong = findFieldError(props.problems, props.name) !== undefined;
   return (
     <div class={isWrong ? 'field is-wrong' : 'field'}>
       <label for={props.name}>
         {props.label}
         {props.isOptional === true ? <span class="optional"> ({t('design.optional')})</span> : null}
       </label>
-      <HintAndProblem {...props} />
+      <HintAndError {...props} />
       {props.children}
     </div>
   );
@@ -85,12 +85,12 @@ export function TextField(props: TextProps) {
     if (props.value === '') setShown(false);
   }, [props.value]);
   return (
-    <Frame {...props}>
+    <FieldWrapper {...props}>
       <div class="input-row">
         <input
           // Not the element of the field that stood here before: a limit of its length stays with it.
           key={props.name}
-          {...describing(props)}
+          {...fieldAriaProps(props)}
           // The typings know an input by its type; every one of ours takes these attributes.
           type={(isShown ? 'text' : type) as 'text'}
           class={`input is-${props.width ?? 'full'}`}
@@ -113,6 +113,6 @@ export function TextField(props: TextProps) {
           </span>
         )}
       </div>
-    </Frame>
+    </FieldWrapper>
   );
 }

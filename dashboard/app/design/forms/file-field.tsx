@@ -1,19 +1,19 @@
-import { describing, Frame } from './field.tsx';
+import { fieldAriaProps, FieldWrapper } from './field.tsx';
 import type { FieldProps } from './field.tsx';
 
 export function FileField(
   props: FieldProps & { accept?: string; isMultiple?: boolean; onChoose: (files: File[]) => void },
 ) {
   return (
-    <Frame {...props}>
+    <FieldWrapper {...props}>
       <input
-        {...describing(props)}
+        {...fieldAriaProps(props)}
         type="file"
         class="input is-file"
         accept={props.accept}
         multiple={props.isMultiple === true}
         onChange={(event) => props.onChoose([...(event.currentTarget.files ?? [])])}
       />
-    </Frame>
+    </FieldWrapper>
   );
 }

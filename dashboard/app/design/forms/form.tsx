@@ -3,19 +3,19 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 
 /** What is wrong with one field; `field` is its name. */
-export interface Problem {
+export interface FieldError {
   field: string;
   text: string;
 }
 
 /** A problem, or none: a check is a list of these. */
-export const problemIf = (isWrong: boolean, field: string, text: string): Problem[] =>
+export const fieldErrorIf = (isWrong: boolean, field: string, text: string): FieldError[] =>
   isWrong ? [{ field, text }] : [];
 
 /** A form that checks itself and is sent nowhere by the browser; what is wrong stands at its top. */
 export function Form(props: {
   onSubmit: () => unknown;
-  problems?: readonly Problem[];
+  problems?: readonly FieldError[];
   children: ComponentChildren;
 }) {
   const submit = (event: SubmitEvent): void => {
@@ -31,7 +31,7 @@ export function Form(props: {
 }
 
 /** All problems of a form at its top, each leading to its field. Takes the focus as it appears. */
-export function ErrorSummary({ problems }: { problems: readonly Problem[] }) {
+export function ErrorSummary({ problems }: { problems: readonly FieldError[] }) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (problems.length > 0) box.current?.focus();
@@ -59,6 +59,9 @@ export function ErrorSummary({ problems }: { problems: readonly Problem[] }) {
   );
 }
 
-export function problemOf(problems: readonly Problem[] | undefined, field: string): string | undefined {
+export function findFieldError(
+  problems: readonly FieldError[] | undefined,
+  field: string,
+): string | undefined {
   return problems?.find((problem) => problem.field === field)?.text;
 }

@@ -1,4 +1,4 @@
-import { describing, Frame } from './field.tsx';
+import { fieldAriaProps, FieldWrapper } from './field.tsx';
 import type { FieldProps } from './field.tsx';
 
 export function SelectField<V extends string>(
@@ -9,9 +9,9 @@ export function SelectField<V extends string>(
   },
 ) {
   return (
-    <Frame {...props}>
+    <FieldWrapper {...props}>
       <select
-        {...describing(props)}
+        {...fieldAriaProps(props)}
         class="input"
         value={props.value}
         onChange={(event) => props.onChange(event.currentTarget.value as V)}
@@ -22,6 +22,6 @@ export function SelectField<V extends string>(
           </option>
         ))}
       </select>
-    </Frame>
+    </FieldWrapper>
   );
 }

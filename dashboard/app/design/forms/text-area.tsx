@@ -1,20 +1,20 @@
-import { describing, Frame } from './field.tsx';
+import { fieldAriaProps, FieldWrapper } from './field.tsx';
 import type { FieldProps } from './field.tsx';
 
 export function TextArea(
   props: FieldProps & { value: string; onInput: (value: string) => void; rows?: number; lengthMax?: number },
 ) {
   return (
-    <Frame {...props}>
+    <FieldWrapper {...props}>
       <textarea
         key={props.name}
-        {...describing(props)}
+        {...fieldAriaProps(props)}
         class="input"
         rows={props.rows ?? 4}
         value={props.value}
         maxLength={props.lengthMax}
         onInput={(event) => props.onInput(event.currentTarget.value)}
       />
-    </Frame>
+    </FieldWrapper>
   );
 }

@@ -3,24 +3,24 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
 import { ErrorSummary } from './form.tsx';
-import type { Problem } from './form.tsx';
-import { Summary } from '../summary-list.tsx';
+import type { FieldError } from './form.tsx';
+import { SummaryList } from '../summary-list.tsx';
 import type { SummaryRow } from '../summary-list.tsx';
 
 /** One question of a wizard. */
-export interface Step<V> {
+export interface WizardStep<V> {
   id: string;
   title: string;
-  fields: (values: V, set: (part: Partial<V>) => void, problems: readonly Problem[]) => ComponentChildren;
+  fields: (values: V, set: (part: Partial<V>) => void, problems: readonly FieldError[]) => ComponentChildren;
   /** What is wrong with the answer; empty when one may go on. May have to fetch what it compares with. */
-  check: (values: V) => Problem[] | Promise<Problem[]>;
+  check: (values: V) => FieldError[] | Promise<FieldError[]>;
   /** The answer as it stands among the answers to check. */
   answers: (values: V) => SummaryRow[];
 }
 
 /** One question a page, then all answers to check, then the act. Nothing happens before the last button. */
-export function Steps<V>(props: {
-  steps: readonly Step<V>[];
+export function FormWizard<V>(props: {
+  steps: readonly WizardStep<V>[];
   initial: V;
   /** What was settled before the first question: it stands first among the answers to check. */
   given?: readonly SummaryRow[];
@@ -41,7 +41,7 @@ export function Steps<V>(props: {
   const [at, setAt] = useState(props.startAt ?? 0);
   const [isChecking, setChecking] = useState(false);
   const [isLooking, setLooking] = useState(false);
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const heading = useRef<HTMLHeadingElement>(null);
   const isFirst = useRef(true);
   // Before it is painted: a key pressed as soon as the question shows must find the focus where it stays.
@@ -80,7 +80,7 @@ export function Steps<V>(props: {
       </h2>
       <ErrorSummary problems={problems} />
       {step === undefined ? (
-        <Answers {...props} values={values} onChange={go} />
+        <CheckAnswers {...props} values={values} onChange={go} />
       ) : (
         step.fields(values, set, problems)
       )}
@@ -131,8 +131,8 @@ function Others(props: { at: number; isBusy?: boolean; onBack: () => void; onCan
   );
 }
 
-function Answers<V>(props: {
-  steps: readonly Step<V>[];
+function CheckAnswers<V>(props: {
+  steps: readonly WizardStep<V>[];
   values: V;
   given?: readonly SummaryRow[];
   onChange: (at: number) => void;
@@ -157,7 +157,7 @@ function Answers<V>(props: {
   );
   return (
     <>
-      <Summary rows={[...(props.given ?? []), ...rows]} />
+      <SummaryList rows={[...(props.given ?? []), ...rows]} />
       {props.beforeSubmit?.(values)}
       {props.outcome}
     </>

@@ -1,5 +1,5 @@
 /** Lowest and highest of values that are there; undefined when none is. */
-export function extremesOf(values: ArrayLike<number>): { low: number; high: number } | undefined {
+export function minMax(values: ArrayLike<number>): { low: number; high: number } | undefined {
   let low = Number.POSITIVE_INFINITY;
   let high = Number.NEGATIVE_INFINITY;
   for (let i = 0; i < values.length; i++) {

@@ -9,21 +9,21 @@ const CLOSE_DAYS = 3;
 const DAYS_MAX = 100;
 
 /** For what a point of a plot stands. */
-export type Grain = 'each' | 'day' | 'week';
+export type PlotResolution = 'each' | 'day' | 'week';
 
-export function grainOf({ timesMs }: Pick<PlotSeries, 'timesMs'>): Grain {
+export function plotResolution({ timesMs }: Pick<PlotSeries, 'timesMs'>): PlotResolution {
   const days = ((timesMs.at(-1) ?? 0) - (timesMs[0] ?? 0)) / DAY_MS;
   if (timesMs.length <= POINTS_MAX || days <= CLOSE_DAYS) return 'each';
   return days <= DAYS_MAX ? 'day' : 'week';
 }
 
 /** Long rows as bands: the median of every day or week, between its lowest and its highest value. */
-export function bandsOf(series: PlotSeries): PlotSeries {
-  const grain = grainOf(series);
+export function aggregateIntoBands(series: PlotSeries): PlotSeries {
+  const grain = plotResolution(series);
   if (grain === 'each') return series;
   const stretches: { atMs: number; from: number; to: number }[] = [];
   for (const [i, timeMs] of series.timesMs.entries()) {
-    const atMs = middleOf(timeMs, grain);
+    const atMs = bandMidpointMs(timeMs, grain);
     const open = stretches.at(-1);
     if (open?.atMs === atMs) open.to = i + 1;
     else stretches.push({ atMs, from: i, to: i + 1 });
@@ -51,7 +51,7 @@ function bandOf(whole: PlotLine, stretches: readonly { from: number; to: number 
 }
 
 /** Noon of the day, or of the Thursday of its week, where the reader is. */
-function middleOf(atMs: number, grain: 'day' | 'week'): number {
+function bandMidpointMs(atMs: number, grain: 'day' | 'week'): number {
   const date = new Date(atMs);
   date.setHours(12, 0, 0, 0);
   if (grain === 'week') date.setDate(date.getDate() - ((date.getDay() + 6) % 7) + 3);
@@ -59,7 +59,7 @@ function middleOf(atMs: number, grain: 'day' | 'week'): number {
 }
 
 /** The part within a frame that somebody drew, which is the axis then. */
-export function partOf(series: PlotSeries, [fromMs, toMs]: readonly [number, number]): PlotSeries {
+export function zoomSeries(series: PlotSeries, [fromMs, toMs]: readonly [number, number]): PlotSeries {
   const { timesMs, lines } = series;
   const from = timesMs.findIndex((at) => at >= fromMs);
   const to = timesMs.findLastIndex((at) => at <= toMs) + 1;

@@ -2,8 +2,8 @@ import { useEffect, useRef } from 'preact/hooks';
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { clockText, dateText, numberText } from '../../i18n/format.ts';
-import { isolated, t } from '../../i18n/translate.ts';
-import { axisOf, columnsOf, whenText, withGaps, withUnit } from './plot-series.ts';
+import { bidiIsolate, t } from '../../i18n/translate.ts';
+import { timeAxisRange, plotColumns, plotTimeText, withGaps, withUnit } from './plot-series.ts';
 import type { PlotLine, PlotSeries } from './plot-series.ts';
 
 const DAY_S = 86_400;
@@ -23,7 +23,7 @@ export function PlotCanvas({ series, height, syncKey, onFrame }: Drawing) {
     const element = box.current;
     if (element === null) return;
     const { times, columns } = withGaps(series);
-    const options = optionsOf(element, { series, height, syncKey, onFrame });
+    const options = uplotOptions(element, { series, height, syncKey, onFrame });
     const plot = new UPlot(options, [times, ...columns], element);
     const observer = new ResizeObserver(() => {
       // Its own drawing changes the height of the box, and the first report is of the size that it has.
@@ -46,7 +46,7 @@ export function PlotCanvas({ series, height, syncKey, onFrame }: Drawing) {
 
 type Color = (name: string) => string;
 
-function optionsOf(element: HTMLElement, { series, height, syncKey, onFrame }: Drawing): UPlot.Options {
+function uplotOptions(element: HTMLElement, { series, height, syncKey, onFrame }: Drawing): UPlot.Options {
   const color: Color = (name) => getComputedStyle(element).getPropertyValue(name);
   const axis = {
     stroke: () => color('--plot-text'),
@@ -61,14 +61,16 @@ function optionsOf(element: HTMLElement, { series, height, syncKey, onFrame }: D
     // Seconds of the browser's own zone: the same as in every other time of the page.
     series: [
       {
-        value: legendValue((at) => whenText(series, at * 1000), ''),
+        value: legendValue((at) => plotTimeText(series, at * 1000), ''),
         label: t('record.plot.time'),
       },
       ...series.lines.flatMap((line, i) => drawnAs(line, { unit: series.unit, isSecond: i > 0, color })),
     ],
     bands: bandsIn(series, color),
     scales: {
-      ...(series.spanMs === undefined ? {} : { x: { range: (_, low, high) => axisOf(series, low, high) } }),
+      ...(series.spanMs === undefined
+        ? {}
+        : { x: { range: (_, low, high) => timeAxisRange(series, low, high) } }),
       y: { range: (_, low, high) => rangeOf(low, high, references) },
     },
     axes: [
@@ -106,7 +108,7 @@ const legendValue =
 
 const DASH = [7, 4];
 
-/** The columns of a line as `columnsOf` gives them; the second line of a plot is dashed. */
+/** The columns of a line as `plotColumns` gives them; the second line of a plot is dashed. */
 function drawnAs(
   line: PlotLine,
   { unit, isSecond, color }: { unit: string; isSecond: boolean; color: Color },
@@ -129,7 +131,8 @@ function drawnAs(
       // In a band only a value that stands alone is a point.
       points: {
         size: 6,
-        filter: (plot, i, isShown) => (isShown && line.lows === undefined ? null : alone(plot.data[i])),
+        filter: (plot, i, isShown) =>
+          isShown && line.lows === undefined ? null : isolatedPoints(plot.data[i]),
       },
       value,
     },
@@ -138,7 +141,7 @@ function drawnAs(
 }
 
 const plotDash = ({ lines }: PlotSeries, i: number): readonly number[] | undefined =>
-  i > columnsOf(lines[0] ?? { label: '', values: [] }).length ? DASH : undefined;
+  i > plotColumns(lines[0] ?? { label: '', values: [] }).length ? DASH : undefined;
 
 /** Between lowest and highest, which stand before the line itself. */
 function bandsIn({ lines }: PlotSeries, color: Color): UPlot.Band[] {
@@ -146,7 +149,7 @@ function bandsIn({ lines }: PlotSeries, color: Color): UPlot.Band[] {
   let next = 1;
   for (const line of lines) {
     if (line.lows !== undefined) bands.push({ series: [next + 1, next], fill: () => color('--plot-spread') });
-    next += columnsOf(line).length;
+    next += plotColumns(line).length;
   }
   return bands;
 }
@@ -165,7 +168,7 @@ const enteredPoints = (color: Color): UPlot.Series => ({
 });
 
 /** A value between two gaps has no line: it is drawn as a point. */
-function alone(values: ArrayLike<number | null | undefined> | undefined): number[] {
+function isolatedPoints(values: ArrayLike<number | null | undefined> | undefined): number[] {
   const found: number[] = [];
   for (let i = 0; i < (values?.length ?? 0); i++) {
     if (values?.[i] != null && values[i - 1] == null && values[i + 1] == null) found.push(i);
@@ -210,7 +213,7 @@ function timeLabels(splits: readonly number[]): string[] {
   let before = '';
   return splits.map((at) => {
     // Without its year, unless there are several.
-    const day = isolated(dateText(at * 1000).slice(0, isLong ? undefined : -5));
+    const day = bidiIsolate(dateText(at * 1000).slice(0, isLong ? undefined : -5));
     if (step >= DAY_S) return day;
     const isNew = day !== before;
     before = day;

@@ -35,13 +35,13 @@ export interface PlotSeries {
 }
 
 /** A time of the plot in words; midnight of UTC is what a date without a time of day is read as. */
-export function whenText({ isByDay }: Pick<PlotSeries, 'isByDay'>, timeMs: number): string {
+export function plotTimeText({ isByDay }: Pick<PlotSeries, 'isByDay'>, timeMs: number): string {
   if (isByDay !== true) return minuteText(timeMs);
   return timeMs % 86_400_000 === 0 ? dateText(timeMs, 'UTC') : dateText(timeMs);
 }
 
 /** The columns of a line, in the order in which they are drawn. */
-export const columnsOf = ({ values, lows, highs, isEntered }: PlotLine): Numbers[] => [
+export const plotColumns = ({ values, lows, highs, isEntered }: PlotLine): Numbers[] => [
   ...(lows === undefined || highs === undefined ? [] : [lows, highs]),
   values,
   ...(isEntered?.includes(1) === true
@@ -55,7 +55,7 @@ export function withGaps({ timesMs, lines, gapMs }: PlotSeries): {
   columns: (number | null)[][];
 } {
   const widest = gapMs ?? usualDistanceMs(timesMs) * 4;
-  const given = lines.flatMap(columnsOf);
+  const given = lines.flatMap(plotColumns);
   const times: number[] = [];
   const columns: (number | null)[][] = given.map(() => []);
   for (let i = 0; i < timesMs.length; i++) {
@@ -87,7 +87,7 @@ function usualDistanceMs(timesMs: ArrayLike<number>): number {
  * What the axis of time shows, in seconds: all that was asked for, or the part that somebody drew a frame around.
  * @param low, high what the plot would show by itself: the first and the last point, until there is a frame
  */
-export function axisOf(
+export function timeAxisRange(
   { timesMs, spanMs }: Pick<PlotSeries, 'timesMs' | 'spanMs'>,
   low: number,
   high: number,

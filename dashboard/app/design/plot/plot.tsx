@@ -5,11 +5,11 @@ import { numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
-import { Data, Time } from '../literal.tsx';
+import { Literal, Time } from '../literal.tsx';
 import { Loading } from '../loading.tsx';
-import { bandsOf, grainOf, partOf } from './plot-bands.ts';
-import { extremesOf } from './min-max.ts';
-import { whenText, withUnit } from './plot-series.ts';
+import { aggregateIntoBands, plotResolution, zoomSeries } from './plot-bands.ts';
+import { minMax } from './min-max.ts';
+import { plotTimeText, withUnit } from './plot-series.ts';
 import type { PlotLine, PlotSeries } from './plot-series.ts';
 import { Table } from '../table.tsx';
 
@@ -44,9 +44,9 @@ export function Plot({
     };
   }, []);
   useEffect(() => setFrame(undefined), [series]);
-  const part = useMemo(() => (frame === undefined ? series : partOf(series, frame)), [series, frame]);
-  const drawn = useMemo(() => bandsOf(part), [part]);
-  const grain = grainOf(part);
+  const part = useMemo(() => (frame === undefined ? series : zoomSeries(series, frame)), [series, frame]);
+  const drawn = useMemo(() => aggregateIntoBands(part), [part]);
+  const grain = plotResolution(part);
   return (
     <figure class="plot">
       {isTable ? (
@@ -57,7 +57,7 @@ export function Plot({
         <Drawn.Canvas series={drawn} height={height} syncKey={syncKey} onFrame={setFrame} />
       )}
       <figcaption>
-        <Words series={part} /> {isTable || grain === 'each' ? null : t(`record.plot.${grain}`)}
+        <PlotDescription series={part} /> {isTable || grain === 'each' ? null : t(`record.plot.${grain}`)}
       </figcaption>
       <div class="actions">
         <Button kind="quiet" onClick={() => setTable(!isTable)}>
@@ -74,13 +74,13 @@ export function Plot({
 }
 
 /** What the drawing says, for who can not see it. */
-function Words({ series }: { series: PlotSeries }) {
+function PlotDescription({ series }: { series: PlotSeries }) {
   const { timesMs, lines, unit } = series;
   const [first, last] = [timesMs[0], timesMs.at(-1)];
   if (first === undefined || last === undefined) return null;
   const count = numberText(timesMs.length);
   const said = lines.flatMap(({ label, values, reference }) => {
-    const extremes = extremesOf(values);
+    const extremes = minMax(values);
     if (extremes === undefined) return [];
     const facts = { low: numberText(extremes.low), high: numberText(extremes.high), unit };
     const range =
@@ -91,8 +91,8 @@ function Words({ series }: { series: PlotSeries }) {
   });
   const when = t('record.plot.summary', {
     count,
-    first: whenText(series, first),
-    last: whenText(series, last),
+    first: plotTimeText(series, first),
+    last: plotTimeText(series, last),
   });
   return [when, ...said].join(' ');
 }
@@ -121,7 +121,7 @@ function PlotTable({ series }: { series: PlotSeries }) {
           isHead: true,
           cell: ({ atMs }) =>
             series.isByDay === true ? (
-              <Data>{whenText(series, atMs)}</Data>
+              <Literal>{plotTimeText(series, atMs)}</Literal>
             ) : (
               <Time atMs={atMs} withSeconds />
             ),

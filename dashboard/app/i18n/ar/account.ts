@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/account.ts';
+import type { accountEn as en } from '../en/account.ts';
 
-export const words: Translation<typeof en> = {
+export const accountAr: Translation<typeof en> = {
   'account.title': 'حسابي',
   'account.lead': 'من أنت هنا، وكل الطرق إلى هذا الحساب.',
   'account.person': 'الاسم',

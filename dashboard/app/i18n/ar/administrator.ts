@@ -1,9 +1,9 @@
 import type { Translation } from '../types.ts';
-import { kindWords } from './transaction-kinds.ts';
-import type { words as en } from '../en/administrator.ts';
+import { transactionKindsAr } from './transaction-kinds.ts';
+import type { administratorEn as en } from '../en/administrator.ts';
 
-export const words: Translation<typeof en> = {
-  ...kindWords,
+export const administratorAr: Translation<typeof en> = {
+  ...transactionKindsAr,
   'administrator.reading': 'جار القراءة والتحقق',
   'administrator.who.you': 'أنت',
   'administrator.who.of': '{what} في {home}',

@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/alerts.ts';
+import type { alertsEn as en } from '../en/alerts.ts';
 
-export const words: Translation<typeof en> = {
+export const alertsAr: Translation<typeof en> = {
   'alerts.title': 'تنبيهات عاجلة',
   'alerts.lead': 'ما يخصك أو يخص من ترعاه من استعادة حساب أو وصاية أو محو أو إيقاف.',
   'alerts.none': 'لا شيء يحتاج إلى اعتراض أو قرار',

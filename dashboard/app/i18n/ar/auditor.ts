@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/auditor.ts';
+import type { auditorEn as en } from '../en/auditor.ts';
 
-export const words: Translation<typeof en> = {
+export const auditorAr: Translation<typeof en> = {
   'auditor.replaying': 'جار تنفيذ السجل الموزع من جديد في هذا المتصفح',
   'auditor.group.people': 'الأشخاص',
   'auditor.group.care': 'الرعاية والمفاتيح',

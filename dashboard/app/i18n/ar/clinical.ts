@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/clinical.ts';
+import type { clinicalEn as en } from '../en/clinical.ts';
 
-export const words: Translation<typeof en> = {
+export const clinicalAr: Translation<typeof en> = {
   'clinical.banner.label': 'صاحب هذا السجل',
   'clinical.banner.unnamed': 'الاسم غير معروف',
   'clinical.gap.unshared': 'لم يُشارَك معك شيء منها: اسأل',

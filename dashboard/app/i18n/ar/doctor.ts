@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/doctor.ts';
+import type { doctorEn as en } from '../en/doctor.ts';
 
-export const words: Translation<typeof en> = {
+export const doctorAr: Translation<typeof en> = {
   'doctor.home.title': 'الرئيسية',
   'doctor.home.hello': 'عملك',
   'doctor.home.lead': 'ما الجديد لدى مرضاك، ومن ينتظرك.',

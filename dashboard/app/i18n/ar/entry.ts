@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/entry.ts';
+import type { entryEn as en } from '../en/entry.ts';
 
-export const words: Translation<typeof en> = {
+export const entryAr: Translation<typeof en> = {
   'entry.title': 'أهم المعلومات الطبية',
   'entry.allergy.title': 'إضافة حساسية',
   'entry.condition.title': 'إضافة حالة مرضية',

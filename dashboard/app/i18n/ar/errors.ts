@@ -1,5 +1,5 @@
-import type { Translation, Words } from '../types.ts';
-import type { words as en } from '../en/errors.ts';
+import type { Translation, Catalogue } from '../types.ts';
+import type { errorsEn as en } from '../en/errors.ts';
 
 const OUR_MISTAKE = 'لا تتفق هذه الصفحة والشبكة على طريقة كتابة تغيير كهذا.';
 const NOT_STORED = 'لم يُخزن منه شيء.';
@@ -160,7 +160,7 @@ const refusals = {
 };
 
 /** What the network's answers say in English is here as well. */
-export const words: Translation<typeof en> & Words = {
+export const errorsAr: Translation<typeof en> & Catalogue = {
   ...refusals,
   'error.not-json.message': 'هذا الملف لا يُقرأ: ينقطع، أو نوعه غير ما يقوله اسمه.',
   'error.not-json.safe': NOT_STORED,

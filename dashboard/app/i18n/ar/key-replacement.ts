@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/key-replacement.ts';
+import type { keyReplacementEn as en } from '../en/key-replacement.ts';
 
-export const words: Translation<typeof en> = {
+export const keyReplacementAr: Translation<typeof en> = {
   'account.keys.title': 'استبدال مفاتيحي',
   'account.keys.about': 'إن كان شخص آخر قد يعرف رمز الاستعادة أو عبارة المرور.',
   'keys.lead': 'افعل ذلك إن كان رمز الاستعادة أو عبارة المرور أو أحد أجهزتك قد وصل إلى شخص آخر.',

@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/messaging.ts';
+import type { messagingEn as en } from '../en/messaging.ts';
 
-export const words: Translation<typeof en> = {
+export const messagingAr: Translation<typeof en> = {
   'contact.title': 'الرسائل',
   'contact.lead.patient': 'اكتب إلى أطبائك واقرأ ما كتبوه إليك.',
   'contact.lead.doctor': 'المرضى الذين تراسلت معهم في الشهرين الأخيرين. لبدء رسالة افتح سجل المريض.',

@@ -1,8 +1,8 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/moves-and-guardians.ts';
+import type { movesAndGuardiansEn as en } from '../en/moves-and-guardians.ts';
 
 /** To which institution somebody belongs and how she moves; who acts for whom, for all who have a part in it. */
-export const words: Translation<typeof en> = {
+export const movesAndGuardiansAr: Translation<typeof en> = {
   'ties.moving.lead': 'مسؤولوها هم من قبلوك، ويقترحون عليك الأطباء، ويساعدونك إن فقدت مفاتيحك.',
   'ties.moving.home': 'المؤسسة الحالية',
   'ties.moving.home.left': 'لم تعد {name} من الشبكة',

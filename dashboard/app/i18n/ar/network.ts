@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/network.ts';
+import type { networkEn as en } from '../en/network.ts';
 
-export const words: Translation<typeof en> = {
+export const networkAr: Translation<typeof en> = {
   'network.title': 'الشبكة',
   'network.eyebrow': 'عقدة PHR Mesh',
   'network.this': 'هذه العقدة',

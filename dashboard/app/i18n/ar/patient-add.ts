@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { addWords as en } from '../en/patient-add.ts';
+import type { patientAddEn as en } from '../en/patient-add.ts';
 
-export const addWords: Translation<typeof en> = {
+export const patientAddAr: Translation<typeof en> = {
   'patient.records.lead': 'سجلك كما يراه أطباؤك. يُفتح في هذا المتصفح؛ لا تستطيع أي مؤسسة قراءته.',
   'patient.add.lead': 'ما تضيفه يُقفل في هذا المتصفح قبل أن يغادره: تقرؤه أنت وأطباؤك، ولا تقرؤه أي مؤسسة.',
   'patient.add.reading': 'قراءة',

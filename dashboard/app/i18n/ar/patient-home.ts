@@ -1,8 +1,8 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/patient-home.ts';
+import type { patientHomeEn as en } from '../en/patient-home.ts';
 
 /** Kept in the order of en-sharing.ts; the compiler says which key is missing. */
-export const words: Translation<typeof en> = {
+export const patientHomeAr: Translation<typeof en> = {
   'patient.sealed.link': 'ما يمكنك فعله',
   'patient.home.title': 'الرئيسية',
   'patient.home.hello': 'سجلك الصحي',

@@ -1,5 +1,5 @@
 /** Files from elsewhere. */
-export const importWords = {
+export const patientImportAr = {
   'patient.import.example': 'أحتفظ بقياساتي في جدول خاص بي',
   'patient.import.example.text':
     'لكل عمود عنوان ولكل قياس سطر، ويُحفظ الجدول بصيغة CSV أو Excel. تصلح أيضاً عناوين وصيغ تواريخ أخرى: يُسأل عمّا هو غير واضح قبل تخزين أي شيء.',

@@ -1,8 +1,8 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/patient-unseal.ts';
+import type { patientUnsealEn as en } from '../en/patient-unseal.ts';
 
 /** For the one page that says what stays sealed after a recovery. */
-export const words: Translation<typeof en> = {
+export const patientUnsealAr: Translation<typeof en> = {
   'sealed.title': 'سجلك بعد الاستعادة',
   'sealed.lead': 'عاد إليك حسابك. وقد يبقى سجلك مقفلا بالمفتاح الذي ضاع.',
   'sealed.open': 'سجلك مفتوح لك',

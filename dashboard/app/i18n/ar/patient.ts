@@ -1,6 +1,6 @@
-import { addWords } from './patient-add.ts';
-import { words as homeWords } from './patient-home.ts';
-import { importWords } from './patient-import.ts';
-import { sharingWords } from './patient-sharing.ts';
+import { patientAddAr } from './patient-add.ts';
+import { patientHomeAr as homeWords } from './patient-home.ts';
+import { patientImportAr } from './patient-import.ts';
+import { patientSharingAr } from './patient-sharing.ts';
 
-export const words = { ...homeWords, ...addWords, ...importWords, ...sharingWords };
+export const patientAr = { ...homeWords, ...patientAddAr, ...patientImportAr, ...patientSharingAr };

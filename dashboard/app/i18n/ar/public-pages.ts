@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { pageWords as en } from '../en/public-pages.ts';
+import type { publicPagesEn as en } from '../en/public-pages.ts';
 
-export const pageWords: Translation<typeof en> = {
+export const publicPagesAr: Translation<typeof en> = {
   'public.passphrase.hint': '12 حرفا على الأقل. الأفضل عدة كلمات لا يجمعها سواك.',
   'public.passphrase.again': 'عبارة المرور مرة أخرى',
   'public.passphrase.chosen': 'اختيرت ولا تُعرض',

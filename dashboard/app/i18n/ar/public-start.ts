@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/public-start.ts';
+import type { publicStartEn as en } from '../en/public-start.ts';
 
-export const words: Translation<typeof en> = {
+export const publicStartAr: Translation<typeof en> = {
   'public.start.title': 'سجلات صحية تبقى لك',
   'public.start.lead': 'تُقفل السجلات في متصفحك وتحفظها عدة مؤسسات معا. لا تستطيع أي منها قراءتها.',
   'public.start.network': 'شاهد الشبكة وهي تعمل',

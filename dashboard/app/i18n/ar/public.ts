@@ -1,4 +1,4 @@
-import { pageWords } from './public-pages.ts';
-import { words as startWords } from './public-start.ts';
+import { publicPagesAr } from './public-pages.ts';
+import { publicStartAr as startWords } from './public-start.ts';
 
-export const words = { ...startWords, ...pageWords };
+export const publicAr = { ...startWords, ...publicPagesAr };

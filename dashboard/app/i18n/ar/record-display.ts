@@ -1,7 +1,7 @@
-import type { Wording } from '#client/clinical';
+import type { DisplayMessages } from '#client/clinical';
 
 /** Our words around those of a record, as `ENGLISH` has them. */
-export const ARABIC: Wording = {
+export const recordDisplayAr: DisplayMessages = {
   language: 'ar',
   months: 'يناير فبراير مارس أبريل مايو يونيو يوليو أغسطس سبتمبر أكتوبر نوفمبر ديسمبر',
 

@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/record.ts';
+import type { recordEn as en } from '../en/record.ts';
 
-export const words: Translation<typeof en> = {
+export const recordAr: Translation<typeof en> = {
   'record.title': 'سجل',
   'record.node.title': 'ما تراه المؤسسات',
   'record.series.title': 'القياسات',

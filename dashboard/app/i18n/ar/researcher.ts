@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/researcher.ts';
+import type { researcherEn as en } from '../en/researcher.ts';
 
-export const words: Translation<typeof en> = {
+export const researcherAr: Translation<typeof en> = {
   'researcher.reading': 'جار قراءة ما شورك معك والتحقق منه',
   'researcher.participant': 'المشارك {id}',
   'researcher.purpose.HRESCH': 'بحث علمي (HRESCH)',

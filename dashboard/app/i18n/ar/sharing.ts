@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { words as en } from '../en/sharing.ts';
+import type { sharingEn as en } from '../en/sharing.ts';
 
-export const words: Translation<typeof en> = {
+export const sharingAr: Translation<typeof en> = {
   'sharing.what.unknown': 'غير مدوّن هنا. اسأل من منحه.',
   'sharing.months': '{first} إلى {last}',
   'sharing.state.over': 'انتهى بمرور الوقت',

@@ -1,7 +1,7 @@
 import type { Translation } from '../types.ts';
-import type { kindWords as en } from '../en/transaction-kinds.ts';
+import type { transactionKindsEn as en } from '../en/transaction-kinds.ts';
 
-export const kindWords: Translation<typeof en> = {
+export const transactionKindsAr: Translation<typeof en> = {
   'administrator.kind.person.register': 'طلب تسجيل',
   'administrator.kind.person.approve': 'موافقة',
   'administrator.kind.person.refuse': 'رفض طلب',

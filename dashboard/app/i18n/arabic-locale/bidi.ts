@@ -2,10 +2,13 @@
 export const [FROM_THE_RIGHT, END] = ['\u2067', '\u2069'];
 
 /** What stands between pieces, with the comma and the semicolon of Arabic. */
-export const arabicMarks = (between: string): string => between.replaceAll(',', '،').replaceAll(';', '؛');
+export const arabicPunctuation = (between: string): string =>
+  between.replaceAll(',', '،').replaceAll(';', '؛');
 
 /** The first piece stands at the right, and each keeps its own direction (Unicode FSI, PDI). */
 export function arabicList(pieces: readonly string[], between = ', '): string {
   if (pieces.length < 2) return pieces.join('');
-  return FROM_THE_RIGHT + pieces.map((piece) => `\u2068${piece}${END}`).join(arabicMarks(between)) + END;
+  return (
+    FROM_THE_RIGHT + pieces.map((piece) => `\u2068${piece}${END}`).join(arabicPunctuation(between)) + END
+  );
 }

@@ -49,7 +49,7 @@ const SPECIMENS = new Map(
  * `Creatinine [Mass/volume] in Serum or Plasma` is the name of a code, not a person's wording. What the brackets say,
  * the unit beside it says too. Undefined unless all of the name is known.
  */
-export function arabicTest(written: string): string | undefined {
+export function arabicLabTestName(written: string): string | undefined {
   const at = written.lastIndexOf(' in ');
   const specimen = at < 0 ? undefined : SPECIMENS.get(written.slice(at + ' in '.length));
   if (specimen === undefined) return undefined;

@@ -1,10 +1,10 @@
-import type { Manner } from '../types.ts';
+import type { Locale } from '../types.ts';
 import { arabicList } from './bidi.ts';
 import { arabicPhrase } from './phrase.ts';
 import { arabicSpeciality } from './specialities.ts';
 import { arabicUnit } from './units.ts';
 
-export const manner: Manner = {
+export const manner: Locale = {
   list: arabicList,
   unit: (written) => arabicUnit(written) ?? written,
   speciality: (written) => arabicSpeciality(written) ?? written,

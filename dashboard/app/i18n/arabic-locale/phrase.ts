@@ -1,11 +1,11 @@
 import type { Phrase } from '#client/clinical';
-import { arabicMarks, END, FROM_THE_RIGHT } from './bidi.ts';
-import { arabicTest } from './lab-tests.ts';
+import { arabicPunctuation, END, FROM_THE_RIGHT } from './bidi.ts';
+import { arabicLabTestName } from './lab-tests.ts';
 import { arabicUnit } from './units.ts';
 
 type Piece = Exclude<Phrase, readonly Phrase[]>;
 
-/** What a record says, made ready for `phraseText`, which gives each string a direction of its own. */
+/** What a record says, made ready for `renderPhrase`, which gives each string a direction of its own. */
 export function arabicPhrase(phrase: Phrase): Phrase {
   const pieces = piecesOf(phrase);
   // A letter in English, which is one piece, goes on running from the left.
@@ -15,7 +15,7 @@ export function arabicPhrase(phrase: Phrase): Phrase {
 function piecesOf(phrase: Phrase): Piece[] {
   return runsOf(flat(phrase)).flatMap((piece, i, all): Piece[] => {
     if (typeof piece === 'string')
-      return isMark(piece) ? [arabicMarks(piece)] : textOf(piece, all.slice(Math.max(0, i - 2), i));
+      return isMark(piece) ? [arabicPunctuation(piece)] : textOf(piece, all.slice(Math.max(0, i - 2), i));
     if ('date' in piece) return dateOf(piece);
     const facts = Object.entries(piece.facts ?? {}).map(([name, fact]): [string, Phrase | number] => [
       name,
@@ -66,7 +66,7 @@ const isCounted = (piece: Piece): boolean =>
 function textOf(run: string, before: readonly Piece[]): Piece[] {
   const text = run.trim();
   if (text === '') return [run];
-  const named = (before.some(isCounted) ? arabicUnit(text) : undefined) ?? arabicTest(text);
+  const named = (before.some(isCounted) ? arabicUnit(text) : undefined) ?? arabicLabTestName(text);
   const pieces = named === undefined ? (measureOf(text) ?? [text]) : [named];
   return [...(run.startsWith(' ') ? [' '] : []), ...pieces, ...(run.endsWith(' ') ? [' '] : [])];
 }

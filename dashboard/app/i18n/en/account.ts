@@ -1,4 +1,4 @@
-export const words = {
+export const accountEn = {
   'account.title': 'My account',
   'account.lead': 'Who you are here, and every way into this account.',
   'account.person': 'Name',

@@ -1,7 +1,7 @@
-import { kindWords } from './transaction-kinds.ts';
+import { transactionKindsEn } from './transaction-kinds.ts';
 
-export const words = {
-  ...kindWords,
+export const administratorEn = {
+  ...transactionKindsEn,
   'administrator.reading': 'Reading and checking',
   'administrator.who.you': 'You',
   'administrator.who.of': '{what} of {home}',

@@ -1,4 +1,4 @@
-export const words = {
+export const alertsEn = {
   'alerts.title': 'Urgent notices',
   'alerts.lead':
     'Recoveries, guardianships, erasures and suspensions that concern you or somebody in your care.',

@@ -1,4 +1,4 @@
-export const words = {
+export const auditorEn = {
   'auditor.replaying': 'Executing the ledger anew in this browser',
   'auditor.group.people': 'People',
   'auditor.group.care': 'Care and keys',

@@ -1,5 +1,5 @@
 /** Words of the record, shared by the pages of all who read one. */
-export const words = {
+export const clinicalEn = {
   'clinical.banner.label': 'Whose record this is',
   'clinical.banner.unnamed': 'Name not known',
   'clinical.gap.unshared': 'None shared with you: ask',

@@ -1,5 +1,5 @@
 /** Texts of the shell and of the shared components. */
-export const words = {
+export const commonEn = {
   'shell.name': 'PHR Mesh',
   'shell.skip': 'Skip to the content',
   'shell.menu': 'Menu',

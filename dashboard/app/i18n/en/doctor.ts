@@ -1,4 +1,4 @@
-export const words = {
+export const doctorEn = {
   'doctor.home.title': 'Home',
   'doctor.home.hello': 'Your work',
   'doctor.home.lead': 'What is new of your patients, and who waits for you.',

@@ -1,5 +1,5 @@
 /** Forms for the key information and for appointments, loaded when somebody writes into it. */
-export const words = {
+export const entryEn = {
   'entry.title': 'Key information',
   'entry.allergy.title': 'Add an allergy',
   'entry.condition.title': 'Add a condition',

@@ -2,7 +2,7 @@ const OUR_MISTAKE = 'This page and the network do not agree on how such a change
 const NOT_STORED = 'Nothing of it was stored.';
 
 /** Why the ledger refused, in a sentence for who reads it; the codes are those of LEDGER.md, "Refusals". */
-export const words = {
+export const errorsEn = {
   'error.refused-by-ledger.message': 'The network refused this.',
   'error.refused-by-ledger.safe': 'Nothing was changed: a change is taken as a whole or not at all.',
   'error.refused-by-ledger.action':

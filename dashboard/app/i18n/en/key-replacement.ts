@@ -1,4 +1,4 @@
-export const words = {
+export const keyReplacementEn = {
   'account.keys.title': 'Replace my keys',
   'account.keys.about': 'If somebody else may know your recovery code or passphrase.',
   'keys.lead':

@@ -1,5 +1,5 @@
 /** Messages between a patient and a doctor, and answers under a share. */
-export const words = {
+export const messagingEn = {
   'contact.title': 'Messages',
   'contact.lead.patient': 'Write to your doctors, and read what they wrote to you.',
   'contact.lead.doctor':

@@ -1,5 +1,5 @@
 /** To which institution somebody belongs and how they move; who acts for whom, for all who have a part in it. */
-export const words = {
+export const movesAndGuardiansEn = {
   'ties.moving.lead':
     'Its administrators admitted you, propose doctors to you, and help when you lose your keys.',
   'ties.moving.home': 'Institution now',

@@ -1,4 +1,4 @@
-export const words = {
+export const networkEn = {
   'network.title': 'The network',
   'network.eyebrow': 'PHR Mesh node',
   'network.this': 'This node',

@@ -1,5 +1,5 @@
 /** The patient’s own record: adding to it. */
-export const addWords = {
+export const patientAddEn = {
   'patient.records.lead':
     'Your record as your doctors see it. Opened in this browser; no institution can read it.',
   'patient.add.lead':

@@ -1,5 +1,5 @@
 /** Texts of the home page, page titles, and one-line descriptions of audit entries. */
-export const words = {
+export const patientHomeEn = {
   'patient.sealed.link': 'What you can do',
   'patient.home.title': 'Home',
   'patient.home.hello': 'Your health record',

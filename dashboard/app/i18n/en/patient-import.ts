@@ -1,7 +1,7 @@
 import { REJECT_TEXTS } from '#client/clinical';
 
 /** Files from elsewhere. What is wrong with a line reads as the command line says it. */
-export const importWords = {
+export const patientImportEn = {
   'patient.import.example': 'I keep my readings in a table of my own',
   'patient.import.example.text':
     'Give each column a heading and each reading a line, and save the table as CSV or Excel. Other headings and ways to write a date work too: what is unclear is asked before anything is stored.',

@@ -1,5 +1,5 @@
 /** Who has seen it, who may, and who looks after it. */
-export const sharingWords = {
+export const patientSharingEn = {
   'patient.accesses.lead':
     'Who opened, searched, shared or looked after your record, newest first. What was written stands in the record itself. Nobody can remove a line: the length of the list is proven too.',
   'patient.accesses.list': 'Accesses and changes, newest first',

@@ -1,5 +1,5 @@
 /** For the one page that says what stays sealed after a recovery. */
-export const words = {
+export const patientUnsealEn = {
   'sealed.title': 'Your record after a recovery',
   'sealed.lead': 'You have your account back. Your record may still be locked with the key that was lost.',
   'sealed.open': 'Your record is open to you',

@@ -1,6 +1,6 @@
-import { addWords } from './patient-add.ts';
-import { words as homeWords } from './patient-home.ts';
-import { importWords } from './patient-import.ts';
-import { sharingWords } from './patient-sharing.ts';
+import { patientAddEn } from './patient-add.ts';
+import { patientHomeEn as homeWords } from './patient-home.ts';
+import { patientImportEn } from './patient-import.ts';
+import { patientSharingEn } from './patient-sharing.ts';
 
-export const words = { ...homeWords, ...addWords, ...importWords, ...sharingWords };
+export const patientEn = { ...homeWords, ...patientAddEn, ...patientImportEn, ...patientSharingEn };

@@ -1,5 +1,5 @@
 /** The pages behind the start page. */
-export const pageWords = {
+export const publicPagesEn = {
   'public.passphrase.hint':
     'At least 12 characters. Several words that only you would put together are best.',
   'public.passphrase.again': 'Passphrase once more',

@@ -1,5 +1,5 @@
 /** Texts of the start page and the sign-in form. */
-export const words = {
+export const publicStartEn = {
   'public.start.title': 'Health records that stay yours',
   'public.start.lead':
     'Records are locked in your browser and kept by several institutions together. None of them can read them.',

@@ -1,4 +1,4 @@
-import { pageWords } from './public-pages.ts';
-import { words as startWords } from './public-start.ts';
+import { publicPagesEn } from './public-pages.ts';
+import { publicStartEn as startWords } from './public-start.ts';
 
-export const words = { ...startWords, ...pageWords };
+export const publicEn = { ...startWords, ...publicPagesEn };

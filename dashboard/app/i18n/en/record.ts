@@ -1,5 +1,5 @@
 /** The pages of a record, whoever reads it. */
-export const words = {
+export const recordEn = {
   'record.title': 'Record',
   'record.node.title': 'What the institutions see',
   'record.series.title': 'Measurements',

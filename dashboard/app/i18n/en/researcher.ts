@@ -1,4 +1,4 @@
-export const words = {
+export const researcherEn = {
   'researcher.reading': 'Reading what was shared with you, and checking it',
   'researcher.participant': 'Participant {id}',
   'researcher.purpose.HRESCH': 'Research (HRESCH)',

@@ -1,5 +1,5 @@
 /** Shares, requests and emergency accesses, which patients and doctors both handle. */
-export const words = {
+export const sharingEn = {
   'sharing.what.unknown': 'Not written down here. Ask who gave it.',
   'sharing.months': '{first} to {last}',
   'sharing.state.over': 'ended by time',

@@ -1,5 +1,5 @@
 /** Kinds of transactions, as an administrator and an auditor read them. */
-export const kindWords = {
+export const transactionKindsEn = {
   'administrator.kind.person.register': 'Application',
   'administrator.kind.person.approve': 'Approval',
   'administrator.kind.person.refuse': 'Refusal of an application',

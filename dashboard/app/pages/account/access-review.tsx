@@ -1,19 +1,19 @@
-import { Data, Link, Panel, Summary } from '../../design/index.ts';
+import { Literal, Link, Panel, SummaryList } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Who } from '../../worker/directory.ts';
+import type { DirectoryPerson } from '../../worker/directory.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 /** What a patient's account has set up. New keys change none of it, so she checks it after a replacement. */
-export function AccessReview() {
+export function AccessReviewPanel() {
   const access = useCall('account.access', undefined);
   return (
     <Panel title={t('keys.access.title')}>
       <p>{t('keys.access.text')}</p>
-      <Ready state={access}>
+      <CallResult state={access}>
         {({ doctors, guardians, shares, devices, hasEmergencyAccess, movingTo, mailAddress }) => (
-          <Summary
+          <SummaryList
             rows={[
               row('doctors', '/patient/doctors', doctors.map(nameOf)),
               row('guardians', '/patient/guardians', guardians.map(nameOf)),
@@ -25,14 +25,14 @@ export function AccessReview() {
             ]}
           />
         )}
-      </Ready>
+      </CallResult>
     </Panel>
   );
 }
 
 type Subject = 'doctors' | 'guardians' | 'shares' | 'devices' | 'emergency' | 'move' | 'mail';
 
-const nameOf = ({ id, name, home }: Who): string => `${name || id.slice(0, 8)} (${home})`;
+const nameOf = ({ id, name, home }: DirectoryPerson): string => `${name || id.slice(0, 8)} (${home})`;
 
 /** Each item links to the page where it can be ended. */
 const row = (subject: Subject, to: string, items: readonly string[]): SummaryRow => ({
@@ -43,7 +43,7 @@ const row = (subject: Subject, to: string, items: readonly string[]): SummaryRow
       : items.map((item, i) => (
           <div key={i}>
             <Link to={to}>
-              <Data>{item}</Data>
+              <Literal>{item}</Literal>
             </Link>
           </div>
         )),

@@ -1,16 +1,16 @@
 import type { ComponentChildren } from 'preact';
-import { Agreed, Empty, Notice, Page as Frame, Time } from '../../design/index.ts';
-import { count } from '../../state/watch-tasks.ts';
+import { CommitNotice, EmptyState, Notice, Page as Frame, Time } from '../../design/index.ts';
+import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useQuestion } from '../../state/use-confirmation.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/alert-calls.ts';
 import type { Alert } from '../../worker/account/alerts.ts';
 import { t } from '../../i18n/translate.ts';
 import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
 import type { Proposal } from '../common/decision.tsx';
-import { personText } from '../common/name-text.ts';
-import { Ready } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { CallResult } from '../common/call-result.tsx';
 
 interface Props<Kind extends Alert['kind'] = Alert['kind']> {
   alert: Extract<Alert, { kind: Kind }>;
@@ -22,9 +22,9 @@ interface Props<Kind extends Alert['kind'] = Alert['kind']> {
 /** What the user can object to or must decide. This is the only page that a suspended account sees. */
 export function Page() {
   const state = useCall('account.alerts', undefined);
-  const { asked, ask, height, onClose, onDone } = useQuestion<Proposal>(() => {
+  const { asked, ask, height, onClose, onDone } = useConfirmation<Proposal>(() => {
     state.reload();
-    void count();
+    void refreshTaskCounts();
   });
   const now = session.value;
   const user = now.kind === 'signed-in' ? now.person : undefined;
@@ -35,11 +35,11 @@ export function Page() {
           <p>{t('alerts.suspended.text')}</p>
         </Notice>
       ) : null}
-      <Agreed height={height} />
-      <Ready state={state}>
+      <CommitNotice height={height} />
+      <CallResult state={state}>
         {({ alerts, names }) =>
           alerts.length === 0 ? (
-            <Empty title={t('alerts.none')} />
+            <EmptyState title={t('alerts.none')} />
           ) : (
             <>
               {alerts.map((alert) => (
@@ -47,14 +47,14 @@ export function Page() {
                   key={JSON.stringify(alert)}
                   alert={alert}
                   isOwn={alert.person === user?.id}
-                  nameOf={(id) => personText(names[id] ?? '', id)}
+                  nameOf={(id) => personNameText(names[id] ?? '', id)}
                   onAsk={ask}
                 />
               ))}
             </>
           )
         }
-      </Ready>
+      </CallResult>
       {asked === undefined ? null : <DecisionQuestion proposal={asked} onClose={onClose} onDone={onDone} />}
     </Frame>
   );

@@ -1,18 +1,27 @@
 import { useEffect } from 'preact/hooks';
-import { Button, CopyCode, Data, Failure, Link, Notice, Page as Frame, Summary } from '../../design/index.ts';
+import {
+  Button,
+  CopyCode,
+  Literal,
+  ErrorMessage,
+  Link,
+  Notice,
+  Page as Frame,
+  SummaryList,
+} from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
-import { blocks } from '../../state/network.ts';
+import { recentBlocks } from '../../state/network.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { StateTag } from './overview.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { AccountStatusTag } from './overview.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 /** Where the own application stands; looks again with every block. */
 export function Page() {
   const application = useCall('account.application', undefined);
   const refresh = useAction('account.refresh');
-  const newest = blocks.value[0]?.height ?? 0;
+  const newest = recentBlocks.value[0]?.height ?? 0;
   const { reload } = application;
   useEffect(() => {
     if (newest > 0) reload();
@@ -27,13 +36,13 @@ export function Page() {
       title={t('account.application.title')}
       lead={t(isActive ? 'account.application.approved' : 'account.application.lead')}
     >
-      <Ready state={application}>
+      <CallResult state={application}>
         {({ state, role, home, approvals, approvalsNeeded, person }) => (
-          <Summary
+          <SummaryList
             rows={[
-              { label: t('account.state'), value: <StateTag state={state} /> },
+              { label: t('account.state'), value: <AccountStatusTag state={state} /> },
               { label: t('account.role'), value: t(`shell.role.${role}`) },
-              { label: t('account.application.home'), value: <Data>{home}</Data> },
+              { label: t('account.application.home'), value: <Literal>{home}</Literal> },
               { label: t('account.application.registered'), value: t('account.application.received') },
               {
                 label: t('account.application.approvals'),
@@ -43,8 +52,8 @@ export function Page() {
             ]}
           />
         )}
-      </Ready>
-      <Failure error={refresh.error} />
+      </CallResult>
+      <ErrorMessage error={refresh.error} />
       {isActive ? (
         <Button isBusy={refresh.isRunning} onClick={() => void go()}>
           {t('account.application.go')}

@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import { Button, Panel } from '../../design/index.ts';
-import { chooseNotifying, isNotifying } from '../../state/notifications.ts';
+import { setNotificationsEnabled, notificationsEnabled } from '../../state/notifications.ts';
 import { t } from '../../i18n/translate.ts';
 
 /** Whether this browser says that something waits, asked for by a button and never by itself. */
-export function Notifying() {
-  const [isOn, setOn] = useState(isNotifying);
+export function BrowserNotifications() {
+  const [isOn, setOn] = useState(notificationsEnabled);
   const [isDenied, setDenied] = useState(false);
   if (!('Notification' in window)) return null;
   const choose = async (): Promise<void> => {
-    const now = await chooseNotifying(!isOn);
+    const now = await setNotificationsEnabled(!isOn);
     setDenied(!isOn && !now);
     setOn(now);
   };

@@ -2,14 +2,14 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CheckboxesField,
-  Data,
-  Failure,
+  Literal,
+  ErrorMessage,
   Form,
   Notice,
   Panel,
   TextField,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -21,7 +21,7 @@ const TOPICS = ['emergency', 'request', 'news'] as const;
 const ADDRESS = /^[^\s@]+@[^\s@]+\.[^\s@]+$/;
 
 /** Whether the institution tells the person by e-mail; nothing where it has no mail server for that. */
-export function MailNotices() {
+export function EmailNotificationsPanel() {
   const found = useCall('mail.find', undefined);
   const [isOpen, setOpen] = useState(false);
   if (found.kind !== 'ready' || !found.value.isOffered) return null;
@@ -40,7 +40,7 @@ export function MailNotices() {
           <>
             {address === undefined ? null : (
               <p>
-                {t('account.mail.now')} <Data>{address}</Data>
+                {t('account.mail.now')} <Literal>{address}</Literal>
               </p>
             )}
             <div class="actions">
@@ -59,7 +59,7 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
   const { address: known } = choice;
   const [address, setAddress] = useState(known ?? '');
   const [topics, setTopics] = useState<Choice['topics']>(known === undefined ? [...TOPICS] : choice.topics);
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [state, setState] = useState<'saved' | 'asked'>();
   const choose = useAction('mail.choose');
   const stop = useAction('mail.stop');
@@ -102,7 +102,7 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
           hint: t(`account.mail.${value}.when`),
         }))}
       />
-      <Failure error={error} />
+      <ErrorMessage error={error} />
       <div role="status">
         {state === 'saved' ? <Notice tone="good" title={t('account.mail.saved')} /> : null}
       </div>
@@ -139,7 +139,7 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
   return (
     <Form onSubmit={submit} problems={problems}>
       <p>
-        {t('account.mail.sent')} <Data>{props.address}</Data>
+        {t('account.mail.sent')} <Literal>{props.address}</Literal>
       </p>
       <TextField
         name="mail-code"
@@ -153,7 +153,7 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
         problems={problems}
         lengthMax={12}
       />
-      <Failure error={confirm.error} />
+      <ErrorMessage error={confirm.error} />
       <div class="actions">
         <Button type="submit" isBusy={confirm.isRunning}>
           {t('account.mail.confirm')}

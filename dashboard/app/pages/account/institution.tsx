@@ -1,22 +1,22 @@
 import { useState } from 'preact/hooks';
 import {
-  Agreed,
+  CommitNotice,
   Button,
-  Data,
-  Empty,
+  Literal,
+  EmptyState,
   Notice,
   Page as Frame,
   Panel,
-  Summary,
+  SummaryList,
   Time,
 } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { MoveForm } from './move-form.tsx';
-import { Question } from '../common/confirm-dialog.tsx';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 type View = OutputOf<'patient.institution'>;
 
@@ -36,16 +36,16 @@ function Others({ isStaff }: { isStaff: boolean }) {
   const own = useCall('account.application', undefined);
   const key = isStaff ? 'ties.moving.staff' : 'ties.moving.inactive';
   return (
-    <Ready state={own}>
+    <CallResult state={own}>
       {({ home }) => (
         <>
-          <Summary rows={[{ label: t('ties.moving.home'), value: <Data>{home}</Data> }]} />
+          <SummaryList rows={[{ label: t('ties.moving.home'), value: <Literal>{home}</Literal> }]} />
           <Notice title={t(key)}>
             <p>{t(`${key}.text`)}</p>
           </Notice>
         </>
       )}
-    </Ready>
+    </CallResult>
   );
 }
 
@@ -58,20 +58,20 @@ function Patient() {
   };
   return (
     <>
-      <Agreed height={height} />
-      <Ready state={state}>
+      <CommitNotice height={height} />
+      <CallResult state={state}>
         {(view) => (
           <>
             <Home view={view} />
             {view.wish === null ? (
-              <Ask view={view} onDone={done} />
+              <RequestMove view={view} onDone={done} />
             ) : (
-              <Waiting wish={view.wish} onLook={state.reload} onDone={done} />
+              <PendingMove wish={view.wish} onLook={state.reload} onDone={done} />
             )}
-            <Meaning />
+            <MoveExplanation />
           </>
         )}
-      </Ready>
+      </CallResult>
     </>
   );
 }
@@ -79,7 +79,7 @@ function Patient() {
 function Home({ view: { home, isRecovering } }: { view: View }) {
   return (
     <>
-      <Summary rows={[{ label: t('ties.moving.home'), value: <Data>{home.name}</Data> }]} />
+      <SummaryList rows={[{ label: t('ties.moving.home'), value: <Literal>{home.name}</Literal> }]} />
       {home.isMember ? null : (
         <Notice tone="wait" title={t('ties.moving.home.left', { name: home.name })}>
           <p>{t('ties.moving.home.left.text')}</p>
@@ -96,7 +96,7 @@ function Home({ view: { home, isRecovering } }: { view: View }) {
 
 const MEANING = ['stays', 'changes', 'who', 'doctor', 'sign-in', 'visible'] as const;
 
-function Meaning() {
+function MoveExplanation() {
   return (
     <Panel title={t('ties.moving.what')}>
       <ul class="numbered">
@@ -108,13 +108,13 @@ function Meaning() {
   );
 }
 
-function Ask({ view, onDone }: { view: View; onDone: (height: number) => void }) {
+function RequestMove({ view, onDone }: { view: View; onDone: (height: number) => void }) {
   const [isAsking, setAsking] = useState(false);
   if (view.others.length === 0) {
     return (
-      <Empty title={t('ties.moving.none')}>
+      <EmptyState title={t('ties.moving.none')}>
         <p>{t('ties.moving.none.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   if (isAsking) return <MoveForm view={view} onCancel={() => setAsking(false)} onDone={onDone} />;
@@ -126,7 +126,7 @@ function Ask({ view, onDone }: { view: View; onDone: (height: number) => void })
 }
 
 /** The wish is on the ledger: what is waited for, and the way back. */
-function Waiting(props: {
+function PendingMove(props: {
   wish: NonNullable<View['wish']>;
   onLook: () => void;
   onDone: (height: number) => void;
@@ -135,7 +135,7 @@ function Waiting(props: {
   const [isOpen, setOpen] = useState(false);
   return (
     <Panel title={t('ties.moving.waiting', { name })}>
-      <Summary
+      <SummaryList
         rows={[
           { label: t('ties.moving.waiting.since'), value: <Time atMs={askedMs} /> },
           {
@@ -154,7 +154,7 @@ function Waiting(props: {
         </Button>
       </div>
       {isOpen ? (
-        <Question
+        <ConfirmDialog
           title={t('ties.moving.stay.title')}
           call="patient.stay"
           input={undefined}
@@ -167,7 +167,7 @@ function Waiting(props: {
           }}
         >
           <p>{t('ties.moving.stay.text', { name })}</p>
-        </Question>
+        </ConfirmDialog>
       ) : null}
     </Panel>
   );

@@ -1,13 +1,13 @@
-import { Data, Failure, Notice, Progress, RadiosField, Steps } from '../../design/index.ts';
-import type { Step } from '../../design/index.ts';
+import { Literal, ErrorMessage, Notice, ProgressBar, RadiosField, FormWizard } from '../../design/index.ts';
+import type { WizardStep } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { emptyApplication, patientSteps, profileOf } from '../public/register-steps.tsx';
-import type { Application } from '../public/register-steps.tsx';
+import { emptyRegistration, patientSteps, registrationProfile } from '../public/register-steps.tsx';
+import type { RegistrationValues } from '../public/register-steps.tsx';
 
 type View = OutputOf<'patient.institution'>;
-type Wish = Application & { home: string };
+type MoveRequest = RegistrationValues & { home: string };
 
 /** Where to, what the new institution may read, and the answers to check: nothing happens before the signature. */
 export function MoveForm({
@@ -20,37 +20,37 @@ export function MoveForm({
   onDone: (height: number) => void;
 }) {
   const move = useAction('patient.move');
-  const submit = async (values: Wish): Promise<void> => {
-    const done = await move.run({ home: values.home, profile: profileOf(values) });
+  const submit = async (values: MoveRequest): Promise<void> => {
+    const done = await move.run({ home: values.home, profile: registrationProfile(values) });
     if (done !== undefined) onDone(done.height);
   };
   return (
-    <Steps<Wish>
+    <FormWizard<MoveRequest>
       steps={[homeStep(view.others), ...patientSteps()]}
-      initial={{ ...emptyApplication, ...view.profile, home: '' }}
+      initial={{ ...emptyRegistration, ...view.profile, home: '' }}
       submitLabel={t('ties.moving.submit')}
       isBusy={move.isRunning}
       onSubmit={(values) => void submit(values)}
       onCancel={onCancel}
       beforeSubmit={({ home }) => (
         <Notice>
-          <p>{t('ties.moving.sees', { name: nameIn(view.others, home) })}</p>
+          <p>{t('ties.moving.sees', { name: institutionLabel(view.others, home) })}</p>
         </Notice>
       )}
       outcome={
         <>
-          {move.isRunning ? <Progress step={move.step} label={t('ties.moving.working')} /> : null}
-          <Failure error={move.error} />
+          {move.isRunning ? <ProgressBar step={move.step} label={t('ties.moving.working')} /> : null}
+          <ErrorMessage error={move.error} />
         </>
       }
     />
   );
 }
 
-const nameIn = (others: View['others'], home: string): string =>
+const institutionLabel = (others: View['others'], home: string): string =>
   others.find(({ id }) => id === home)?.name ?? '';
 
-const homeStep = (others: View['others']): Step<Wish> => ({
+const homeStep = (others: View['others']): WizardStep<MoveRequest> => ({
   id: 'home',
   title: t('ties.moving.choose'),
   fields: ({ home }, set, problems) => (
@@ -64,5 +64,7 @@ const homeStep = (others: View['others']): Step<Wish> => ({
     />
   ),
   check: ({ home }) => (home === '' ? [{ field: 'home', text: t('ties.moving.choose.missing') }] : []),
-  answers: ({ home }) => [{ label: t('ties.moving.choose'), value: <Data>{nameIn(others, home)}</Data> }],
+  answers: ({ home }) => [
+    { label: t('ties.moving.choose'), value: <Literal>{institutionLabel(others, home)}</Literal> },
+  ],
 });

@@ -1,12 +1,12 @@
-import { CopyCode, Data, Link, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
+import { CopyCode, Literal, Link, Page as Frame, Panel, SummaryList, Tag } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
-import { LanguageChoice } from '../../shell/language-switcher.tsx';
+import { LanguageSwitcher } from '../../shell/language-switcher.tsx';
 import { t } from '../../i18n/translate.ts';
-import { Doors } from '../common/link-cards.tsx';
-import { useWraps } from './use-credentials.ts';
-import { MailNotices } from './email-notifications.tsx';
-import { Notifying } from './browser-notifications.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { LinkCards } from '../common/link-cards.tsx';
+import { useCredentials } from './use-credentials.ts';
+import { EmailNotificationsPanel } from './email-notifications.tsx';
+import { BrowserNotifications } from './browser-notifications.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 const PLACES = [
   ['/account/passkeys', 'passkeys'],
@@ -20,16 +20,16 @@ const PLACES = [
 /** Who I am here, and every way into this account. */
 export function Page() {
   const now = session.value;
-  const { wraps, name } = useWraps();
+  const { wraps, name } = useCredentials();
   if (now.kind !== 'signed-in') return null;
   const { person } = now;
   const list = wraps.kind === 'ready' ? wraps.value : [];
   const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind).length;
   return (
     <Frame title={t('account.title')} lead={t('account.lead')}>
-      <Summary
+      <SummaryList
         rows={[
-          { label: t('account.person'), value: <Data>{person.name}</Data> },
+          { label: t('account.person'), value: <Literal>{person.name}</Literal> },
           { label: t('account.role'), value: t(`shell.role.${person.role}`) },
           {
             label: t('account.state'),
@@ -37,15 +37,18 @@ export function Page() {
               person.state === 'pending' ? (
                 <Link to="/account/application">{t('account.application.title')}</Link>
               ) : (
-                <StateTag state={person.state} />
+                <AccountStatusTag state={person.state} />
               ),
           },
-          { label: t('account.name.label'), value: name === '' ? t('design.unknown') : <Data>{name}</Data> },
+          {
+            label: t('account.name.label'),
+            value: name === '' ? t('design.unknown') : <Literal>{name}</Literal>,
+          },
           {
             label: t('account.number'),
             value: <CopyCode code={person.id} label={t('account.number')} />,
           },
-          { label: t('shell.language'), value: <LanguageChoice /> },
+          { label: t('shell.language'), value: <LanguageSwitcher /> },
         ]}
       />
       {person.role === 'patient' ? (
@@ -55,7 +58,7 @@ export function Page() {
         </Panel>
       ) : null}
       <Panel title={t('account.ways')}>
-        <Ready state={wraps}>
+        <CallResult state={wraps}>
           {() => (
             <ul class="numbered">
               <li>{t('account.ways.passphrase', { count: count('passphrase') })}</li>
@@ -67,11 +70,11 @@ export function Page() {
               <li>{t('account.ways.code')}</li>
             </ul>
           )}
-        </Ready>
+        </CallResult>
       </Panel>
-      <Notifying />
-      {person.state === 'active' ? <MailNotices /> : null}
-      <Doors
+      <BrowserNotifications />
+      {person.state === 'active' ? <EmailNotificationsPanel /> : null}
+      <LinkCards
         doors={PLACES.map(([to, place]) => ({
           to,
           label: t(`account.${place}.title`),
@@ -82,7 +85,7 @@ export function Page() {
   );
 }
 
-export function StateTag({ state }: { state: string }) {
+export function AccountStatusTag({ state }: { state: string }) {
   const known = (['pending', 'active', 'refused', 'suspended'] as const).find((each) => each === state);
   return (
     <Tag tone={known === 'active' ? 'good' : known === 'pending' ? 'wait' : 'halt'}>

@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Data,
+  Literal,
   Dialog,
-  Empty,
-  Failure,
+  EmptyState,
+  ErrorMessage,
   Form,
   Link,
   Notice,
@@ -19,22 +19,22 @@ import { useAction } from '../../state/use-action.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { useWraps } from './use-credentials.ts';
-import { Confirm } from './reauthenticate.tsx';
-import { makePasskey } from './create-passkey.ts';
-import { hasPasskeys } from './webauthn.ts';
-import { Ready } from '../common/call-result.tsx';
+import { useCredentials } from './use-credentials.ts';
+import { Reauthenticate } from './reauthenticate.tsx';
+import { createPasskey } from './create-passkey.ts';
+import { supportsPasskeys } from './webauthn.ts';
+import { CallResult } from '../common/call-result.tsx';
 
 type Wrap = OutputOf<'account.wraps'>[number];
 
 /** Passkeys of this account: one for each device, each opens the account alone. */
 export function Page() {
-  const { wraps, name } = useWraps();
+  const { wraps, name } = useCredentials();
   const [removing, setRemoving] = useState<Wrap>();
   const [adding, setAdding] = useState<'no' | 'asked' | 'confirmed'>('no');
   return (
     <Frame title={t('account.passkeys.title')} lead={t('account.passkeys.lead')}>
-      <Ready state={wraps}>
+      <CallResult state={wraps}>
         {(all) => (
           <PasskeyTable
             passkeys={all.filter(({ kind }) => kind === 'passkey')}
@@ -45,7 +45,7 @@ export function Page() {
             }}
           />
         )}
-      </Ready>
+      </CallResult>
       <AddPanel step={adding} onStep={setAdding} onAdded={wraps.reload} accountName={name} />
       <Panel title={t('account.devices.title')}>
         <p>{t('account.devices.text')}</p>
@@ -68,9 +68,9 @@ export function Page() {
 function PasskeyTable({ passkeys, onRemove }: { passkeys: Wrap[]; onRemove: (wrap: Wrap) => void }) {
   if (passkeys.length === 0) {
     return (
-      <Empty title={t('account.passkeys.none')}>
+      <EmptyState title={t('account.passkeys.none')}>
         <p>{t('account.passkeys.none.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   const labelOf = ({ label }: Wrap): string => (label === '' ? t('account.passkeys.unnamed') : label);
@@ -85,7 +85,7 @@ function PasskeyTable({ passkeys, onRemove }: { passkeys: Wrap[]; onRemove: (wra
           id: 'label',
           label: t('account.passkeys.label'),
           isHead: true,
-          cell: (wrap) => <Data>{labelOf(wrap)}</Data>,
+          cell: (wrap) => <Literal>{labelOf(wrap)}</Literal>,
         },
         {
           id: 'since',
@@ -118,7 +118,7 @@ function AddPanel(props: {
   accountName: string;
 }) {
   const { step, onStep, onAdded, accountName } = props;
-  if (!hasPasskeys()) {
+  if (!supportsPasskeys()) {
     return (
       <Notice tone="wait">
         <p>{t('public.passkey.unsupported')}</p>
@@ -132,7 +132,7 @@ function AddPanel(props: {
           <Button onClick={() => onStep('asked')}>{t('account.passkeys.add')}</Button>
         </div>
       ) : step === 'asked' ? (
-        <Confirm
+        <Reauthenticate
           name={accountName}
           why={t('account.passphrase.why')}
           onConfirmed={() => onStep('confirmed')}
@@ -158,7 +158,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
     if (label.trim() === '') return;
     const salt = await call('account.passkey-salt', undefined);
     const shown = accountName === '' && now.kind === 'signed-in' ? now.person.name : accountName;
-    const outcome = await makePasskey(salt, shown);
+    const outcome = await createPasskey(salt, shown);
     if (outcome.kind !== 'done') return setTrouble(outcome.kind);
     const kept = add.run({ prf: outcome.prf, label: label.trim() });
     outcome.prf.fill(0);
@@ -178,7 +178,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
         lengthMax={80}
         problems={isMissing ? [{ field: 'passkey-label', text: t('account.passkeys.label.missing') }] : []}
       />
-      <Failure error={add.error} />
+      <ErrorMessage error={add.error} />
       {trouble === undefined ? null : (
         <Notice tone="wait">
           <p>{t(`public.passkey.${trouble}`)}</p>
@@ -213,14 +213,14 @@ function RemoveDialog(props: {
       closeLabel={t('account.passkeys.keep')}
     >
       <p>
-        <Data>{wrap?.label ?? ''}</Data>
+        <Literal>{wrap?.label ?? ''}</Literal>
       </p>
-      <Confirm
+      <Reauthenticate
         name={props.accountName}
         why={t('account.passkeys.remove.text')}
         onConfirmed={() => void run()}
       />
-      <Failure error={remove.error} />
+      <ErrorMessage error={remove.error} />
     </Dialog>
   );
 }

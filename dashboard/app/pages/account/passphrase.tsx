@@ -1,46 +1,58 @@
 import { useState } from 'preact/hooks';
-import { Button, Failure, Form, Loading, Notice, Outcome, Page as Frame } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import {
+  Button,
+  ErrorMessage,
+  Form,
+  Loading,
+  Notice,
+  FocusOnMount,
+  Page as Frame,
+} from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { newAccountProblems, PassphraseFields } from '../public/passphrase-fields.tsx';
-import type { NewAccount } from '../public/passphrase-fields.tsx';
-import { useWraps } from './use-credentials.ts';
-import { Confirm } from './reauthenticate.tsx';
-import { Ready } from '../common/call-result.tsx';
+import type { NewAccountValues } from '../public/passphrase-fields.tsx';
+import { useCredentials } from './use-credentials.ts';
+import { Reauthenticate } from './reauthenticate.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 /** A new passphrase, after the present one or a passkey. */
 export function Page() {
-  const { wraps, name } = useWraps();
+  const { wraps, name } = useCredentials();
   const [isConfirmed, setConfirmed] = useState(false);
   return (
     <Frame title={t('account.passphrase.title')} lead={t('account.passphrase.lead')}>
-      <Ready state={wraps}>
+      <CallResult state={wraps}>
         {() =>
           isConfirmed ? (
-            <Outcome>
+            <FocusOnMount>
               <NewPassphrase name={name} />
-            </Outcome>
+            </FocusOnMount>
           ) : (
-            <Confirm name={name} why={t('account.passphrase.why')} onConfirmed={() => setConfirmed(true)} />
+            <Reauthenticate
+              name={name}
+              why={t('account.passphrase.why')}
+              onConfirmed={() => setConfirmed(true)}
+            />
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
 /** After a way in without the passphrase: the name of the account stays, unless it had none. */
 export function FirstPassphrase({ onDone }: { onDone: () => void }) {
-  const { wraps, name } = useWraps();
+  const { wraps, name } = useCredentials();
   return wraps.kind === 'loading' ? <Loading /> : <NewPassphrase name={name} onDone={onDone} />;
 }
 
 /** `onDone`: where the way goes on, with a new one or without. */
 function NewPassphrase(props: { name: string; onDone?: () => void }) {
-  const [values, setValues] = useState<NewAccount>({ name: props.name, passphrase: '', again: '' });
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [values, setValues] = useState<NewAccountValues>({ name: props.name, passphrase: '', again: '' });
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [isChanged, setChanged] = useState(false);
   const change = useAction('account.change-passphrase');
   const submit = async (): Promise<void> => {
@@ -53,13 +65,13 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
   };
   if (isChanged) {
     return (
-      <Outcome>
+      <FocusOnMount>
         <Notice tone="good" title={t('account.passphrase.changed')}>
           <p>{t('account.passphrase.changed.text')}</p>
           <OtherSessions />
           {props.onDone === undefined ? null : <Button onClick={props.onDone}>{t('design.continue')}</Button>}
         </Notice>
-      </Outcome>
+      </FocusOnMount>
     );
   }
   return (
@@ -70,7 +82,7 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
         problems={problems}
       />
       {change.isRunning ? <Loading what={t('account.passphrase.working')} /> : null}
-      <Failure error={change.error} />
+      <ErrorMessage error={change.error} />
       <div class="actions">
         <Button type="submit" isBusy={change.isRunning}>
           {t('account.passphrase.action')}
@@ -95,7 +107,7 @@ function OtherSessions() {
   return (
     <>
       <p>{t('account.passphrase.others')}</p>
-      <Failure error={end.error} />
+      <ErrorMessage error={end.error} />
       <Button
         kind="danger"
         isBusy={end.isRunning}

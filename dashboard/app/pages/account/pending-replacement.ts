@@ -1,28 +1,28 @@
 import { navigate } from '../../router/location.ts';
 import { session } from '../../state/session.ts';
-import type { Replacement } from '../../worker/account/key-replacement.ts';
+import type { PreparedReplacement } from '../../worker/account/key-replacement.ts';
 import { call } from '../../worker/rpc/call.ts';
 
 /** `isByCode`: the person came with a recovery code, and not from her account page. */
-export type Begun = Replacement & { isByCode: boolean };
+export type PendingReplacement = PreparedReplacement & { isByCode: boolean };
 
 const HANDOVER_MS = 60_000;
 
-let begun: Begun | undefined;
+let pendingReplacement: PendingReplacement | undefined;
 
 /** Goes to the page that replaces the keys. It works signed out, because the change ends the session of the old keys. */
-export function beginReplacement(replacement: Begun): void {
-  begun = replacement;
+export function openReplaceKeysPage(replacement: PendingReplacement): void {
+  pendingReplacement = replacement;
   // In case that page never loads.
-  window.setTimeout(takeReplacement, HANDOVER_MS);
+  window.setTimeout(takePendingReplacement, HANDOVER_MS);
   navigate('/replace-keys');
   // The keys are forgotten even when the node does not answer.
   if (session.value.kind !== 'signed-out') call('account.sign-out', undefined).catch(() => undefined);
 }
 
 /** Returns it once: the codes are in memory only while that page is shown. */
-export function takeReplacement(): Begun | undefined {
-  const taken = begun;
-  begun = undefined;
+export function takePendingReplacement(): PendingReplacement | undefined {
+  const taken = pendingReplacement;
+  pendingReplacement = undefined;
   return taken;
 }

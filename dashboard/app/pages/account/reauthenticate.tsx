@@ -1,24 +1,24 @@
 import { useState } from 'preact/hooks';
-import { Button, Failure, Form, Loading, Notice, TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import { Button, ErrorMessage, Form, Loading, Notice, TextField } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../i18n/translate.ts';
-import { hasPasskeys } from './webauthn.ts';
+import { supportsPasskeys } from './webauthn.ts';
 import { usePasskey } from './use-passkey.ts';
 
-interface Asked {
+interface ReauthenticateProps {
   name: string;
   why: string;
   onConfirmed: () => void;
 }
 
 /** What was typed, and what came of it. */
-function useConfirm(props: Asked) {
+function useReauthentication(props: ReauthenticateProps) {
   const [typed, setName] = useState('');
   // It may become known after the form is shown.
   const name = props.name || typed;
   const [passphrase, setPassphrase] = useState('');
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const passkey = usePasskey();
   const confirm = useAction('account.confirm');
   const settle = (isSelf: boolean | undefined): void => {
@@ -55,8 +55,8 @@ function useConfirm(props: Asked) {
  * Asks once more for a way into this account before something that changes or shows how it is opened: a window that was
  * left open is not enough. `name`: the account name, when it is known.
  */
-export function Confirm(props: Asked) {
-  const asked = useConfirm(props);
+export function Reauthenticate(props: ReauthenticateProps) {
+  const asked = useReauthentication(props);
   const { name, setName, passphrase, setPassphrase, problems, trouble, error, isRunning } = asked;
   return (
     <Form onSubmit={asked.submit} problems={problems}>
@@ -81,7 +81,7 @@ export function Confirm(props: Asked) {
         lengthMax={256}
       />
       {isRunning ? <Loading what={t('account.confirm.working')} /> : null}
-      <Failure error={error} />
+      <ErrorMessage error={error} />
       {trouble === undefined ? null : (
         <Notice tone="wait">
           <p>{t(`public.passkey.${trouble}`)}</p>
@@ -91,7 +91,7 @@ export function Confirm(props: Asked) {
         <Button type="submit" isBusy={isRunning}>
           {t('account.confirm.action')}
         </Button>
-        {hasPasskeys() ? (
+        {supportsPasskeys() ? (
           <Button kind="secondary" isBusy={isRunning} onClick={() => void asked.byPasskey()}>
             {t('account.confirm.passkey')}
           </Button>

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Failure,
+  ErrorMessage,
   Form,
   Loading,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
   Panel,
   TextField,
@@ -13,13 +13,13 @@ import {
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { useWraps } from './use-credentials.ts';
-import { Confirm } from './reauthenticate.tsx';
+import { useCredentials } from './use-credentials.ts';
+import { Reauthenticate } from './reauthenticate.tsx';
 import { RecoverySheet } from './recovery-sheet.tsx';
 
 /** The recovery code on paper, and the practice that shows that the paper is good. */
 export function Page() {
-  const { name } = useWraps();
+  const { name } = useCredentials();
   const [shown, setShown] = useState<OutputOf<'account.recovery-code'>>();
   const show = useAction('account.recovery-code');
   const reveal = async (): Promise<void> => setShown(await show.run(undefined));
@@ -29,19 +29,23 @@ export function Page() {
         <>
           <Practice />
           <Panel title={t('account.recovery.show')}>
-            <Confirm name={name} why={t('account.recovery.show.why')} onConfirmed={() => void reveal()} />
+            <Reauthenticate
+              name={name}
+              why={t('account.recovery.show.why')}
+              onConfirmed={() => void reveal()}
+            />
             {show.isRunning ? <Loading /> : null}
-            <Failure error={show.error} />
+            <ErrorMessage error={show.error} />
           </Panel>
         </>
       ) : (
-        <Outcome>
+        <FocusOnMount>
           <RecoverySheet
             {...shown}
             onDone={() => setShown(undefined)}
             doneLabel={t('account.recovery.hide')}
           />
-        </Outcome>
+        </FocusOnMount>
       )}
     </Frame>
   );
@@ -68,7 +72,7 @@ function Practice() {
           lengthMax={120}
         />
         {practise.isRunning ? <Loading /> : null}
-        <Failure error={practise.error} />
+        <ErrorMessage error={practise.error} />
         <div role="status">
           {outcome === undefined ? null : (
             <Notice

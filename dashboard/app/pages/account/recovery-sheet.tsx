@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
-import { Button, CheckboxesField, CopyCode, Data, Heading, Notice, QrCode } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import { Button, CheckboxesField, CopyCode, Literal, Heading, Notice, QrCode } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import './recovery-sheet.css';
 
@@ -13,7 +13,7 @@ export function RecoverySheet(props: {
   doneLabel?: string;
 }) {
   const [ticked, setTicked] = useState<readonly 'kept'[]>([]);
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const go = (): void => {
     if (ticked.includes('kept')) props.onDone();
     else setProblems([{ field: 'kept', text: t('public.sheet.tick') }]);
@@ -31,10 +31,10 @@ export function RecoverySheet(props: {
               ))}
             </p>
             <p>
-              {t('public.sheet.where')} <Data>{`${location.origin}/recover`}</Data>
+              {t('public.sheet.where')} <Literal>{`${location.origin}/recover`}</Literal>
             </p>
             <p class="soft small">
-              {t('public.sheet.number')} <Data isCode>{props.person}</Data>
+              {t('public.sheet.number')} <Literal isCode>{props.person}</Literal>
             </p>
           </div>
           <QrCode text={props.code} />

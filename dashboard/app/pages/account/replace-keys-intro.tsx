@@ -1,13 +1,13 @@
-import { Failure, Loading, Notice, Page as Frame, Panel } from '../../design/index.ts';
+import { ErrorMessage, Loading, Notice, Page as Frame, Panel } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { AccessReview } from './access-review.tsx';
-import { useWraps } from './use-credentials.ts';
-import { Confirm } from './reauthenticate.tsx';
-import { beginReplacement } from './pending-replacement.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { AccessReviewPanel } from './access-review.tsx';
+import { useCredentials } from './use-credentials.ts';
+import { Reauthenticate } from './reauthenticate.tsx';
+import { openReplaceKeysPage } from './pending-replacement.ts';
 
 /** What a replacement of keys changes, and the confirmation that starts it. */
 export function Page() {
@@ -17,7 +17,7 @@ export function Page() {
   const { role, state } = now.person;
   return (
     <Frame title={t('account.keys.title')} lead={t('keys.lead')}>
-      <Ready state={status}>
+      <CallResult state={status}>
         {({ obstacle, shares }) =>
           obstacle === null ? (
             <>
@@ -42,24 +42,24 @@ export function Page() {
             </Notice>
           )
         }
-      </Ready>
-      {role === 'patient' && state === 'active' ? <AccessReview /> : null}
+      </CallResult>
+      {role === 'patient' && state === 'active' ? <AccessReviewPanel /> : null}
     </Frame>
   );
 }
 
 function Start() {
-  const { name } = useWraps();
+  const { name } = useCredentials();
   const begin = useAction('account.begin-replacement');
   const start = async (): Promise<void> => {
     const replacement = await begin.run(undefined);
-    if (replacement !== undefined) beginReplacement({ ...replacement, isByCode: false });
+    if (replacement !== undefined) openReplaceKeysPage({ ...replacement, isByCode: false });
   };
   return (
     <Panel title={t('keys.start')}>
-      <Confirm name={name} why={t('keys.start.why')} onConfirmed={() => void start()} />
+      <Reauthenticate name={name} why={t('keys.start.why')} onConfirmed={() => void start()} />
       {begin.isRunning ? <Loading /> : null}
-      <Failure error={begin.error} />
+      <ErrorMessage error={begin.error} />
     </Panel>
   );
 }

@@ -1,16 +1,25 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, Data, Form, Link, Notice, Outcome, Page as Frame, Progress } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import {
+  Button,
+  Literal,
+  Form,
+  Link,
+  Notice,
+  FocusOnMount,
+  Page as Frame,
+  ProgressBar,
+} from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { arrive } from '../public/after-sign-in.ts';
+import { redirectAfterSignIn } from '../public/after-sign-in.ts';
 import { newAccountProblems, PassphraseFields } from '../public/passphrase-fields.tsx';
-import type { NewAccount } from '../public/passphrase-fields.tsx';
-import { AccessReview } from './access-review.tsx';
+import type { NewAccountValues } from '../public/passphrase-fields.tsx';
+import { AccessReviewPanel } from './access-review.tsx';
 import { RecoverySheet } from './recovery-sheet.tsx';
-import { takeReplacement } from './pending-replacement.ts';
-import type { Begun } from './pending-replacement.ts';
+import { takePendingReplacement } from './pending-replacement.ts';
+import type { PendingReplacement } from './pending-replacement.ts';
 
 /** The page can take the account over and has no lock, so it forgets the codes when it is left alone. */
 const ABANDONED_MS = 15 * 60_000;
@@ -19,7 +28,7 @@ type Replaced = OutputOf<'account.replace-keys'>;
 
 /** The new recovery code, then a new passphrase, then the change. Nothing changes before the person has stored the code. */
 export function Page() {
-  const [begun, setBegun] = useState(takeReplacement);
+  const [begun, setBegun] = useState(takePendingReplacement);
   const [isStored, setStored] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [replaced, setReplaced] = useState<Replaced>();
@@ -53,21 +62,25 @@ export function Page() {
     setBegun(undefined);
   };
   return (
-    <Outcome>
+    <FocusOnMount>
       <Frame title={t('keys.passphrase.title')} lead={t('keys.passphrase.lead')}>
         <PassphraseForm begun={begun} onBusy={setBusy} onDone={finish} />
       </Frame>
-    </Outcome>
+    </FocusOnMount>
   );
 }
 
 function PassphraseForm(props: {
-  begun: Begun;
+  begun: PendingReplacement;
   onBusy: (isBusy: boolean) => void;
   onDone: (replaced: Replaced) => void;
 }) {
-  const [values, setValues] = useState<NewAccount>({ name: props.begun.name, passphrase: '', again: '' });
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [values, setValues] = useState<NewAccountValues>({
+    name: props.begun.name,
+    passphrase: '',
+    again: '',
+  });
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const replace = useAction('account.replace-keys');
   const submit = async (): Promise<void> => {
     const found = await newAccountProblems(values);
@@ -93,14 +106,14 @@ function PassphraseForm(props: {
         set={(part) => setValues((before) => ({ ...before, ...part }))}
         problems={all}
       />
-      {replace.isRunning ? <Progress step={step} label={working} /> : null}
+      {replace.isRunning ? <ProgressBar step={step} label={working} /> : null}
       {error === undefined || isReused ? null : (
         <div role="alert">
           {/* Not `Failure`: its texts say that nothing was changed. */}
           <Notice tone="halt" title={t('keys.unfinished')}>
             <p>{error.what}</p>
             <p>{t('keys.unfinished.text')}</p>
-            <Data isCode>{error.refusal ?? error.code}</Data>
+            <Literal isCode>{error.refusal ?? error.code}</Literal>
           </Notice>
         </div>
       )}
@@ -115,7 +128,7 @@ function PassphraseForm(props: {
 
 function Done({ entry, isDepositWithdrawn, pending }: Replaced) {
   return (
-    <Outcome>
+    <FocusOnMount>
       <Frame title={t('keys.done.title')} lead={t('keys.done.lead')}>
         <p>{t('keys.done.text')}</p>
         {isDepositWithdrawn ? <p>{t('keys.done.deposit')}</p> : null}
@@ -124,11 +137,11 @@ function Done({ entry, isDepositWithdrawn, pending }: Replaced) {
             <p>{t('keys.done.pending', { total: pending })}</p>
           </Notice>
         )}
-        {entry.kind === 'in' && entry.person.role === 'patient' ? <AccessReview /> : null}
+        {entry.kind === 'in' && entry.person.role === 'patient' ? <AccessReviewPanel /> : null}
         <div class="actions">
-          <Button onClick={() => arrive(entry)}>{t('design.continue')}</Button>
+          <Button onClick={() => redirectAfterSignIn(entry)}>{t('design.continue')}</Button>
         </div>
       </Frame>
-    </Outcome>
+    </FocusOnMount>
   );
 }

@@ -1,9 +1,9 @@
-import type { Route } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
 
 /** Below the pages of every role in the menu. */
 const LAST = 900;
 
-export const accountRoutes: Route[] = [
+export const accountRoutes: PageRoute[] = [
   {
     path: '/account',
     role: 'signed-in',

@@ -1,9 +1,9 @@
-import { Button, Failure, Link, Notice, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
+import { Button, ErrorMessage, Link, Notice, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 type Session = OutputOf<'account.sessions'>[number];
 
@@ -17,8 +17,8 @@ export function Page() {
   const endOthers = useAction('account.end-other-sessions');
   return (
     <Frame isWide title={t('account.sessions.title')} lead={t('account.sessions.lead')}>
-      <Failure error={end.error ?? endOthers.error} />
-      <Ready state={sessions}>
+      <ErrorMessage error={end.error ?? endOthers.error} />
+      <CallResult state={sessions}>
         {(all) => (
           <>
             <SessionTable sessions={all} onEnd={({ id }) => void end.run({ id }).then(sessions.reload)} />
@@ -37,7 +37,7 @@ export function Page() {
             )}
           </>
         )}
-      </Ready>
+      </CallResult>
       <Notice>
         <p>{t('account.sessions.stolen')}</p>
         <p>

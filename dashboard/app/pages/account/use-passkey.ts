@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import { useAction } from '../../state/use-action.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
-import { askPasskey } from './webauthn.ts';
+import { requestPasskey } from './webauthn.ts';
 
-interface PasskeyWay {
+interface PasskeyPrompt {
   /** Asks the device, and hands what it gave to `use`, which must have sent it on when it returns: it is wiped then. */
   ask: (use: (prf: Uint8Array) => Promise<void>) => Promise<void>;
   trouble: 'cancelled' | 'unsupported' | undefined;
@@ -12,13 +12,13 @@ interface PasskeyWay {
 }
 
 /** A passkey as a way into an account. */
-export function usePasskey(): PasskeyWay {
-  const [trouble, setTrouble] = useState<PasskeyWay['trouble']>();
+export function usePasskey(): PasskeyPrompt {
+  const [trouble, setTrouble] = useState<PasskeyPrompt['trouble']>();
   const salt = useAction('account.passkey-salt');
-  const ask: PasskeyWay['ask'] = async (use) => {
+  const ask: PasskeyPrompt['ask'] = async (use) => {
     const asking = await salt.run(undefined);
     if (asking === undefined) return;
-    const outcome = await askPasskey(asking);
+    const outcome = await requestPasskey(asking);
     setTrouble(outcome.kind === 'done' ? undefined : outcome.kind);
     if (outcome.kind !== 'done') return;
     const used = use(outcome.prf);

@@ -6,21 +6,21 @@ export type PasskeyOutcome =
   /** This browser or this authenticator has no PRF: it can not give a key. */
   | { kind: 'unsupported' };
 
-export const TIMEOUT_MS = 120_000;
-export const random = (): Uint8Array<ArrayBuffer> => crypto.getRandomValues(new Uint8Array(32));
+export const PASSKEY_TIMEOUT_MS = 120_000;
+export const randomChallenge = (): Uint8Array<ArrayBuffer> => crypto.getRandomValues(new Uint8Array(32));
 
 /** A passkey belongs to a name: browsers make none for a page that is reached by a bare address. */
-export const hasPasskeys = (): boolean =>
+export const supportsPasskeys = (): boolean =>
   'PublicKeyCredential' in window && isSecureContext && !/^[\d.]+$|:/.test(location.hostname);
 
 /** Asks for any passkey of this node, or for one certain, and takes its PRF. */
-export async function askPasskey(salt: Uint8Array, id?: ArrayBuffer): Promise<PasskeyOutcome> {
-  const got = await ask(() =>
+export async function requestPasskey(salt: Uint8Array, id?: ArrayBuffer): Promise<PasskeyOutcome> {
+  const got = await runWebAuthnCeremony(() =>
     navigator.credentials.get({
       publicKey: {
-        challenge: random(),
+        challenge: randomChallenge(),
         userVerification: 'required',
-        timeout: TIMEOUT_MS,
+        timeout: PASSKEY_TIMEOUT_MS,
         allowCredentials: id === undefined ? [] : [{ type: 'public-key', id }],
         extensions: { prf: { eval: { first: Uint8Array.from(salt) } } },
       },
@@ -28,10 +28,12 @@ export async function askPasskey(salt: Uint8Array, id?: ArrayBuffer): Promise<Pa
   );
   if (got === undefined) return { kind: 'cancelled' };
   const first = got.getClientExtensionResults().prf?.results?.first;
-  return first === undefined ? { kind: 'unsupported' } : { kind: 'done', prf: taken(first) };
+  return first === undefined ? { kind: 'unsupported' } : { kind: 'done', prf: copyAndWipe(first) };
 }
 
-export async function ask(run: () => Promise<Credential | null>): Promise<PublicKeyCredential | undefined> {
+export async function runWebAuthnCeremony(
+  run: () => Promise<Credential | null>,
+): Promise<PublicKeyCredential | undefined> {
   try {
     const credential = await run();
     return credential instanceof PublicKeyCredential ? credential : undefined;
@@ -42,7 +44,7 @@ export async function ask(run: () => Promise<Credential | null>): Promise<Public
 }
 
 /** A copy, and the browser's own bytes overwritten. */
-export function taken(source: BufferSource): Uint8Array<ArrayBuffer> {
+export function copyAndWipe(source: BufferSource): Uint8Array<ArrayBuffer> {
   const view =
     source instanceof ArrayBuffer
       ? new Uint8Array(source)

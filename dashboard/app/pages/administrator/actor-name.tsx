@@ -1,7 +1,7 @@
 import '../common/common.css';
-import { Data } from '../../design/index.ts';
+import { Literal } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
-import type { Who as Known } from '../../worker/directory.ts';
+import type { DirectoryPerson as Known } from '../../worker/directory.ts';
 import { t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 
@@ -14,7 +14,7 @@ const isReader = (id: string): boolean =>
   session.value.kind === 'signed-in' && session.value.person.id === id;
 
 /** The name, or what can be said instead: "An administrator of north". */
-export function whoText({ id, name, role, home = '' }: Somebody): string {
+export function actorLabel({ id, name, role, home = '' }: Somebody): string {
   if (name !== '') return name;
   if (isReader(id)) return t('administrator.who.you');
   const what = t(`administrator.who.${ROLES.find((each) => each === role) ?? 'other'}`);
@@ -22,23 +22,23 @@ export function whoText({ id, name, role, home = '' }: Somebody): string {
 }
 
 /** Who is described has the first letters of the number too: whoever oversees must tell two of them apart. */
-export function Who({ withHome, ...who }: Somebody & { withHome?: boolean }) {
-  if (who.name === '' && isReader(who.id)) return <>{whoText(who)}</>;
+export function ActorName({ withHome, ...who }: Somebody & { withHome?: boolean }) {
+  if (who.name === '' && isReader(who.id)) return <>{actorLabel(who)}</>;
   return who.name !== '' ? (
     <>
-      <Data>{who.name}</Data>
+      <Literal>{who.name}</Literal>
       {withHome === true ? (
         <span class="soft small">
           {' '}
-          <Data>{who.home}</Data>
+          <Literal>{who.home}</Literal>
         </span>
       ) : null}
     </>
   ) : (
     <>
-      {whoText(who)}{' '}
+      {actorLabel(who)}{' '}
       <span class="short-id soft" title={who.id}>
-        <Data isCode>{shortId(who.id)}</Data>
+        <Literal isCode>{shortId(who.id)}</Literal>
       </span>
     </>
   );

@@ -1,10 +1,10 @@
-import { Empty, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
+import { EmptyState, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { roleText } from './status-tag.tsx';
-import { Who } from './actor-name.tsx';
+import { ActorName } from './actor-name.tsx';
 
 type Applicant = OutputOf<'administrator.queue'>['people'][number];
 
@@ -13,17 +13,17 @@ export function Page() {
   const queue = useCall('administrator.queue', undefined);
   return (
     <Frame isWide title={t('administrator.approvals.title')} lead={t('administrator.approvals.lead')}>
-      <Ready state={queue} what={t('administrator.reading')}>
+      <CallResult state={queue} what={t('administrator.reading')}>
         {({ people }) =>
           people.length === 0 ? (
-            <Empty title={t('administrator.approvals.empty')}>
+            <EmptyState title={t('administrator.approvals.empty')}>
               <p>{t('administrator.approvals.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <Queue people={people} />
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -42,7 +42,7 @@ function Queue({ people }: { people: readonly Applicant[] }) {
           isHead: true,
           cell: (one) => (
             <Link to={`/administrator/approvals/${one.id}`}>
-              <Who {...one} />
+              <ActorName {...one} />
             </Link>
           ),
         },

@@ -1,28 +1,28 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitLine,
-  Empty,
-  Failure,
+  CommitStatus,
+  EmptyState,
+  ErrorMessage,
   Form,
   Link,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
   RadiosField,
   TextField,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { listText, manner } from '../../i18n/locale.ts';
+import { listText, currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { CareTable } from './assignments-table.tsx';
-import { Who, whoText } from './actor-name.tsx';
-import { isNamed } from '../../i18n/name-match.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { AssignmentsTable } from './assignments-table.tsx';
+import { ActorName, actorLabel } from './actor-name.tsx';
+import { matchesName } from '../../i18n/name-match.ts';
 
 type Doctor = OutputOf<'administrator.doctors'>[number];
 type Detail = OutputOf<'administrator.person'>;
@@ -37,23 +37,28 @@ export function Page({ parameters }: PageProps) {
   const doctors = useCall('administrator.doctors', undefined);
   return (
     <Frame title={t('administrator.assign.title')} lead={t('administrator.assign.lead')}>
-      <Ready state={person} what={t('administrator.reading')}>
+      <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
             <p>
               {t('administrator.assign.for')}{' '}
               <strong>
-                <Who {...detail} />
+                <ActorName {...detail} />
               </strong>
             </p>
-            <Ready state={doctors} what={t('administrator.reading')}>
+            <CallResult state={doctors} what={t('administrator.reading')}>
               {(all) => <Choice detail={detail} doctors={all} onAssigned={person.reload} />}
-            </Ready>
+            </CallResult>
             <h2>{t('administrator.assign.history')}</h2>
-            <CareTable care={detail.care} of="patient" canEnd={detail.isOurs} onEnded={person.reload} />
+            <AssignmentsTable
+              care={detail.care}
+              of="patient"
+              canEnd={detail.isOurs}
+              onEnded={person.reload}
+            />
           </>
         )}
-      </Ready>
+      </CallResult>
       <p>
         <Link to={`/administrator/people/${id}`}>{t('administrator.assign.back')}</Link>
       </p>
@@ -71,7 +76,7 @@ function Choice({
   onAssigned: () => void;
 }) {
   const [doctor, setDoctor] = useState<string>();
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [height, setHeight] = useState<number>();
   const act = useAction('administrator.assign');
   const busy = new Set(detail.care.filter(({ state }) => state !== 'ended').map((line) => line.doctor.id));
@@ -83,9 +88,9 @@ function Choice({
     );
   if (free.length === 0) {
     return (
-      <Empty title={t('administrator.assign.none')}>
+      <EmptyState title={t('administrator.assign.none')}>
         <p>{t('administrator.assign.none.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   const submit = (): void => {
@@ -101,15 +106,15 @@ function Choice({
   return (
     <Form onSubmit={submit} problems={problems}>
       {height === undefined ? null : (
-        <Outcome key={height}>
+        <FocusOnMount key={height}>
           <Notice tone="good" title={t('administrator.assign.done')}>
             <p>{t('administrator.assign.done.text')}</p>
-            <CommitLine height={height} />
+            <CommitStatus height={height} />
           </Notice>
-        </Outcome>
+        </FocusOnMount>
       )}
       <DoctorFields free={free} doctor={doctor} onChoose={setDoctor} problems={problems} />
-      <Failure error={act.error} />
+      <ErrorMessage error={act.error} />
       <p class="soft">{t('administrator.assign.consent')}</p>
       <div class="actions">
         <Button type="submit" isBusy={act.isRunning}>
@@ -124,18 +129,19 @@ function DoctorFields(props: {
   free: readonly Doctor[];
   doctor: string | undefined;
   onChoose: (doctor: string) => void;
-  problems: readonly Problem[];
+  problems: readonly FieldError[];
 }) {
   const { free, doctor, problems } = props;
   const [text, setText] = useState('');
   const about = ({ profile, home }: Doctor): string =>
     listText(
-      [manner().speciality(profile?.speciality ?? ''), home, profile?.number ?? ''].filter(Boolean),
+      [currentLocale().speciality(profile?.speciality ?? ''), home, profile?.number ?? ''].filter(Boolean),
       ' · ',
     );
   // Who was chosen stays in sight: nobody proposes whom the page does not show.
   const shown = free.filter(
-    (one) => one.id === doctor || isNamed(`${one.name} ${about(one)} ${one.profile?.speciality ?? ''}`, text),
+    (one) =>
+      one.id === doctor || matchesName(`${one.name} ${about(one)} ${one.profile?.speciality ?? ''}`, text),
   );
   return (
     <>
@@ -161,7 +167,7 @@ function DoctorFields(props: {
         problems={problems}
         choices={shown
           .filter((one, at) => at < SHOWN_MAX || one.id === doctor)
-          .map((one) => ({ value: one.id, label: whoText(one), hint: about(one) }))}
+          .map((one) => ({ value: one.id, label: actorLabel(one), hint: about(one) }))}
       />
     </>
   );

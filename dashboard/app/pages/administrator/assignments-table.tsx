@@ -1,17 +1,17 @@
 import { useState } from 'preact/hooks';
 import { Button, Table } from '../../design/index.ts';
-import type { Column } from '../../design/index.ts';
+import type { DataTableColumn } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Question } from '../common/confirm-dialog.tsx';
-import { When } from '../common/block-time.tsx';
-import { StateTag } from './status-tag.tsx';
-import { Who, whoText } from './actor-name.tsx';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { BlockTime } from '../common/block-time.tsx';
+import { StatusTag } from './status-tag.tsx';
+import { ActorName, actorLabel } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.person'>['care'][number];
 
 /** Who treats whom, past ones too: the newest change first. */
-export function CareTable(props: {
+export function AssignmentsTable(props: {
   care: readonly Line[];
   /** Whose list it is; the others are shown. */
   of: 'patient' | 'doctor';
@@ -26,7 +26,7 @@ export function CareTable(props: {
     line.state === 'ended' ? null : (
       <Button
         kind="quiet"
-        label={`${t('administrator.care.end')}: ${whoText(line[other])}`}
+        label={`${t('administrator.care.end')}: ${actorLabel(line[other])}`}
         onClick={() => ask(line)}
       >
         {t('administrator.care.end')}
@@ -45,8 +45,8 @@ export function CareTable(props: {
         ]}
       />
       {asked === undefined ? null : (
-        <Question
-          title={t('administrator.care.end.title', { name: whoText(asked.doctor) })}
+        <ConfirmDialog
+          title={t('administrator.care.end.title', { name: actorLabel(asked.doctor) })}
           call="administrator.end-assignment"
           input={{ patient: asked.patient.id, doctor: asked.doctor.id }}
           action={t('administrator.care.end')}
@@ -57,15 +57,28 @@ export function CareTable(props: {
           }}
         >
           <p>{t('administrator.care.end.text')}</p>
-        </Question>
+        </ConfirmDialog>
       )}
     </>
   );
 }
 
-const columnsOf = (other: 'patient' | 'doctor'): Column<Line>[] => [
-  { id: 'name', label: t(`shell.role.${other}`), isHead: true, cell: (line) => <Who {...line[other]} /> },
-  { id: 'state', label: t('administrator.column.state'), cell: ({ state }) => <StateTag state={state} /> },
-  { id: 'created', label: t('administrator.care.assigned'), cell: (line) => <When atMs={line.createdMs} /> },
-  { id: 'changed', label: t('administrator.care.changed'), cell: (line) => <When atMs={line.changedMs} /> },
+const columnsOf = (other: 'patient' | 'doctor'): DataTableColumn<Line>[] => [
+  {
+    id: 'name',
+    label: t(`shell.role.${other}`),
+    isHead: true,
+    cell: (line) => <ActorName {...line[other]} />,
+  },
+  { id: 'state', label: t('administrator.column.state'), cell: ({ state }) => <StatusTag state={state} /> },
+  {
+    id: 'created',
+    label: t('administrator.care.assigned'),
+    cell: (line) => <BlockTime atMs={line.createdMs} />,
+  },
+  {
+    id: 'changed',
+    label: t('administrator.care.changed'),
+    cell: (line) => <BlockTime atMs={line.changedMs} />,
+  },
 ];

@@ -1,10 +1,20 @@
-import { CopyCode, Data, Empty, Notice, Page as Frame, Panel, Table, Tag, Time } from '../../design/index.ts';
+import {
+  CopyCode,
+  Literal,
+  EmptyState,
+  Notice,
+  Page as Frame,
+  Panel,
+  Table,
+  Tag,
+  Time,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { agoText, numberText } from '../../i18n/format.ts';
+import { relativeTimeText, numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { sizeText } from '../../i18n/file-size.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { fileSizeText } from '../../i18n/file-size.ts';
 
 type Backup = OutputOf<'administrator.backups'>['backups'][number];
 
@@ -16,7 +26,7 @@ export function Page() {
   const state = useCall('administrator.backups', undefined);
   return (
     <Frame isWide title={t('administrator.backups.title')} lead={t('administrator.backups.lead')}>
-      <Ready state={state} what={t('administrator.reading')}>
+      <CallResult state={state} what={t('administrator.reading')}>
         {(view) => (
           <>
             <Backups backups={view.backups} />
@@ -33,7 +43,7 @@ export function Page() {
             </Panel>
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -42,19 +52,19 @@ function Backups({ backups }: { backups: readonly Backup[] }) {
   const [newest] = backups;
   if (newest === undefined) {
     return (
-      <Empty title={t('administrator.backups.none')}>
+      <EmptyState title={t('administrator.backups.none')}>
         <p>{t('administrator.backups.none.text')}</p>
         <p>
-          <Data isCode>{'phr backup create --config <file> --backup <directory>'}</Data>
+          <Literal isCode>{'phr backup create --config <file> --backup <directory>'}</Literal>
         </p>
-      </Empty>
+      </EmptyState>
     );
   }
   const ageMs = Date.now() - newest.createdAtMs;
   return (
     <>
       {ageMs > OLD_MS ? (
-        <Notice tone="wait" title={t('administrator.backups.old', { ago: agoText(ageMs) })} />
+        <Notice tone="wait" title={t('administrator.backups.old', { ago: relativeTimeText(ageMs) })} />
       ) : null}
       <Panel title={t('administrator.backups.list')}>
         <Table
@@ -74,13 +84,13 @@ function Backups({ backups }: { backups: readonly Backup[] }) {
               id: 'height',
               label: t('administrator.node.height'),
               isNumber: true,
-              cell: ({ height }) => <Data>{numberText(height)}</Data>,
+              cell: ({ height }) => <Literal>{numberText(height)}</Literal>,
             },
             {
               id: 'bytes',
               label: t('administrator.backups.size'),
               isNumber: true,
-              cell: ({ bytes }) => <Data>{sizeText(bytes)}</Data>,
+              cell: ({ bytes }) => <Literal>{fileSizeText(bytes)}</Literal>,
             },
             {
               id: 'checked',

@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks';
-import { Button, Failure, Form, Link, Notice, Panel, Progress } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import { Button, ErrorMessage, Form, Link, Notice, Panel, ProgressBar } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { IdentityFields, missingIn } from '../common/identity-fields.tsx';
-import type { Identity } from '../common/identity-fields.tsx';
-import { Who } from './actor-name.tsx';
+import { IdentityFields, missingIdentityErrors } from '../common/identity-fields.tsx';
+import type { IdentityValues } from '../common/identity-fields.tsx';
+import { ActorName } from './actor-name.tsx';
 
 type Detail = Pick<OutputOf<'administrator.move'>, 'id' | 'profile'>;
 type Found = OutputOf<'administrator.look-for'>;
@@ -16,33 +16,33 @@ type Found = OutputOf<'administrator.look-for'>;
 const LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
 
 /** What is known so far of whether somebody is registered under another number. */
-export interface Look {
-  readonly said: Identity;
+export interface DuplicateCheckState {
+  readonly said: IdentityValues;
   readonly found: Found | undefined;
   readonly action: ReturnType<typeof useAction<'administrator.look-for'>>;
   /** Nobody could be asked about what is said now. */
   readonly hasFailed: boolean;
-  readonly problems: readonly Problem[];
-  readonly change: (said: Identity) => void;
+  readonly problems: readonly FieldError[];
+  readonly change: (said: IdentityValues) => void;
   readonly ask: () => Promise<Found | undefined>;
 }
 
 /** Asks all institutions, blinded, about the identity of a document. Its tags come with the answer: by them she is found later. */
-export function useLook({ id, profile }: Detail): Look {
+export function useDuplicateCheck({ id, profile }: Detail): DuplicateCheckState {
   const action = useAction('administrator.look-for');
-  const [said, setSaid] = useState<Identity>({
+  const [said, setSaid] = useState<IdentityValues>({
     family: profile?.family ?? '',
     given: profile?.given ?? '',
     birthDate: profile?.birthDate ?? '',
   });
   const [answer, setAnswer] = useState<Found | 'failed'>();
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const change = (next: Identity): void => {
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
+  const change = (next: IdentityValues): void => {
     setSaid(next);
     setAnswer(undefined);
   };
   const ask = async (): Promise<Found | undefined> => {
-    const missing = missingIn(said, t('administrator.move.missing'));
+    const missing = missingIdentityErrors(said, t('administrator.move.missing'));
     setProblems(missing);
     const next = missing.length === 0 ? await action.run({ id, ...said }) : undefined;
     setAnswer(next ?? 'failed');
@@ -53,7 +53,7 @@ export function useLook({ id, profile }: Detail): Look {
 }
 
 /** `onBlind`: for a move, which goes on without an answer only when the administrator says so. */
-export function OtherRegistrations({ look, onBlind }: { look: Look; onBlind?: () => void }) {
+export function DuplicateCheck({ look, onBlind }: { look: DuplicateCheckState; onBlind?: () => void }) {
   const { said, found, action, problems, change } = look;
   return (
     <Panel title={t('administrator.move.document')}>
@@ -66,7 +66,9 @@ export function OtherRegistrations({ look, onBlind }: { look: Look; onBlind?: ()
             onChange={change}
             problems={problems}
           />
-          {action.isRunning ? <Progress step={action.step} label={t('administrator.move.looking')} /> : null}
+          {action.isRunning ? (
+            <ProgressBar step={action.step} label={t('administrator.move.looking')} />
+          ) : null}
           <div class="actions">
             <Button type="submit" kind="secondary" isBusy={action.isRunning}>
               {t('administrator.move.look')}
@@ -74,7 +76,7 @@ export function OtherRegistrations({ look, onBlind }: { look: Look; onBlind?: ()
           </div>
         </Form>
         {found === undefined ? null : <Answer found={found} isMove={onBlind !== undefined} />}
-        {action.error === undefined ? null : <Blind error={action.error} onChosen={onBlind} />}
+        {action.error === undefined ? null : <CheckUnavailable error={action.error} onChosen={onBlind} />}
       </div>
     </Panel>
   );
@@ -91,7 +93,7 @@ function Answer({ found: { matches, unchecked }, isMove }: { found: Found; isMov
             {matches.map(({ id, institution }) => (
               <li key={id}>
                 <Link to={`/administrator/people/${id}`}>
-                  <Who id={id} name="" role="patient" home={institution} />
+                  <ActorName id={id} name="" role="patient" home={institution} />
                 </Link>
               </li>
             ))}
@@ -107,10 +109,10 @@ function Answer({ found: { matches, unchecked }, isMove }: { found: Found; isMov
 }
 
 /** Nobody could be asked: going on without is the administrator's own decision. */
-function Blind(props: { error: CallError; onChosen: (() => void) | undefined }) {
+function CheckUnavailable(props: { error: CallError; onChosen: (() => void) | undefined }) {
   return (
     <>
-      <Failure error={props.error} />
+      <ErrorMessage error={props.error} />
       {props.onChosen === undefined ? (
         <p>{t('administrator.decide.blind')}</p>
       ) : (

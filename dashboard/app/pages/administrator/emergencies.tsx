@@ -1,28 +1,28 @@
 import { useState } from 'preact/hooks';
 import { Page as Frame } from '../../design/index.ts';
-import { path } from '../../router/location.ts';
+import { currentPath } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { EmergencyList } from '../common/emergency-list.tsx';
-import { More, STEP } from '../common/show-more.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 /** Emergency accesses to vouch for, end and judge: those in which the institution has a part, and for an auditor all. */
 export function Page() {
-  const role = path.value.startsWith('/auditor') ? 'auditor' : 'administrator';
-  const [limit, setLimit] = useState(STEP);
+  const role = currentPath.value.startsWith('/auditor') ? 'auditor' : 'administrator';
+  const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const emergencies = useCall(`${role}.emergencies`, { limit });
   const action = role === 'auditor' ? 'auditor.review' : 'administrator.emergency-act';
   return (
     <Frame isWide title={t(`${role}.emergencies.title`)} lead={t(`${role}.emergencies.lead`)}>
-      <Ready state={emergencies} what={t('administrator.reading')}>
+      <CallResult state={emergencies} what={t('administrator.reading')}>
         {({ lines, older }) => (
           <>
             <EmergencyList lines={lines} action={action} onDone={emergencies.reload} />
-            <More older={older} onMore={() => setLimit(limit + STEP)} />
+            <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }

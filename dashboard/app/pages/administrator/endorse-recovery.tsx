@@ -1,19 +1,19 @@
 import { useState } from 'preact/hooks';
-import { Agreed, Panel, TextField } from '../../design/index.ts';
+import { CommitNotice, Panel, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useQuestion } from '../../state/use-confirmation.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
 import { t } from '../../i18n/translate.ts';
-import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
 import type { Proposal } from '../common/decision.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { whoText } from './actor-name.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { actorLabel } from './actor-name.tsx';
 
 /** Decides a disputed recovery for somebody of another institution. */
 export function EndorseRecovery() {
   const [text, setText] = useState('');
-  const { asked, ask, height, onClose, onDone } = useQuestion<Proposal>(() => setText(''));
-  const person = numberIn(text);
+  const { asked, ask, height, onClose, onDone } = useConfirmation<Proposal>(() => setText(''));
+  const person = parseAccountNumber(text);
   return (
     <Panel title={t('administrator.recovery.endorse')}>
       <TextField
@@ -25,7 +25,7 @@ export function EndorseRecovery() {
         lengthMax={SCANNED_LENGTH_MAX}
       />
       {person === '' ? null : <Found person={person} onAsk={ask} />}
-      <Agreed height={height} />
+      <CommitNotice height={height} />
       {asked === undefined ? null : <DecisionQuestion proposal={asked} onClose={onClose} onDone={onDone} />}
     </Panel>
   );
@@ -34,19 +34,19 @@ export function EndorseRecovery() {
 function Found({ person, onAsk }: { person: string; onAsk: (proposal: Proposal) => void }) {
   const state = useCall('administrator.disputed-recovery', { person });
   return (
-    <Ready state={state}>
+    <CallResult state={state}>
       {(found) =>
         found === null ? (
           <p class="soft">{t('administrator.recovery.endorse.none')}</p>
         ) : (
           <DecisionButton
             decision={{ act: 'endorse-recovery', person, key: found.key }}
-            name={whoText(found.person)}
+            name={actorLabel(found.person)}
             fingerprint={found.fingerprint}
             onAsk={onAsk}
           />
         )
       }
-    </Ready>
+    </CallResult>
   );
 }

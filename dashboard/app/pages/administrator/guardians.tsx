@@ -1,19 +1,19 @@
-import { Agreed, Button, Page as Frame, Panel, Table } from '../../design/index.ts';
+import { CommitNotice, Button, Page as Frame, Panel, Table } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { GuardianshipTag } from '../common/guardianship-tag.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { ProposeGuardian } from './propose-guardian.tsx';
-import { useQuestion } from '../../state/use-confirmation.ts';
-import type { Asking } from '../../state/use-confirmation.ts';
-import { Question } from '../common/confirm-dialog.tsx';
-import { When } from '../common/block-time.tsx';
-import { Who, whoText } from './actor-name.tsx';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import type { ConfirmationState } from '../../state/use-confirmation.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { BlockTime } from '../common/block-time.tsx';
+import { ActorName, actorLabel } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.guardianships'>['lines'][number];
-interface Asked {
+interface PendingAction {
   act: 'confirm' | 'end';
   line: Line;
 }
@@ -21,11 +21,11 @@ interface Asked {
 /** Who acts for the institution's patients: proposed by one administrator, confirmed by another. */
 export function Page() {
   const view = useCall('administrator.guardianships', undefined);
-  const { asked, ask, height, ...answer } = useQuestion<Asked>(view.reload);
+  const { asked, ask, height, ...answer } = useConfirmation<PendingAction>(view.reload);
   return (
     <Frame isWide title={t('ties.guardian.office.title')} lead={t('ties.guardian.office.lead')}>
-      <Agreed height={height} />
-      <Ready state={view} what={t('administrator.reading')}>
+      <CommitNotice height={height} />
+      <CallResult state={view} what={t('administrator.reading')}>
         {({ lines, patients }) => (
           <>
             <Panel title={t('ties.guardian.office.list')}>
@@ -34,13 +34,13 @@ export function Page() {
             <ProposeGuardian patients={patients} onDone={answer.onDone} />
           </>
         )}
-      </Ready>
+      </CallResult>
       {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
     </Frame>
   );
 }
 
-function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked: Asked) => void }) {
+function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked: PendingAction) => void }) {
   if (lines.length === 0) return <p class="soft">{t('ties.guardian.office.none')}</p>;
   return (
     <Table
@@ -53,12 +53,14 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
           id: 'patient',
           label: t('ties.guardian.office.patient'),
           isHead: true,
-          cell: ({ patient, patientName }) => <Who id={patient} name={patientName} role="patient" />,
+          cell: ({ patient, patientName }) => <ActorName id={patient} name={patientName} role="patient" />,
         },
         {
           id: 'guardian',
           label: t('ties.guardian.office.guardian'),
-          cell: ({ guardian, guardianName }) => <Who id={guardian} name={guardianName} role="patient" />,
+          cell: ({ guardian, guardianName }) => (
+            <ActorName id={guardian} name={guardianName} role="patient" />
+          ),
         },
         {
           id: 'state',
@@ -75,21 +77,21 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
           id: 'changed',
           label: t('ties.guardian.office.changed'),
           sort: ({ changedHeight }) => changedHeight,
-          cell: ({ changedMs }) => <When atMs={changedMs} />,
+          cell: ({ changedMs }) => <BlockTime atMs={changedMs} />,
         },
         {
           id: 'act',
           label: t('ties.guardian.office.action'),
-          cell: (line) => <Acts line={line} onAsk={onAsk} />,
+          cell: (line) => <GuardianshipActions line={line} onAsk={onAsk} />,
         },
       ]}
     />
   );
 }
 
-const called = (name: string, id: string): string => whoText({ id, name, role: 'patient' });
+const called = (name: string, id: string): string => actorLabel({ id, name, role: 'patient' });
 
-function Acts({ line, onAsk }: { line: Line; onAsk: (asked: Asked) => void }) {
+function GuardianshipActions({ line, onAsk }: { line: Line; onAsk: (asked: PendingAction) => void }) {
   const { state, isProposedByMe } = line;
   if (state === 'ended' || state === 'over') return null;
   const who = called(line.patientName, line.patient);
@@ -115,14 +117,17 @@ function Acts({ line, onAsk }: { line: Line; onAsk: (asked: Asked) => void }) {
   );
 }
 
-function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
+function Confirm({
+  asked,
+  ...answer
+}: Pick<ConfirmationState<PendingAction>, 'onClose' | 'onDone'> & { asked: PendingAction }) {
   const { act, line } = asked;
   const facts = {
     guardian: called(line.guardianName, line.guardian),
     patient: called(line.patientName, line.patient),
   };
   return (
-    <Question
+    <ConfirmDialog
       title={t(`ties.guardian.office.${act}.title`)}
       call="administrator.guardian-act"
       input={{ act, patient: line.patient, guardian: line.guardian }}
@@ -131,6 +136,6 @@ function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'>
       {...answer}
     >
       <p>{t(`ties.guardian.office.${act}.text`, facts)}</p>
-    </Question>
+    </ConfirmDialog>
   );
 }

@@ -1,9 +1,9 @@
-import { Data, Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
+import { Literal, Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Figures } from '../common/stat-tiles.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { StatTiles } from '../common/stat-tiles.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator'] as const;
 
@@ -12,7 +12,7 @@ export function Page() {
   const home = useCall('administrator.home', undefined);
   return (
     <Frame isWide title={t('administrator.home.title')} lead={t('administrator.home.lead')}>
-      <Ready state={home} what={t('administrator.reading')}>
+      <CallResult state={home} what={t('administrator.reading')}>
         {(now) => {
           const mine = now.waiting - now.waitingForOthers;
           const isQuiet = mine + now.emergenciesToCountersign + now.emergenciesToReview === 0;
@@ -23,7 +23,7 @@ export function Page() {
                   <p>{t('administrator.home.quiet.text')}</p>
                 </Notice>
               ) : null}
-              <Figures
+              <StatTiles
                 figures={[
                   {
                     label: t('administrator.home.waiting'),
@@ -58,7 +58,7 @@ export function Page() {
             </>
           );
         }}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -68,9 +68,9 @@ function People({ now }: { now: OutputOf<'administrator.home'> }) {
   return (
     <Panel title={t('administrator.home.people')}>
       <p class="soft">
-        {t('administrator.home.people.at')} <Data>{now.institution}</Data>
+        {t('administrator.home.people.at')} <Literal>{now.institution}</Literal>
       </p>
-      <Figures
+      <StatTiles
         figures={[
           ...ROLES.map((role) => ({
             label: t(`administrator.count.${role}`),

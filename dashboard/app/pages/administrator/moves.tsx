@@ -1,12 +1,12 @@
-import { Data, Link, Page as Frame, Panel, Table, Time } from '../../design/index.ts';
+import { Literal, Link, Page as Frame, Panel, Table, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { MovePage } from './review-move.tsx';
-import { When } from '../common/block-time.tsx';
-import { Who } from './actor-name.tsx';
+import { BlockTime } from '../common/block-time.tsx';
+import { ActorName } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.moves'>['coming'][number];
 
@@ -21,7 +21,7 @@ function MovesPage() {
   const moves = useCall('administrator.moves', undefined);
   return (
     <Frame isWide title={t('administrator.moves.title')} lead={t('administrator.moves.lead')}>
-      <Ready state={moves} what={t('administrator.reading')}>
+      <CallResult state={moves} what={t('administrator.reading')}>
         {({ coming, leaving }) => (
           <>
             <Panel title={t('administrator.moves.coming')}>
@@ -33,7 +33,7 @@ function MovesPage() {
             </Panel>
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -54,20 +54,20 @@ function Moves({ lines, way }: { lines: readonly Line[]; way: 'coming' | 'leavin
           isHead: true,
           cell: ({ id, name }) => (
             <Link to={`/administrator/${isComing ? 'moves' : 'people'}/${id}`}>
-              <Who id={id} name={name} role="patient" />
+              <ActorName id={id} name={name} role="patient" />
             </Link>
           ),
         },
         {
           id: 'institution',
           label: t(isComing ? 'administrator.moves.from' : 'administrator.moves.to'),
-          cell: ({ institution }) => <Data>{institution}</Data>,
+          cell: ({ institution }) => <Literal>{institution}</Literal>,
         },
         {
           id: 'since',
           label: t('administrator.moves.since'),
           sort: ({ height }) => height,
-          cell: ({ askedMs }) => <When atMs={askedMs} />,
+          cell: ({ askedMs }) => <BlockTime atMs={askedMs} />,
         },
         {
           id: 'due',

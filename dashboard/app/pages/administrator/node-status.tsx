@@ -1,17 +1,27 @@
 import type { NodeStatus } from '#client/sdk';
-import { CopyCode, Data, Link, Page as Frame, Panel, Summary, Table, Tag, Time } from '../../design/index.ts';
+import {
+  CopyCode,
+  Literal,
+  Link,
+  Page as Frame,
+  Panel,
+  SummaryList,
+  Table,
+  Tag,
+  Time,
+} from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
-import { status } from '../../state/network.ts';
+import { networkStatus } from '../../state/network.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 /** The administrator's own node, and what the members agreed on in the genesis. */
 export function Page() {
   const settings = useCall('administrator.settings', undefined);
-  const now = status.value;
+  const now = networkStatus.value;
   return (
     <Frame
       isWide
@@ -27,20 +37,20 @@ export function Page() {
         {now === undefined ? (
           <p class="soft">{t('administrator.node.waiting')}</p>
         ) : (
-          <Summary rows={rowsOf(now)} />
+          <SummaryList rows={rowsOf(now)} />
         )}
       </Panel>
-      <Ready state={settings} what={t('administrator.reading')}>
+      <CallResult state={settings} what={t('administrator.reading')}>
         {(agreed) => <Agreement agreed={agreed} />}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
 function rowsOf(now: NodeStatus): SummaryRow[] {
   return [
-    { label: t('administrator.node.name'), value: <Data>{now.name}</Data> },
-    { label: t('administrator.node.version'), value: <Data>{now.version}</Data> },
+    { label: t('administrator.node.name'), value: <Literal>{now.name}</Literal> },
+    { label: t('administrator.node.version'), value: <Literal>{now.version}</Literal> },
     { label: t('administrator.node.since'), value: <Time atMs={now.startedAtMs} /> },
     {
       label: t('administrator.node.condition'),
@@ -50,8 +60,8 @@ function rowsOf(now: NodeStatus): SummaryRow[] {
         </Tag>
       ),
     },
-    { label: t('administrator.node.height'), value: <Data>{numberText(now.height)}</Data> },
-    { label: t('administrator.node.mempool'), value: <Data>{numberText(now.mempool)}</Data> },
+    { label: t('administrator.node.height'), value: <Literal>{numberText(now.height)}</Literal> },
+    { label: t('administrator.node.mempool'), value: <Literal>{numberText(now.mempool)}</Literal> },
     {
       label: t('administrator.node.copies'),
       value: copiesOf(now),
@@ -95,29 +105,29 @@ function Agreement({ agreed }: { agreed: OutputOf<'administrator.settings'> }) {
               id: 'name',
               label: t('administrator.column.institution'),
               isHead: true,
-              cell: ({ name }) => <Data>{name}</Data>,
+              cell: ({ name }) => <Literal>{name}</Literal>,
             },
             {
               id: 'admins',
               label: t('administrator.count.administrator'),
               isNumber: true,
-              cell: ({ administrators }) => <Data>{numberText(administrators)}</Data>,
+              cell: ({ administrators }) => <Literal>{numberText(administrators)}</Literal>,
             },
             {
               id: 'id',
               label: t('administrator.node.id'),
-              cell: ({ id }) => <Data isCode>{id}</Data>,
+              cell: ({ id }) => <Literal isCode>{id}</Literal>,
             },
           ]}
         />
       </Panel>
       <Panel title={t('administrator.node.parameters')}>
         <p class="soft">{t('administrator.node.parameters.text')}</p>
-        <Summary
+        <SummaryList
           rows={[
-            { label: t('administrator.node.threshold'), value: <Data>{grantThresholdMin}</Data> },
-            { label: t('administrator.node.receipts'), value: <Data>{receiptsNeeded}</Data> },
-            { label: t('administrator.node.window'), value: <Data>{accessWindowHeights}</Data> },
+            { label: t('administrator.node.threshold'), value: <Literal>{grantThresholdMin}</Literal> },
+            { label: t('administrator.node.receipts'), value: <Literal>{receiptsNeeded}</Literal> },
+            { label: t('administrator.node.window'), value: <Literal>{accessWindowHeights}</Literal> },
           ]}
         />
       </Panel>

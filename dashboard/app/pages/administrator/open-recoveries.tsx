@@ -1,17 +1,17 @@
 import { useState } from 'preact/hooks';
-import { Agreed, Button, Data, Failure, Table, Time } from '../../design/index.ts';
+import { CommitNotice, Button, Literal, ErrorMessage, Table, Time } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Who } from './actor-name.tsx';
+import { ActorName } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.recoveries'>[number];
 
 /** Recoveries that run at the institution. */
-export function Recoveries({ lines, onDone }: { lines: readonly Line[]; onDone: () => void }) {
+export function OpenRecoveries({ lines, onDone }: { lines: readonly Line[]; onDone: () => void }) {
   const act = useAction('administrator.recovery-act');
   const [height, setHeight] = useState<number>();
-  const said = <Agreed height={height} />;
+  const said = <CommitNotice height={height} />;
   if (lines.length === 0) {
     return (
       <>
@@ -39,12 +39,12 @@ export function Recoveries({ lines, onDone }: { lines: readonly Line[]; onDone: 
             id: 'name',
             label: t('administrator.column.name'),
             isHead: true,
-            cell: ({ person }) => <Who {...person} />,
+            cell: ({ person }) => <ActorName {...person} />,
           },
           {
             id: 'fingerprint',
             label: t('administrator.recovery.fingerprint'),
-            cell: ({ fingerprint }) => <Data isCode>{fingerprint}</Data>,
+            cell: ({ fingerprint }) => <Literal isCode>{fingerprint}</Literal>,
           },
           {
             id: 'from',
@@ -70,7 +70,7 @@ export function Recoveries({ lines, onDone }: { lines: readonly Line[]; onDone: 
           },
         ]}
       />
-      <Failure error={act.error} />
+      <ErrorMessage error={act.error} />
     </>
   );
 }

@@ -1,15 +1,23 @@
 import '../common/common.css';
 import { useState } from 'preact/hooks';
-import { Data, Empty, Link, Page as Frame, SelectField, Table, TextField } from '../../design/index.ts';
+import {
+  Literal,
+  EmptyState,
+  Link,
+  Page as Frame,
+  SelectField,
+  Table,
+  TextField,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { isNamed } from '../../i18n/name-match.ts';
+import { matchesName } from '../../i18n/name-match.ts';
 import { t } from '../../i18n/translate.ts';
-import { More, STEP } from '../common/show-more.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { roleText, StateTag } from './status-tag.tsx';
-import { Who, whoText } from './actor-name.tsx';
-import { query } from '../../router/location.ts';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { roleText, StatusTag } from './status-tag.tsx';
+import { ActorName, actorLabel } from './actor-name.tsx';
+import { currentQuery } from '../../router/location.ts';
 import { dateText } from '../../i18n/format.ts';
 
 type Line = OutputOf<'administrator.people'>['people'][number];
@@ -19,11 +27,11 @@ const STATES = ['', 'pending', 'active', 'suspended', 'refused'] as const;
 
 /** Everybody of the institution, whatever became of the application. */
 export function Page() {
-  const asked = new URLSearchParams(query.value);
+  const asked = new URLSearchParams(currentQuery.value);
   const [role, setRole] = useState(ROLES.find((each) => each === asked.get('role')) ?? '');
   const [state, setState] = useState(STATES.find((each) => each === asked.get('state')) ?? '');
   const [text, setText] = useState('');
-  const [limit, setLimit] = useState(STEP);
+  const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   // A name or a state is looked for among all.
   const people = useCall('administrator.people', {
     role,
@@ -57,14 +65,14 @@ export function Page() {
           options={STATES.map((value) => ({ value, label: t(`administrator.state.${value || 'any'}`) }))}
         />
       </div>
-      <Ready state={people} what={t('administrator.reading')}>
+      <CallResult state={people} what={t('administrator.reading')}>
         {({ people: all, older }) => (
           <>
             <Found all={all.filter((one) => state === '' || one.state === state)} older={older} text={text} />
-            <More older={older} onMore={() => setLimit(limit + STEP)} />
+            <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -75,12 +83,12 @@ const byName = (a: Line, b: Line): number =>
 
 function Found({ all, older, text }: { all: readonly Line[]; older: number; text: string }) {
   const wanted = text.trim().toLowerCase();
-  const found = all.filter((one) => isNamed(whoText(one), text) || one.id.startsWith(wanted));
+  const found = all.filter((one) => matchesName(actorLabel(one), text) || one.id.startsWith(wanted));
   if (found.length === 0) {
     return (
-      <Empty title={t('administrator.people.empty')}>
+      <EmptyState title={t('administrator.people.empty')}>
         <p>{t('administrator.people.empty.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
@@ -95,10 +103,10 @@ function Found({ all, older, text }: { all: readonly Line[]; older: number; text
           id: 'name',
           label: t('administrator.column.name'),
           isHead: true,
-          sort: (one) => whoText(one).toLowerCase(),
+          sort: (one) => actorLabel(one).toLowerCase(),
           cell: (one) => (
             <Link to={`/administrator/people/${one.id}`}>
-              <Who {...one} />
+              <ActorName {...one} />
             </Link>
           ),
         },
@@ -112,13 +120,13 @@ function Found({ all, older, text }: { all: readonly Line[]; older: number; text
           id: 'state',
           label: t('administrator.column.state'),
           sort: ({ state }) => state,
-          cell: ({ state }) => <StateTag state={state} />,
+          cell: ({ state }) => <StatusTag state={state} />,
         },
         {
           id: 'since',
           label: t('administrator.column.applied'),
           sort: ({ registeredAtMs }) => registeredAtMs,
-          cell: ({ registeredAtMs }) => <Data>{dateText(registeredAtMs)}</Data>,
+          cell: ({ registeredAtMs }) => <Literal>{dateText(registeredAtMs)}</Literal>,
         },
       ]}
     />

@@ -1,15 +1,24 @@
 import { useState } from 'preact/hooks';
-import { Agreed, Button, Failure, Link, Notice, Page as Frame, Panel, Summary } from '../../design/index.ts';
+import {
+  CommitNotice,
+  Button,
+  ErrorMessage,
+  Link,
+  Notice,
+  Page as Frame,
+  Panel,
+  SummaryList,
+} from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { CareTable } from './assignments-table.tsx';
-import { History } from './decision-history.tsx';
-import { nameIn, profileRows } from './profile-rows.tsx';
-import { StandingDialog } from './suspension-dialog.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { AssignmentsTable } from './assignments-table.tsx';
+import { DecisionHistory } from './decision-history.tsx';
+import { personPageName, profileRows } from './profile-rows.tsx';
+import { SuspensionDialog } from './suspension-dialog.tsx';
 import { RecoveryLink } from './recovery-link.tsx';
 
 type Detail = OutputOf<'administrator.person'>;
@@ -26,27 +35,27 @@ export function Page({ parameters }: PageProps) {
   return (
     <Frame
       isWide
-      title={nameIn(person) || t('administrator.person.title')}
+      title={personPageName(person) || t('administrator.person.title')}
       lead={t('administrator.person.lead')}
     >
-      <Agreed height={height} />
-      <Ready state={person} what={t('administrator.reading')}>
+      <CommitNotice height={height} />
+      <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
-            <Summary rows={profileRows(detail)} />
+            <SummaryList rows={profileRows(detail)} />
             {detail.isUnfindable ? (
               <Notice tone="wait" title={t('administrator.person.unfindable')}>
                 <p>{t('administrator.person.unfindable.text')}</p>
               </Notice>
             ) : null}
-            {detail.isOurs ? <Standing detail={detail} onDone={decided} /> : null}
+            {detail.isOurs ? <AccountStatusActions detail={detail} onDone={decided} /> : null}
             <Care detail={detail} onDone={decided} />
             <Panel title={t('administrator.history.title')}>
-              <History history={detail.history} />
+              <DecisionHistory history={detail.history} />
             </Panel>
           </>
         )}
-      </Ready>
+      </CallResult>
       <p>
         <Link to="/administrator/people">{t('administrator.person.back')}</Link>
       </p>
@@ -55,7 +64,7 @@ export function Page({ parameters }: PageProps) {
 }
 
 /** Suspending, reinstating, ending sessions: at once, and with a reason that only the person can open. */
-function Standing({ detail, onDone }: { detail: Detail; onDone: (height: number) => void }) {
+function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: (height: number) => void }) {
   const [asked, setAsked] = useState<'suspend' | 'reinstate'>();
   const end = useAction('administrator.end-sessions');
   const [ended, setEnded] = useState(false);
@@ -109,8 +118,8 @@ function Standing({ detail, onDone }: { detail: Detail; onDone: (height: number)
           {t('administrator.standing.ended')}
         </p>
       ) : null}
-      <Failure error={end.error} />
-      <StandingDialog
+      <ErrorMessage error={end.error} />
+      <SuspensionDialog
         detail={detail}
         asked={asked}
         onClose={() => setAsked(undefined)}
@@ -136,7 +145,7 @@ function Care({ detail, onDone }: { detail: Detail; onDone: (height: number) => 
         ) : null
       }
     >
-      <CareTable care={care} of={role} canEnd={isOurs && role === 'patient'} onEnded={onDone} />
+      <AssignmentsTable care={care} of={role} canEnd={isOurs && role === 'patient'} onEnded={onDone} />
       {role === 'patient' ? (
         <p class="soft small">{t('administrator.care.devices', { count: devices })}</p>
       ) : null}

@@ -1,31 +1,31 @@
-import { CopyCode, Data, Time } from '../../design/index.ts';
+import { CopyCode, Literal, Time } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
-import { manner } from '../../i18n/locale.ts';
+import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { roleText, StateTag } from './status-tag.tsx';
-import { whoText } from './actor-name.tsx';
+import { roleText, StatusTag } from './status-tag.tsx';
+import { actorLabel } from './actor-name.tsx';
 
 type Detail = OutputOf<'administrator.queue'>['people'][number];
 
 /** Whose page it is, as soon as that is known. */
-export function nameIn(state: CallState<Detail>): string {
+export function personPageName(state: CallState<Detail>): string {
   if (state.kind !== 'ready') return '';
   const { profile } = state.value;
-  return profile === null ? whoText(state.value) : `${profile.given} ${profile.family}`.trim();
+  return profile === null ? actorLabel(state.value) : `${profile.given} ${profile.family}`.trim();
 }
 
 /** What a person says of herself. What is not known is said so. */
-function saidRows(profile: NonNullable<Detail['profile']>, role: string): SummaryRow[] {
+function declaredProfileRows(profile: NonNullable<Detail['profile']>, role: string): SummaryRow[] {
   const { family, given, birthDate, sex, speciality, number, contact, message } = profile;
   const row = (
     key: 'family' | 'given' | 'born' | 'speciality' | 'number' | 'licence' | 'contact' | 'message',
     text: string,
   ) => ({
     label: t(`administrator.profile.${key}`),
-    value: text === '' ? t('design.unknown') : <Data>{text}</Data>,
+    value: text === '' ? t('design.unknown') : <Literal>{text}</Literal>,
   });
   return [
     row('family', family),
@@ -35,7 +35,7 @@ function saidRows(profile: NonNullable<Detail['profile']>, role: string): Summar
           row('born', birthDate === '' ? '' : dateText(Date.parse(birthDate), 'UTC')),
           { label: t('administrator.profile.sex'), value: t(`administrator.sex.${sex || 'unknown'}`) },
         ]
-      : [row('speciality', manner().speciality(speciality))]),
+      : [row('speciality', currentLocale().speciality(speciality))]),
     row(role === 'patient' ? 'number' : 'licence', number),
     row('contact', contact),
     ...(message === '' ? [] : [row('message', message)]),
@@ -45,10 +45,10 @@ function saidRows(profile: NonNullable<Detail['profile']>, role: string): Summar
 /** That, where the reader may know it, and what the ledger says of her. */
 export function profileRows({ id, role, state, home, profile, registeredAtMs }: Detail): SummaryRow[] {
   return [
-    ...(profile === null ? [] : saidRows(profile, role)),
+    ...(profile === null ? [] : declaredProfileRows(profile, role)),
     { label: t('administrator.column.role'), value: roleText(role) },
-    { label: t('administrator.column.state'), value: <StateTag state={state} /> },
-    { label: t('administrator.column.institution'), value: <Data>{home}</Data> },
+    { label: t('administrator.column.state'), value: <StatusTag state={state} /> },
+    { label: t('administrator.column.institution'), value: <Literal>{home}</Literal> },
     {
       label: t('administrator.column.applied'),
       value: <Time atMs={registeredAtMs} />,

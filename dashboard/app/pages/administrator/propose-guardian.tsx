@@ -2,19 +2,19 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   DateField,
-  Failure,
+  ErrorMessage,
   Form,
   Panel,
-  problemIf,
+  fieldErrorIf,
   SelectField,
   TextField,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
-import { whoText } from './actor-name.tsx';
+import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { actorLabel } from './actor-name.tsx';
 
 type Patients = OutputOf<'administrator.guardianships'>['patients'];
 
@@ -33,18 +33,22 @@ interface Proposal {
 }
 
 const guardianOf = ({ chosen, number }: Proposal): string =>
-  chosen === ELSEWHERE ? numberIn(number) : chosen;
+  chosen === ELSEWHERE ? parseAccountNumber(number) : chosen;
 
-function problemsOf(said: Proposal): Problem[] {
+function problemsOf(said: Proposal): FieldError[] {
   const { patient, chosen, until } = said;
   const guardian = guardianOf(said);
   const field = chosen === ELSEWHERE ? 'number' : 'guardian';
   return [
-    ...problemIf(patient === '', 'patient', t('ties.guardian.office.patient.missing')),
-    ...problemIf(chosen === '', 'guardian', t('ties.guardian.office.guardian.missing')),
-    ...problemIf(chosen === ELSEWHERE && guardian === '', 'number', t('ties.guardian.office.number.wrong')),
-    ...problemIf(patient !== '' && guardian === patient, field, t('ties.guardian.office.same')),
-    ...problemIf(
+    ...fieldErrorIf(patient === '', 'patient', t('ties.guardian.office.patient.missing')),
+    ...fieldErrorIf(chosen === '', 'guardian', t('ties.guardian.office.guardian.missing')),
+    ...fieldErrorIf(
+      chosen === ELSEWHERE && guardian === '',
+      'number',
+      t('ties.guardian.office.number.wrong'),
+    ),
+    ...fieldErrorIf(patient !== '' && guardian === patient, field, t('ties.guardian.office.same')),
+    ...fieldErrorIf(
       until < dayAfter(1) || until > dayAfter(DAYS_MAX),
       'until',
       t('ties.guardian.office.until.wrong'),
@@ -62,7 +66,7 @@ export function ProposeGuardian({
 }) {
   const act = useAction('administrator.guardian-act');
   const [said, setSaid] = useState<Proposal>({ patient: '', chosen: '', number: '', until: dayAfter(365) });
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const sign = async (): Promise<void> => {
     const untilMs = Date.parse(said.until);
     const done = await act.run({
@@ -85,7 +89,7 @@ export function ProposeGuardian({
       <p class="soft">{t('ties.guardian.office.propose.text')}</p>
       <Form onSubmit={submit} problems={problems}>
         <Fields said={said} set={(part) => setSaid({ ...said, ...part })} {...{ patients, problems }} />
-        <Failure error={act.error} />
+        <ErrorMessage error={act.error} />
         <div class="actions">
           <Button type="submit" isBusy={act.isRunning}>
             {t('ties.guardian.office.submit')}
@@ -100,11 +104,11 @@ function Fields(props: {
   said: Proposal;
   set: (part: Partial<Proposal>) => void;
   patients: Patients;
-  problems: readonly Problem[];
+  problems: readonly FieldError[];
 }) {
   const { said, set, patients, problems } = props;
   const options = patients
-    .map((one) => ({ value: one.id, label: whoText({ ...one, role: 'patient' }) }))
+    .map((one) => ({ value: one.id, label: actorLabel({ ...one, role: 'patient' }) }))
     .toSorted((a, b) => a.label.localeCompare(b.label));
   const none = { value: '', label: t('ties.guardian.office.choose') };
   return (

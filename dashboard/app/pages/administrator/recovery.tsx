@@ -1,23 +1,23 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitLine,
-  Data,
-  Failure,
+  CommitStatus,
+  Literal,
+  ErrorMessage,
   FileField,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
   Panel,
-  Summary,
+  SummaryList,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { EndorseRecovery } from './endorse-recovery.tsx';
-import { Recoveries } from './open-recoveries.tsx';
-import { Who } from './actor-name.tsx';
+import { OpenRecoveries } from './open-recoveries.tsx';
+import { ActorName } from './actor-name.tsx';
 import type { OutputOf } from '../../worker/calls.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;
@@ -29,9 +29,9 @@ export function Page() {
     <Frame isWide title={t('administrator.recovery.title')} lead={t('administrator.recovery.lead')}>
       <Start onStarted={open.reload} />
       <Panel title={t('administrator.recovery.open')}>
-        <Ready state={open} what={t('administrator.reading')}>
-          {(lines) => <Recoveries lines={lines} onDone={open.reload} />}
-        </Ready>
+        <CallResult state={open} what={t('administrator.reading')}>
+          {(lines) => <OpenRecoveries lines={lines} onDone={open.reload} />}
+        </CallResult>
       </Panel>
       <EndorseRecovery />
       <Notice title={t('administrator.recovery.limit')}>
@@ -69,18 +69,18 @@ function Start({ onStarted }: { onStarted: () => void }) {
         }
         onChoose={(files) => void choose(files)}
       />
-      <Failure error={read.error} />
+      <ErrorMessage error={read.error} />
       {file === undefined ? null : (
         <>
-          <Summary
+          <SummaryList
             rows={[
               {
                 label: t('administrator.column.name'),
-                value: <Who {...file.person} />,
+                value: <ActorName {...file.person} />,
               },
               {
                 label: t('administrator.recovery.fingerprint'),
-                value: <Data isCode>{file.fingerprint}</Data>,
+                value: <Literal isCode>{file.fingerprint}</Literal>,
               },
             ]}
           />
@@ -99,11 +99,11 @@ function Start({ onStarted }: { onStarted: () => void }) {
               {t('administrator.recovery.submit')}
             </Button>
           ) : (
-            <Outcome>
-              <CommitLine height={height} />
-            </Outcome>
+            <FocusOnMount>
+              <CommitStatus height={height} />
+            </FocusOnMount>
           )}
-          <Failure error={act.error} />
+          <ErrorMessage error={act.error} />
         </>
       )}
     </Panel>

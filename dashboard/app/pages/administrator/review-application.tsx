@@ -2,29 +2,29 @@ import '../common/common.css';
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitLine,
-  Failure,
+  CommitStatus,
+  ErrorMessage,
   Form,
   Link,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
   Panel,
-  problemIf,
+  fieldErrorIf,
   RadiosField,
-  Summary,
+  SummaryList,
   TextArea,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { OtherRegistrations, useLook } from './duplicate-check.tsx';
-import type { Look } from './duplicate-check.tsx';
-import { nameIn, profileRows } from './profile-rows.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { DuplicateCheck, useDuplicateCheck } from './duplicate-check.tsx';
+import type { DuplicateCheckState } from './duplicate-check.tsx';
+import { personPageName, profileRows } from './profile-rows.tsx';
 
 type Detail = OutputOf<'administrator.person'>;
 type Decided = OutputOf<'administrator.decide'>;
@@ -38,16 +38,19 @@ export function Page({ parameters }: PageProps) {
   const person = useCall('administrator.person', { id });
   const [decided, setDecided] = useState<Decided & { choice: Choice }>();
   return (
-    <Frame title={nameIn(person) || t('administrator.decide.title')} lead={t('administrator.decide.lead')}>
-      <Ready state={person} what={t('administrator.reading')}>
+    <Frame
+      title={personPageName(person) || t('administrator.decide.title')}
+      lead={t('administrator.decide.lead')}
+    >
+      <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
             {decided === undefined ? null : (
-              <Outcome>
+              <FocusOnMount>
                 <Decision id={id} decided={decided} role={detail.role} />
-              </Outcome>
+              </FocusOnMount>
             )}
-            <Summary rows={profileRows({ ...detail, state: decided?.state ?? detail.state })} />
+            <SummaryList rows={profileRows({ ...detail, state: decided?.state ?? detail.state })} />
             {decided === undefined ? (
               <Application
                 detail={detail}
@@ -59,7 +62,7 @@ export function Page({ parameters }: PageProps) {
             ) : null}
           </>
         )}
-      </Ready>
+      </CallResult>
       <p>
         <Link to="/administrator/approvals">{t('administrator.decide.back')}</Link>
       </p>
@@ -85,7 +88,7 @@ function Decision({
       title={t(`administrator.decided.${key}`, { count: remaining })}
     >
       <p>{t(`administrator.decided.${key}.text`)}</p>
-      <CommitLine height={height} />
+      <CommitStatus height={height} />
       {key === 'approved' ? (
         <div class="actions">
           <Link kind="secondary" to={`/administrator/people/${id}/slip`}>
@@ -102,20 +105,20 @@ function Decision({
   );
 }
 
-interface VoiceProps {
+interface VoteProps {
   detail: Detail;
   onDecided: (decided: Decided & { choice: Choice }) => void;
 }
 
 /** A patient's application comes with the question whether she is registered already. */
-function Application(props: VoiceProps) {
+function Application(props: VoteProps) {
   const { detail } = props;
-  const look = useLook(detail);
+  const look = useDuplicateCheck(detail);
   const isPatient = detail.role === 'patient' && detail.state === 'pending';
   return (
     <>
-      {isPatient ? <OtherRegistrations look={look} /> : null}
-      <Voice {...props} look={isPatient ? look : undefined} />
+      {isPatient ? <DuplicateCheck look={look} /> : null}
+      <VoteForm {...props} look={isPatient ? look : undefined} />
     </>
   );
 }
@@ -125,7 +128,7 @@ function Application(props: VoiceProps) {
  * be read before it is signed: another registration, or that nobody could be asked.
  */
 async function beforeApproval(
-  look: Look,
+  look: DuplicateCheckState,
   home: string,
 ): Promise<{ identifiers?: Uint8Array[]; warning?: string }> {
   const found = look.hasFailed ? undefined : (look.found ?? (await look.ask()));
@@ -137,18 +140,18 @@ async function beforeApproval(
   return { identifiers, ...(matches.length === 0 ? {} : { warning: t('administrator.decide.twice') }) };
 }
 
-function Voice({ detail, look, onDecided }: VoiceProps & { look: Look | undefined }) {
+function VoteForm({ detail, look, onDecided }: VoteProps & { look: DuplicateCheckState | undefined }) {
   const [choice, setChoice] = useState<Choice>();
   const [reason, setReason] = useState('');
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const act = useAction('administrator.decide');
   if (detail.state !== 'pending') {
     return <Notice title={t('administrator.decide.over')}>{t('administrator.decide.over.text')}</Notice>;
   }
   const submit = async (): Promise<void> => {
-    const found: Problem[] = [
-      ...problemIf(choice === undefined, 'choice', t('administrator.decide.choice.missing')),
-      ...problemIf(
+    const found: FieldError[] = [
+      ...fieldErrorIf(choice === undefined, 'choice', t('administrator.decide.choice.missing')),
+      ...fieldErrorIf(
         choice === 'refuse' && reason.trim() === '',
         'reason',
         t('administrator.decide.reason.missing'),
@@ -180,7 +183,7 @@ function Voice({ detail, look, onDecided }: VoiceProps & { look: Look | undefine
           problems={problems}
           isDecidedByMe={isDecidedByMe}
         />
-        <Failure error={act.error} />
+        <ErrorMessage error={act.error} />
         <div class="actions">
           <Button
             type="submit"
@@ -200,7 +203,7 @@ function Fields(props: {
   onChoose: (choice: Choice) => void;
   reason: string;
   onReason: (reason: string) => void;
-  problems: readonly Problem[];
+  problems: readonly FieldError[];
   isDecidedByMe: boolean;
 }) {
   const { choice, reason, problems } = props;

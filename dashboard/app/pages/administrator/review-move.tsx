@@ -2,22 +2,22 @@ import '../common/common.css';
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitLine,
-  Failure,
+  CommitStatus,
+  ErrorMessage,
   Link,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
   Panel,
-  Summary,
+  SummaryList,
   Time,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { OtherRegistrations, useLook } from './duplicate-check.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { DuplicateCheck, useDuplicateCheck } from './duplicate-check.tsx';
 import { profileRows } from './profile-rows.tsx';
 
 type Detail = OutputOf<'administrator.move'>;
@@ -28,11 +28,11 @@ export function MovePage({ id }: { id: string }) {
   return (
     <Frame title={t('administrator.move.title')} lead={t('administrator.move.lead')}>
       {height === undefined ? (
-        <Wish id={id} onReceived={setHeight} />
+        <MoveRequestPanel id={id} onReceived={setHeight} />
       ) : (
-        <Outcome>
+        <FocusOnMount>
           <Received id={id} height={height} />
-        </Outcome>
+        </FocusOnMount>
       )}
       <p>
         <Link to="/administrator/moves">{t('administrator.move.back')}</Link>
@@ -44,7 +44,7 @@ export function MovePage({ id }: { id: string }) {
 function Received({ id, height }: { id: string; height: number }) {
   return (
     <Notice tone="good" title={t('administrator.move.done')}>
-      <CommitLine height={height} />
+      <CommitStatus height={height} />
       <div class="actions">
         <Link kind="secondary" to={`/administrator/people/${id}`}>
           {t('administrator.move.done.person')}
@@ -54,10 +54,10 @@ function Received({ id, height }: { id: string; height: number }) {
   );
 }
 
-function Wish({ id, onReceived }: { id: string; onReceived: (height: number) => void }) {
+function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height: number) => void }) {
   const wish = useCall('administrator.move', { id });
   return (
-    <Ready state={wish} what={t('administrator.reading')}>
+    <CallResult state={wish} what={t('administrator.reading')}>
       {(detail) => (
         <>
           {detail.profile === null ? (
@@ -65,18 +65,18 @@ function Wish({ id, onReceived }: { id: string; onReceived: (height: number) => 
               <p>{t('administrator.move.unread.text')}</p>
             </Notice>
           ) : null}
-          <Summary rows={profileRows(detail)} />
+          <SummaryList rows={profileRows(detail)} />
           <Signature detail={detail} onReceived={onReceived} />
         </>
       )}
-    </Ready>
+    </CallResult>
   );
 }
 
 /** Whether somebody else with her identity is there, and the signature as soon as it counts. */
 function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height: number) => void }) {
   const act = useAction('administrator.receive');
-  const look = useLook(detail);
+  const look = useDuplicateCheck(detail);
   const [isBlind, setBlind] = useState(false);
   /** What the institutions said; none when they could not be asked and the administrator goes on without. */
   const identifiers = look.found?.identifiers ?? (isBlind && look.hasFailed ? [] : undefined);
@@ -95,11 +95,11 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
   };
   return (
     <>
-      <OtherRegistrations look={look} onBlind={() => setBlind(true)} />
+      <DuplicateCheck look={look} onBlind={() => setBlind(true)} />
       <Panel title={t('administrator.move.does')}>
         <p>{t('administrator.move.does.text')}</p>
         <p class="soft">{t('administrator.move.refuse')}</p>
-        <Failure error={act.error} />
+        <ErrorMessage error={act.error} />
         {isDue ? (
           <div class="actions">
             <Button disabled={identifiers === undefined} isBusy={act.isRunning} onClick={() => void sign()}>

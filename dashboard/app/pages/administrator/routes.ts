@@ -1,10 +1,10 @@
-import { pagesOf } from '../../router/route.ts';
-import type { Route } from '../../router/route.ts';
+import { routeFactory } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
 
-const page = pagesOf('administrator');
+const page = routeFactory('administrator');
 const moves = () => import('./moves.tsx');
 
-export const administratorRoutes: Route[] = [
+export const administratorRoutes: PageRoute[] = [
   page('', 'administrator.home.title', () => import('./home.tsx'), 10, 'administrator.home.menu'),
   page('/approvals', 'administrator.approvals.title', () => import('./approvals.tsx'), 20),
   page('/approvals/:id', 'administrator.decide.title', () => import('./review-application.tsx')),

@@ -16,7 +16,7 @@ const knownOf = (state: string): Known | undefined =>
   (Object.keys(TONES) as Known[]).find((each) => each === state);
 
 /** The state of an account or an assignment. */
-export function StateTag({ state }: { state: string }) {
+export function StatusTag({ state }: { state: string }) {
   const known = knownOf(state);
   return (
     <Tag tone={known === undefined ? 'plain' : TONES[known]}>

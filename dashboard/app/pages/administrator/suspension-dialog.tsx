@@ -1,9 +1,9 @@
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Question } from '../common/confirm-dialog.tsx';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 /** Suspending takes effect within a block; reinstating a doctor takes two voices. */
-export function StandingDialog(props: {
+export function SuspensionDialog(props: {
   detail: OutputOf<'administrator.person'>;
   asked: 'suspend' | 'reinstate' | undefined;
   onClose: () => void;
@@ -13,7 +13,7 @@ export function StandingDialog(props: {
   if (asked === undefined) return null;
   const isSuspending = asked === 'suspend';
   return (
-    <Question
+    <ConfirmDialog
       title={t(`administrator.standing.${asked}.title`)}
       call="administrator.decide"
       input={{ id: detail.id, decision: asked, reason: '' }}
@@ -29,6 +29,6 @@ export function StandingDialog(props: {
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
       {!isSuspending && detail.needed > 1 ? <p>{t('administrator.standing.reinstate.dual')}</p> : null}
-    </Question>
+    </ConfirmDialog>
   );
 }

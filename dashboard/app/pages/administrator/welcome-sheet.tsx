@@ -1,14 +1,14 @@
 import './welcome-sheet.css';
-import { Button, Data, Notice, Page as Frame, QrCode } from '../../design/index.ts';
+import { Button, Literal, Notice, Page as Frame, QrCode } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import { status } from '../../state/network.ts';
+import { networkStatus } from '../../state/network.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { roleText } from './status-tag.tsx';
-import { Who } from './actor-name.tsx';
+import { ActorName } from './actor-name.tsx';
 
 const STEPS = ['open', 'sign-in', 'check', 'recovery'] as const;
 
@@ -22,43 +22,43 @@ export function Page({ parameters }: PageProps) {
       lead={t('administrator.slip.lead')}
       actions={<Button onClick={() => window.print()}>{t('design.print')}</Button>}
     >
-      <Ready state={person} what={t('administrator.reading')}>
+      <CallResult state={person} what={t('administrator.reading')}>
         {(detail) =>
           detail.state === 'active' ? (
-            <Slip detail={detail} />
+            <WelcomeSheet detail={detail} />
           ) : (
             <Notice tone="halt" title={t('administrator.slip.not-active')}>
               <p>{t('administrator.slip.not-active.text')}</p>
             </Notice>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
-function Slip({ detail }: { detail: OutputOf<'administrator.person'> }) {
+function WelcomeSheet({ detail }: { detail: OutputOf<'administrator.person'> }) {
   const { role, home, id } = detail;
   const address = location.origin;
-  const network = status.value?.network;
+  const network = networkStatus.value?.network;
   return (
     <section class="slip" aria-label={t('administrator.slip.title')}>
       <div class="slip-head">
         <p>
-          <Data>{home}</Data>
+          <Literal>{home}</Literal>
           {network === undefined ? null : (
             <>
               {' · '}
-              <Data>{network}</Data>
+              <Literal>{network}</Literal>
             </>
           )}
         </p>
         <p>
-          {t('administrator.slip.made')} <Data>{dateText(Date.now())}</Data>
+          {t('administrator.slip.made')} <Literal>{dateText(Date.now())}</Literal>
         </p>
       </div>
       <p class="slip-name">
-        <Who {...detail} />
+        <ActorName {...detail} />
       </p>
       <p>{t('administrator.slip.active', { role: roleText(role) })}</p>
       <div class="slip-body">
@@ -70,12 +70,12 @@ function Slip({ detail }: { detail: OutputOf<'administrator.person'> }) {
         <div class="stack">
           <QrCode text={address} />
           <p>
-            <Data isCode>{address}</Data>
+            <Literal isCode>{address}</Literal>
           </p>
         </div>
       </div>
       <p class="small">
-        {t('administrator.profile.id')}: <Data isCode>{id}</Data>
+        {t('administrator.profile.id')}: <Literal isCode>{id}</Literal>
       </p>
       <p class="small soft">{t('administrator.slip.secret')}</p>
     </section>

@@ -1,11 +1,21 @@
-import { Data, Empty, Link, Notice, Page as Frame, ProofLine, Table, Tag, Time } from '../../design/index.ts';
-import type { Column } from '../../design/index.ts';
+import {
+  Literal,
+  EmptyState,
+  Link,
+  Notice,
+  Page as Frame,
+  ProofStatus,
+  Table,
+  Tag,
+  Time,
+} from '../../design/index.ts';
+import type { DataTableColumn } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { Who, whoText } from '../administrator/actor-name.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { ActorName, actorLabel } from '../administrator/actor-name.tsx';
 
 type Activity = OutputOf<'auditor.activity'>['people'][number];
 
@@ -14,12 +24,12 @@ export function Page() {
   const state = useCall('auditor.activity', undefined);
   return (
     <Frame isWide title={t('auditor.activity.title')} lead={t('auditor.activity.lead')}>
-      <Ready state={state} what={t('administrator.reading')}>
+      <CallResult state={state} what={t('administrator.reading')}>
         {({ people, sinceMs, proof }) =>
           sinceMs === null || people.length === 0 ? (
-            <Empty title={t('auditor.activity.empty')}>
+            <EmptyState title={t('auditor.activity.empty')}>
               <p>{t('auditor.activity.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <>
               <p role="status">
@@ -32,11 +42,11 @@ export function Page() {
                 keyOf={({ person }) => person.id}
                 columns={columns()}
               />
-              <ProofLine {...proof} />
+              <ProofStatus {...proof} />
             </>
           )
         }
-      </Ready>
+      </CallResult>
       <Notice title={t('auditor.activity.next')}>
         <p>{t('auditor.activity.next.text')}</p>
       </Notice>
@@ -44,24 +54,27 @@ export function Page() {
   );
 }
 
-const count = (id: 'patients' | 'records' | 'atNight' | 'emergencies', label: string): Column<Activity> => ({
+const count = (
+  id: 'patients' | 'records' | 'atNight' | 'emergencies',
+  label: string,
+): DataTableColumn<Activity> => ({
   id,
   label,
   isNumber: true,
   sort: (one) => one[id],
-  cell: (one) => <Data>{one[id]}</Data>,
+  cell: (one) => <Literal>{one[id]}</Literal>,
 });
 
-const columns = (): Column<Activity>[] => [
+const columns = (): DataTableColumn<Activity>[] => [
   {
     id: 'who',
     label: t('auditor.activity.who'),
     isHead: true,
-    sort: ({ person }) => whoText(person),
+    sort: ({ person }) => actorLabel(person),
     cell: ({ person, standsOut }) => (
       <>
         <Link to={`/auditor?concerning=${shortId(person.id)}&signer`}>
-          <Who {...person} withHome />
+          <ActorName {...person} withHome />
         </Link>{' '}
         {standsOut ? <Tag tone="halt">{t('auditor.activity.stands-out')}</Tag> : null}
       </>

@@ -5,7 +5,7 @@ import { t } from '../../i18n/translate.ts';
 type EventPage = OutputOf<'auditor.events'>;
 
 /** How many events fit, and what was not looked through. `older`: where this stretch begins, if not with the newest. */
-export function HowMany({ page, older }: { page: EventPage; older: EventPage['next'] }) {
+export function EventCount({ page, older }: { page: EventPage; older: EventPage['next'] }) {
   const { found: count, next } = page;
   const sentences = [
     older === null && next === null

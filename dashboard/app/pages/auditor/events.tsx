@@ -1,18 +1,18 @@
 import { useState } from 'preact/hooks';
-import { Button, Empty, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
-import type { Column } from '../../design/index.ts';
+import { Button, EmptyState, Page as Frame, ProofStatus, Table, Time } from '../../design/index.ts';
+import type { DataTableColumn } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { kindText } from '../common/transaction-kind-text.ts';
-import { More, STEP } from '../common/show-more.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { filterOf, formOf, handOver } from './filter.ts';
+import { transactionKindText } from '../common/transaction-kind-text.ts';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { toEventFilter, filterFormFromQuery, stashFilterForm } from './filter.ts';
 import type { FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
-import { HowMany } from './event-count.tsx';
-import { Who } from '../administrator/actor-name.tsx';
-import { navigate, query } from '../../router/location.ts';
+import { EventCount } from './event-count.tsx';
+import { ActorName } from '../administrator/actor-name.tsx';
+import { navigate, currentQuery } from '../../router/location.ts';
 
 type EventPage = OutputOf<'auditor.events'>;
 type Older = EventPage['next'];
@@ -20,17 +20,17 @@ type Line = EventPage['lines'][number];
 
 /** What happened on this ledger, newest first; what fits a filter is looked for a stretch at a time. */
 export function Page() {
-  const [form, setForm] = useState(() => formOf(query.value));
-  const [shown, setShown] = useState(STEP);
+  const [form, setForm] = useState(() => filterFormFromQuery(currentQuery.value));
+  const [shown, setShown] = useState(SHOW_MORE_COUNT);
   const [older, setOlder] = useState<Older>(null);
   const events = useCall('auditor.events', {
-    filter: filterOf(form),
+    filter: toEventFilter(form),
     shown,
     ...(older && { before: older.before }),
   });
   const goTo = (next: Older): void => {
     setOlder(next);
-    setShown(STEP);
+    setShown(SHOW_MORE_COUNT);
   };
   return (
     <Frame
@@ -41,7 +41,7 @@ export function Page() {
         <Button
           kind="secondary"
           onClick={() => {
-            handOver(form);
+            stashFilterForm(form);
             navigate('/auditor/export');
           }}
         >
@@ -56,12 +56,15 @@ export function Page() {
           goTo(null);
         }}
       />
-      <Ready state={events} what={t('administrator.reading')}>
+      <CallResult state={events} what={t('administrator.reading')}>
         {(page) => (
           <>
-            <HowMany page={page} older={older} />
+            <EventCount page={page} older={older} />
             <Found page={page} form={form} isWhole={older === null && page.next === null} />
-            <More older={page.found - page.lines.length} onMore={() => setShown(shown + STEP)} />
+            <ShowMore
+              older={page.found - page.lines.length}
+              onMore={() => setShown(shown + SHOW_MORE_COUNT)}
+            />
             {older === null && page.next === null ? null : (
               <div class="actions">
                 {page.next === null ? null : (
@@ -76,10 +79,10 @@ export function Page() {
                 )}
               </div>
             )}
-            <ProofLine height={page.height} signers={page.signersMin} total={page.validators} />
+            <ProofStatus height={page.height} signers={page.signersMin} total={page.validators} />
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -88,9 +91,9 @@ function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isW
   if (page.lines.length === 0) {
     if (!isWhole) return null;
     return (
-      <Empty title={t('auditor.events.empty')}>
+      <EmptyState title={t('auditor.events.empty')}>
         <p>{t('auditor.events.empty.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
@@ -106,13 +109,18 @@ function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isW
 }
 
 /** The patient who was looked for by name has one here; the others are numbers. */
-const columns = ({ concerning, name }: FilterForm): Column<Line>[] => [
+const columns = ({ concerning, name }: FilterForm): DataTableColumn<Line>[] => [
   { id: 'time', label: t('auditor.column.time'), cell: ({ timeMs }) => <Time atMs={timeMs} withSeconds /> },
-  { id: 'what', label: t('auditor.column.what'), isHead: true, cell: (line) => <What line={line} /> },
+  {
+    id: 'what',
+    label: t('auditor.column.what'),
+    isHead: true,
+    cell: (line) => <EventDescription line={line} />,
+  },
   {
     id: 'by',
     label: t('auditor.column.by'),
-    cell: ({ sender }) => <Who {...sender} withHome />,
+    cell: ({ sender }) => <ActorName {...sender} withHome />,
   },
   {
     id: 'patient',
@@ -121,7 +129,7 @@ const columns = ({ concerning, name }: FilterForm): Column<Line>[] => [
       patient === null ? (
         <span class="soft">–</span>
       ) : (
-        <Who {...patient} name={patient.id === concerning ? name : ''} />
+        <ActorName {...patient} name={patient.id === concerning ? name : ''} />
       ),
   },
   {
@@ -136,17 +144,17 @@ const columns = ({ concerning, name }: FilterForm): Column<Line>[] => [
   },
 ];
 
-function What({ line }: { line: Line }) {
+function EventDescription({ line }: { line: Line }) {
   const { kind, subject, sender, patient, records } = line;
   const isOther =
     subject !== null && subject.role !== '' && subject.id !== sender.id && subject.id !== patient?.id;
   return (
     <>
-      {kindText(kind)}
+      {transactionKindText(kind)}
       {isOther ? (
         <>
           {': '}
-          <Who {...subject} />
+          <ActorName {...subject} />
         </>
       ) : null}
       {records > 0 ? <span class="soft small"> {t('auditor.records', { count: records })}</span> : null}

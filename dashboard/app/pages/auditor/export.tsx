@@ -1,24 +1,31 @@
 import { useState } from 'preact/hooks';
-import { DownloadButton, Failure, Page as Frame, Panel, Progress, TextField } from '../../design/index.ts';
+import {
+  DownloadButton,
+  ErrorMessage,
+  Page as Frame,
+  Panel,
+  ProgressBar,
+  TextField,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { filterOf, takeOver } from './filter.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { toEventFilter, takeStashedFilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
-import { HowMany } from './event-count.tsx';
+import { EventCount } from './event-count.tsx';
 
 type Made = OutputOf<'auditor.export'>;
 type Wanted = InputOf<'auditor.export'>;
 
 /** Files for an auditor to keep: tables of events, FHIR AuditEvents, and files that prove themselves. */
 export function Page() {
-  const [form, setForm] = useState(takeOver);
+  const [form, setForm] = useState(takeStashedFilterForm);
   // Until one is typed: whom the events are about.
   const [patient, setPatient] = useState<string>();
   // The newest event knows how many came before it.
-  const events = useCall('auditor.events', { filter: filterOf(form), shown: 1 });
+  const events = useCall('auditor.events', { filter: toEventFilter(form), shown: 1 });
   const make = useAction('auditor.export');
   const [made, setMade] = useState<Made>();
   const file = async (input: Wanted): Promise<Made | undefined> => {
@@ -27,14 +34,14 @@ export function Page() {
     setMade(done);
     return done;
   };
-  const filter = filterOf(form);
+  const filter = toEventFilter(form);
   return (
     <Frame isWide title={t('auditor.export.title')} lead={t('auditor.export.lead')}>
       <Panel title={t('auditor.export.events')}>
         <FilterFields form={form} onChange={setForm} />
-        <Ready state={events} what={t('administrator.reading')}>
-          {(page) => <HowMany page={page} older={null} />}
-        </Ready>
+        <CallResult state={events} what={t('administrator.reading')}>
+          {(page) => <EventCount page={page} older={null} />}
+        </CallResult>
         <div class="actions">
           <DownloadButton isBusy={make.isRunning} file={() => file({ format: 'csv', filter })}>
             {t('auditor.export.csv')}
@@ -66,8 +73,8 @@ export function Page() {
           </DownloadButton>
         </div>
       </Panel>
-      {make.isRunning ? <Progress step={make.step} label={t('auditor.export.making')} /> : null}
-      <Failure error={make.error} />
+      {make.isRunning ? <ProgressBar step={make.step} label={t('auditor.export.making')} /> : null}
+      <ErrorMessage error={make.error} />
       {made === undefined ? null : (
         <p role="status">
           {t('auditor.export.made', { name: made.name, count: made.count, height: made.height })}

@@ -1,15 +1,15 @@
 import '../common/common.css';
 import { CheckboxesField, DateField, RadiosField, SelectField, TextField } from '../../design/index.ts';
-import { status } from '../../state/network.ts';
+import { networkStatus } from '../../state/network.ts';
 import { t } from '../../i18n/translate.ts';
-import { GROUPS } from './filter.ts';
+import { FILTER_GROUPS } from './filter.ts';
 import type { FilterForm } from './filter.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
 
 /** Which events: by kind, by whom they concern, by institution and day. Nothing chosen means everything. */
 export function FilterFields(props: { form: FilterForm; onChange: (form: FilterForm) => void }) {
   const { form } = props;
-  const institutions = (status.value?.validators ?? []).map(({ name }) => name).toSorted();
+  const institutions = (networkStatus.value?.validators ?? []).map(({ name }) => name).toSorted();
   const set = (part: Partial<FilterForm>): void => props.onChange({ ...form, ...part });
   return (
     <>
@@ -19,7 +19,7 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
           label={t('auditor.filter.groups')}
           values={form.groups}
           onChange={(groups) => set({ groups })}
-          choices={GROUPS.map((group) => ({ value: group, label: t(`auditor.group.${group}`) }))}
+          choices={FILTER_GROUPS.map((group) => ({ value: group, label: t(`auditor.group.${group}`) }))}
         />
         <SelectField
           name="institution"

@@ -3,7 +3,15 @@ import type { InputOf } from '../../worker/calls.ts';
 export type EventFilter = InputOf<'auditor.events'>['filter'];
 export type EventGroup = EventFilter['groups'][number];
 
-export const GROUPS = ['people', 'care', 'records', 'sharing', 'access', 'emergency', 'evidence'] as const;
+export const FILTER_GROUPS = [
+  'people',
+  'care',
+  'records',
+  'sharing',
+  'access',
+  'emergency',
+  'evidence',
+] as const;
 const DAY_MS = 24 * 3_600_000;
 
 /** What a person typed: days as `YYYY-MM-DD`, empty where nothing was. */
@@ -28,25 +36,32 @@ const emptyForm: FilterForm = {
   to: '',
 };
 
-let handed = emptyForm;
+let stashedForm = emptyForm;
 
 /** From the events to their export, and not in the address: it may have a name. */
-export const handOver = (form: FilterForm): void => void (handed = form);
+export const stashFilterForm = (form: FilterForm): void => void (stashedForm = form);
 
-export function takeOver(): FilterForm {
-  const form = handed;
-  handed = emptyForm;
+export function takeStashedFilterForm(): FilterForm {
+  const form = stashedForm;
+  stashedForm = emptyForm;
   return form;
 }
 
 /** Of an address that leads to the events of one person. */
-export function formOf(search: string): FilterForm {
+export function filterFormFromQuery(search: string): FilterForm {
   const asked = new URLSearchParams(search);
   return { ...emptyForm, concerning: asked.get('concerning') ?? '', isSigner: asked.has('signer') };
 }
 
 /** Days begin and end in the reader's own zone; the last day counts in whole. */
-export function filterOf({ groups, concerning, isSigner, institution, from, to }: FilterForm): EventFilter {
+export function toEventFilter({
+  groups,
+  concerning,
+  isSigner,
+  institution,
+  from,
+  to,
+}: FilterForm): EventFilter {
   const day = (text: string): number | null => (text === '' ? null : new Date(`${text}T00:00`).getTime());
   const last = day(to);
   return {

@@ -1,8 +1,8 @@
-import { Data, Empty, Notice, Page as Frame, Table, Time } from '../../design/index.ts';
+import { Literal, EmptyState, Notice, Page as Frame, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { Who } from '../administrator/actor-name.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { ActorName } from '../administrator/actor-name.tsx';
 
 /** What a code means for who judges people; the others are about machines. */
 const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | 'unvouched' | 'late'>> = {
@@ -23,12 +23,12 @@ export function Page() {
   const refusals = useCall('auditor.refusals', undefined);
   return (
     <Frame isWide title={t('auditor.refusals.title')} lead={t('auditor.refusals.lead')}>
-      <Ready state={refusals} what={t('auditor.refusals.reading')}>
+      <CallResult state={refusals} what={t('auditor.refusals.reading')}>
         {(lines) =>
           lines.length === 0 ? (
-            <Empty title={t('auditor.refusals.empty')}>
+            <EmptyState title={t('auditor.refusals.empty')}>
               <p>{t('auditor.refusals.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <Table
               caption={t('auditor.refusals.title')}
@@ -42,25 +42,27 @@ export function Page() {
                   isHead: true,
                   cell: ({ code }) => (
                     <>
-                      {t(`auditor.refusals.why.${WHY[code] ?? 'other'}`)} <Data isCode>{code}</Data>
+                      {t(`auditor.refusals.why.${WHY[code] ?? 'other'}`)} <Literal isCode>{code}</Literal>
                     </>
                   ),
                 },
                 {
                   id: 'who',
                   label: t('auditor.refusals.who'),
-                  cell: ({ about }) => (about === null ? t('design.unknown') : <Who {...about.delegate} />),
+                  cell: ({ about }) =>
+                    about === null ? t('design.unknown') : <ActorName {...about.delegate} />,
                 },
                 {
                   id: 'patient',
                   label: t('auditor.column.patient'),
-                  cell: ({ about }) => (about === null ? t('design.unknown') : <Who {...about.patient} />),
+                  cell: ({ about }) =>
+                    about === null ? t('design.unknown') : <ActorName {...about.patient} />,
                 },
                 {
                   id: 'count',
                   label: t('auditor.refusals.count'),
                   isNumber: true,
-                  cell: ({ count }) => <Data>{count}</Data>,
+                  cell: ({ count }) => <Literal>{count}</Literal>,
                 },
                 {
                   id: 'first',
@@ -76,7 +78,7 @@ export function Page() {
             />
           )
         }
-      </Ready>
+      </CallResult>
       <Notice title={t('auditor.refusals.word')}>
         <p>{t('auditor.refusals.word.text')}</p>
       </Notice>

@@ -1,9 +1,9 @@
-import { pagesOf } from '../../router/route.ts';
-import type { Route } from '../../router/route.ts';
+import { routeFactory } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
 
-const page = pagesOf('auditor');
+const page = routeFactory('auditor');
 
-export const auditorRoutes: Route[] = [
+export const auditorRoutes: PageRoute[] = [
   page('', 'auditor.events.title', () => import('./events.tsx'), 10, 'auditor.events.menu'),
   page('/activity', 'auditor.activity.title', () => import('./activity.tsx'), 15, 'auditor.activity.menu'),
   page('/chain', 'auditor.chain.title', () => import('./verify-chain.tsx'), 20),

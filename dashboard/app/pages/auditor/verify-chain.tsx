@@ -3,14 +3,14 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CopyCode,
-  Data,
-  Failure,
+  Literal,
+  ErrorMessage,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
   Panel,
-  Progress,
-  Summary,
+  ProgressBar,
+  SummaryList,
   Table,
   Tag,
   Time,
@@ -42,12 +42,12 @@ export function Page() {
           </Button>
         ) : null}
       </div>
-      {verify.isRunning ? <Progress step={verify.step} label={t('auditor.replaying')} /> : null}
-      <Failure error={verify.error} onRetry={start} />
+      {verify.isRunning ? <ProgressBar step={verify.step} label={t('auditor.replaying')} /> : null}
+      <ErrorMessage error={verify.error} onRetry={start} />
       {report === undefined ? null : (
-        <Outcome>
+        <FocusOnMount>
           <Verified report={report} />
-        </Outcome>
+        </FocusOnMount>
       )}
       <Panel title={t('auditor.chain.what')}>
         <ul class="bullets">
@@ -73,7 +73,7 @@ function Verified({ report }: { report: Report }) {
         {report.isWhole ? null : <p>{t('auditor.chain.part.text')}</p>}
         <p class="small">{t('auditor.chain.took', { seconds: numberText(tookMs / 1000, 1) })}</p>
       </Notice>
-      <Summary
+      <SummaryList
         rows={[
           {
             label: t('auditor.chain.signers'),
@@ -87,7 +87,7 @@ function Verified({ report }: { report: Report }) {
               },
             ),
           },
-          { label: t('auditor.chain.rounds'), value: <Data>{numberText(report.laterRounds)}</Data> },
+          { label: t('auditor.chain.rounds'), value: <Literal>{numberText(report.laterRounds)}</Literal> },
           { label: t('auditor.chain.newest'), value: <Time atMs={report.timeMs} withSeconds /> },
           {
             label: t('auditor.chain.hash'),
@@ -121,7 +121,7 @@ function Nodes({ report }: { report: Report }) {
           isHead: true,
           cell: ({ name, isSelf }) => (
             <>
-              <Data>{name}</Data> {isSelf ? <Tag>{t('auditor.nodes.self')}</Tag> : null}
+              <Literal>{name}</Literal> {isSelf ? <Tag>{t('auditor.nodes.self')}</Tag> : null}
             </>
           ),
         },
@@ -130,25 +130,25 @@ function Nodes({ report }: { report: Report }) {
           label: t('auditor.nodes.signed'),
           isNumber: true,
           sort: ({ signed }) => signed,
-          cell: ({ signed }) => <Data>{numberText(signed)}</Data>,
+          cell: ({ signed }) => <Literal>{numberText(signed)}</Literal>,
         },
         {
           id: 'last',
           label: t('auditor.nodes.last'),
           isNumber: true,
-          cell: ({ lastSigned }) => <Data>{numberText(lastSigned)}</Data>,
+          cell: ({ lastSigned }) => <Literal>{numberText(lastSigned)}</Literal>,
         },
         {
           id: 'proposed',
           label: t('auditor.nodes.proposed'),
           isNumber: true,
-          cell: ({ proposed }) => <Data>{numberText(proposed)}</Data>,
+          cell: ({ proposed }) => <Literal>{numberText(proposed)}</Literal>,
         },
         {
           id: 'heard',
           label: t('auditor.nodes.heard'),
           cell: ({ heard, isConnected, isSelf }) => (
-            <Standing heard={heard} isIn={isConnected || isSelf} height={report.height} />
+            <NodeStatusTag heard={heard} isIn={isConnected || isSelf} height={report.height} />
           ),
         },
       ]}
@@ -157,7 +157,7 @@ function Nodes({ report }: { report: Report }) {
 }
 
 /** What the node says now, beside what it signed: behind is no fault, silence is told as silence. */
-function Standing({ heard, isIn, height }: { heard: number | null; isIn: boolean; height: number }) {
+function NodeStatusTag({ heard, isIn, height }: { heard: number | null; isIn: boolean; height: number }) {
   if (!isIn || heard === null) return <Tag tone="halt">{t('auditor.nodes.silent')}</Tag>;
   return heard >= height ? (
     <Tag tone="good">{t('auditor.nodes.level', { height: heard })}</Tag>

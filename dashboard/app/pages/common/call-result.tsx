@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
-import { Failure, Link, Loading } from '../../design/index.ts';
+import { ErrorMessage, Link, Loading } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import type { CallState } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 
 /** Shows what was asked for when it is there; until then that it comes, or why it does not. */
-export function Ready<T>({
+export function CallResult<T>({
   state,
   what,
   children,
@@ -24,7 +24,7 @@ export function Ready<T>({
     error.facts['what'] === 'keyring-shut' && now.kind === 'signed-in' && now.person.role === 'patient';
   return (
     <>
-      <Failure error={error} onRetry={reload} />
+      <ErrorMessage error={error} onRetry={reload} />
       {isSealed ? (
         <p>
           <Link to="/patient/sealed" kind="primary">

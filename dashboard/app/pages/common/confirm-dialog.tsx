@@ -1,14 +1,14 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { Button, Dialog, problemIf, TextArea } from '../../design/index.ts';
-import type { ButtonKind, Problem } from '../../design/index.ts';
+import { Button, Dialog, fieldErrorIf, TextArea } from '../../design/index.ts';
+import type { ButtonKind, FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Outcome } from './action-status.tsx';
+import { ActionStatus } from './action-status.tsx';
 
 /** One call that is made after a question. It is there while it is asked: what failed for one thing is not said of the next. */
-export function Question<N extends CallName>(props: {
+export function ConfirmDialog<N extends CallName>(props: {
   title: string;
   call: N;
   input: InputOf<N>;
@@ -27,10 +27,10 @@ export function Question<N extends CallName>(props: {
   const { title, onClose, reason, closeLabel = t('design.cancel') } = props;
   const act = useAction(props.call);
   const [why, setWhy] = useState('');
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const run = async (): Promise<void> => {
     const missing = reason?.missing;
-    const found = problemIf(missing !== undefined && why.trim() === '', 'reason', missing ?? '');
+    const found = fieldErrorIf(missing !== undefined && why.trim() === '', 'reason', missing ?? '');
     setProblems(found);
     if (found.length > 0) return;
     const done = await act.run(
@@ -53,7 +53,7 @@ export function Question<N extends CallName>(props: {
           lengthMax={1000}
         />
       )}
-      <Outcome of={act} working={t('design.commit.waiting')} />
+      <ActionStatus of={act} working={t('design.commit.waiting')} />
       <Button kind={props.kind ?? 'danger'} isBusy={act.isRunning} onClick={() => void run()}>
         {props.action}
       </Button>

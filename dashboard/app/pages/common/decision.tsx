@@ -1,8 +1,8 @@
-import { Button, Data, Summary } from '../../design/index.ts';
-import type { Asking } from '../../state/use-confirmation.ts';
+import { Button, Literal, SummaryList } from '../../design/index.ts';
+import type { ConfirmationState } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/alert-calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Question } from './confirm-dialog.tsx';
+import { ConfirmDialog } from './confirm-dialog.tsx';
 
 /** A decision about a recovery, a guardianship or an erasure, with what its confirmation shows. */
 export interface Proposal {
@@ -36,7 +36,7 @@ export function DecisionButton({ onAsk, ...proposal }: Proposal & { onAsk: (prop
 export function DecisionQuestion({
   proposal,
   ...answer
-}: { proposal: Proposal } & Pick<Asking<Proposal>, 'onClose' | 'onDone'>) {
+}: { proposal: Proposal } & Pick<ConfirmationState<Proposal>, 'onClose' | 'onDone'>) {
   const { decision, name, fingerprint } = proposal;
   const { act } = decision;
   const code =
@@ -44,7 +44,7 @@ export function DecisionQuestion({
       ? { label: t('alerts.guardian-number'), value: decision.guardian.replaceAll(/(.{8})(?=.)/g, '$1 ') }
       : fingerprint && { label: t('alerts.fingerprint'), value: fingerprint };
   return (
-    <Question
+    <ConfirmDialog
       title={`${t(`alerts.${act}`)}: ${name}`}
       call="account.decide"
       input={decision}
@@ -53,7 +53,9 @@ export function DecisionQuestion({
       {...answer}
     >
       <p>{t(`alerts.${act}.text`, { name })}</p>
-      {code ? <Summary rows={[{ label: code.label, value: <Data isCode>{code.value}</Data> }]} /> : null}
-    </Question>
+      {code ? (
+        <SummaryList rows={[{ label: code.label, value: <Literal isCode>{code.value}</Literal> }]} />
+      ) : null}
+    </ConfirmDialog>
   );
 }

@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks';
 import type { ComponentChildren } from 'preact';
-import { Button, DraftNote, ErrorSummary } from '../../design/index.ts';
-import type { ButtonKind, Problem } from '../../design/index.ts';
+import { Button, DraftNotice, ErrorSummary } from '../../design/index.ts';
+import type { ButtonKind, FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import type { DraftValues } from '../../worker/browser-store/drafts.ts';
-import { Outcome } from './action-status.tsx';
+import { ActionStatus } from './action-status.tsx';
 
-interface KeptFormProps<N extends CallName, V extends DraftValues> {
+interface DraftFormProps<N extends CallName, V extends DraftValues> {
   /** What sends it. */
   call: N;
   /** Names the draft: one for each thing that can be written to. */
@@ -17,7 +17,7 @@ interface KeptFormProps<N extends CallName, V extends DraftValues> {
   typed: V;
   /** Puts a draft back into the form; nothing of it when the person lets it go. */
   restore: (typed: Partial<V>) => void;
-  check: () => Problem[];
+  check: () => FieldError[];
   input: () => InputOf<N>;
   onSent: (output: OutputOf<N>) => void;
   /** On the button that sends it, and while that is done. */
@@ -26,16 +26,16 @@ interface KeptFormProps<N extends CallName, V extends DraftValues> {
   working: string;
   /** Beside that button. */
   more?: ComponentChildren;
-  children: (problems: readonly Problem[]) => ComponentChildren;
+  children: (problems: readonly FieldError[]) => ComponentChildren;
 }
 
 /**
  * A form that is not lost: what was typed stays in this browser until it was sent, comes back after a reload, and stays in its
  * fields when sending fails.
  */
-export function KeptForm<N extends CallName, V extends DraftValues>(props: KeptFormProps<N, V>) {
+export function DraftForm<N extends CallName, V extends DraftValues>(props: DraftFormProps<N, V>) {
   const { restore } = props;
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const send = useAction(props.call);
   const draft = useDraft(props.draft, props.typed, restore);
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -56,9 +56,9 @@ export function KeptForm<N extends CallName, V extends DraftValues>(props: KeptF
   return (
     <form noValidate onSubmit={(event) => void submit(event)}>
       <ErrorSummary problems={problems} />
-      <DraftNote restored={draft.restored} onDiscard={discard} />
+      <DraftNotice restored={draft.restored} onDiscard={discard} />
       {props.children(problems)}
-      <Outcome of={send} working={props.working} />
+      <ActionStatus of={send} working={props.working} />
       <div class="actions">
         <Button type="submit" kind={props.kind ?? 'primary'} isBusy={send.isRunning}>
           {props.action}

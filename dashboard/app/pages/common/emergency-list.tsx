@@ -1,14 +1,23 @@
 import './common.css';
-import { Agreed, Button, Data, Empty, Panel, Summary, Tag, Time } from '../../design/index.ts';
+import {
+  CommitNotice,
+  Button,
+  Literal,
+  EmptyState,
+  Panel,
+  SummaryList,
+  Tag,
+  Time,
+} from '../../design/index.ts';
 import type { SummaryRow, Tone } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { Who, whoText } from '../administrator/actor-name.tsx';
-import { useQuestion } from '../../state/use-confirmation.ts';
-import { Question } from './confirm-dialog.tsx';
+import { ActorName, actorLabel } from '../administrator/actor-name.tsx';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import { ConfirmDialog } from './confirm-dialog.tsx';
 import { dateText } from '../../i18n/format.ts';
-import { When } from './block-time.tsx';
+import { BlockTime } from './block-time.tsx';
 
 type Line = OutputOf<'administrator.emergencies'>['lines'][number];
 type Act = 'countersign' | 'end' | 'justified' | 'not-justified';
@@ -29,24 +38,24 @@ export function EmergencyList(props: {
   onDone: () => void;
 }) {
   const { lines, onDone } = props;
-  const { asked, ask, height, ...answer } = useQuestion<{ line: Line; act: Act }>(onDone);
+  const { asked, ask, height, ...answer } = useConfirmation<{ line: Line; act: Act }>(onDone);
   if (lines.length === 0) {
     return (
-      <Empty title={t('administrator.emergencies.empty')}>
+      <EmptyState title={t('administrator.emergencies.empty')}>
         <p>{t('administrator.emergencies.empty.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
     <>
-      <Agreed height={height} />
+      <CommitNotice height={height} />
       <div class="stack">
         {[...lines.filter(isUrgent), ...lines.filter((line) => !isUrgent(line))].map((line) => (
-          <One key={line.id} line={line} onAsk={(what) => ask({ line, act: what })} />
+          <EmergencyItem key={line.id} line={line} onAsk={(what) => ask({ line, act: what })} />
         ))}
       </div>
       {asked === undefined ? null : (
-        <Question
+        <ConfirmDialog
           title={t(`administrator.emergency.${asked.act}.title`)}
           call={props.action}
           input={{ id: asked.line.id, act: asked.act }}
@@ -58,13 +67,13 @@ export function EmergencyList(props: {
             <Parties line={asked.line} />
           </p>
           <p>{t(`administrator.emergency.${asked.act}.text`)}</p>
-        </Question>
+        </ConfirmDialog>
       )}
     </>
   );
 }
 
-function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
+function EmergencyItem({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
   const { may, phase } = line;
   const known = (Object.keys(PHASES) as (keyof typeof PHASES)[]).find((each) => each === phase) ?? 'over';
   return (
@@ -75,8 +84,8 @@ function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
         </h2>
         <Tag tone={PHASES[known]}>{t(`administrator.emergency.phase.${known}`)}</Tag>
       </div>
-      <Summary rows={rowsOf(line)} />
-      <Acts may={may} onAsk={onAsk} />
+      <SummaryList rows={rowsOf(line)} />
+      <EmergencyActions may={may} onAsk={onAsk} />
     </Panel>
   );
 }
@@ -85,10 +94,10 @@ function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
 function Parties({ line }: { line: Line }) {
   return (
     <>
-      <Who name={line.doctorName} id={line.doctor} role="doctor" home={line.doctorHome} />{' '}
+      <ActorName name={line.doctorName} id={line.doctor} role="doctor" home={line.doctorHome} />{' '}
       <span class="arrow" aria-hidden="true" />
       <span class="hidden">{t('administrator.emergency.for')}</span>{' '}
-      <Who
+      <ActorName
         name={line.patientName || (line.about?.name ?? '')}
         id={line.patient}
         role="patient"
@@ -103,11 +112,14 @@ function aboutRows({ about }: Line): SummaryRow[] {
   const bornMs = Date.parse(about.born);
   const born = Number.isNaN(bornMs) ? [] : [dateText(bornMs, 'UTC')];
   return [
-    { label: t('administrator.emergency.about'), value: <Data>{listText([about.name, ...born])}</Data> },
+    {
+      label: t('administrator.emergency.about'),
+      value: <Literal>{listText([about.name, ...born])}</Literal>,
+    },
   ];
 }
 
-function Acts({ may, onAsk }: { may: Line['may']; onAsk: (act: Act) => void }) {
+function EmergencyActions({ may, onAsk }: { may: Line['may']; onAsk: (act: Act) => void }) {
   if (!may.countersign && !may.end && !may.review) return null;
   return (
     <div class="actions">
@@ -142,7 +154,7 @@ function rowsOf(line: Line): SummaryRow[] {
     },
     {
       label: t('administrator.emergency.text'),
-      value: line.text === null ? t('administrator.emergency.text.sealed') : <Data>{line.text}</Data>,
+      value: line.text === null ? t('administrator.emergency.text.sealed') : <Literal>{line.text}</Literal>,
     },
     {
       label: t('administrator.emergency.requested'),
@@ -161,7 +173,7 @@ function rowsOf(line: Line): SummaryRow[] {
         line.countersignedBy === null ? (
           t('administrator.emergency.nobody')
         ) : (
-          <Who {...line.countersignedBy} />
+          <ActorName {...line.countersignedBy} />
         ),
     },
     {
@@ -178,7 +190,7 @@ function rowsOf(line: Line): SummaryRow[] {
       : [
           {
             label: t('administrator.emergency.ended'),
-            value: <When atMs={line.endedAtMs} />,
+            value: <BlockTime atMs={line.endedAtMs} />,
           },
         ]),
     {
@@ -187,7 +199,7 @@ function rowsOf(line: Line): SummaryRow[] {
         ? t(
             `administrator.emergency.verdict.${line.verdict === 'justified' ? 'justified' : 'not-justified'}`,
             {
-              name: listText(line.reviewedBy.map(whoText)),
+              name: listText(line.reviewedBy.map(actorLabel)),
             },
           )
         : t('administrator.emergency.verdict.none'),

@@ -16,4 +16,5 @@ export function GuardianshipTag({ state, fromMs }: { state: GuardianshipState; f
   return <Tag tone={TONES[state]}>{t(`ties.guardian.state.${state}`, { date: dateText(fromMs) })}</Tag>;
 }
 
-export const untilText = (untilMs: number): string => t('ties.guardian.until', { date: dateText(untilMs) });
+export const guardianshipEndText = (untilMs: number): string =>
+  t('ties.guardian.until', { date: dateText(untilMs) });

@@ -1,21 +1,21 @@
 import { DateField, TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 
 const FIELDS = ['family', 'given', 'birthDate'] as const;
 type Field = (typeof FIELDS)[number];
 
 /** Somebody as a document names them: by this the institutions compare people. */
-export type Identity = Record<Field, string>;
+export type IdentityValues = Record<Field, string>;
 
 /** The same `text` at every field that is empty. */
-export const missingIn = (said: Identity, text: string): Problem[] =>
+export const missingIdentityErrors = (said: IdentityValues, text: string): FieldError[] =>
   FIELDS.filter((field) => said[field].trim() === '').map((field) => ({ field: `find-${field}`, text }));
 
 export function IdentityFields(props: {
-  said: Identity;
-  onChange: (said: Identity) => void;
+  said: IdentityValues;
+  onChange: (said: IdentityValues) => void;
   labelOf: (field: Field) => string;
-  problems: readonly Problem[];
+  problems: readonly FieldError[];
 }) {
   return FIELDS.map((field) => {
     const Input = field === 'birthDate' ? DateField : TextField;

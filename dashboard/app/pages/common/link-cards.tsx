@@ -2,7 +2,7 @@ import './link-cards.css';
 import { Link } from '../../design/index.ts';
 
 /** Ways on from here, each with a sentence. */
-export function Doors({ doors }: { doors: readonly { to: string; label: string; about: string }[] }) {
+export function LinkCards({ doors }: { doors: readonly { to: string; label: string; about: string }[] }) {
   return (
     <ul class="doors">
       {doors.map(({ to, label, about }) => (

@@ -1,5 +1,5 @@
 /** A number as it is typed: with a point or a comma, Latin or Arabic-Indic digits. */
-export function typedNumber(text: string): number {
+export function parseTypedNumber(text: string): number {
   const latin = text
     .trim()
     .replaceAll(/[٠-٩]/g, (digit) => String('٠١٢٣٤٥٦٧٨٩'.indexOf(digit)))
@@ -8,7 +8,7 @@ export function typedNumber(text: string): number {
 }
 
 /** A moment of a `datetime-local` box with the zone of this browser: `2026-11-22T10:30:00+01:00`. */
-export function withZone(local: string): string {
+export function withLocalOffset(local: string): string {
   const offset = -new Date(local).getTimezoneOffset();
   const two = (value: number): string => String(Math.trunc(Math.abs(value))).padStart(2, '0');
   return `${local}${local.length === 16 ? ':00' : ''}${offset < 0 ? '-' : '+'}${two(offset / 60)}:${two(offset % 60)}`;

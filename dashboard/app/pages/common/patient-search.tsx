@@ -1,18 +1,18 @@
 import './common.css';
 import { useRef, useState } from 'preact/hooks';
-import { Button, Data, Empty, Failure, Panel, Progress } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import { Button, Literal, EmptyState, ErrorMessage, Panel, ProgressBar } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { IdentityFields, missingIn } from './identity-fields.tsx';
-import type { Identity } from './identity-fields.tsx';
+import { IdentityFields, missingIdentityErrors } from './identity-fields.tsx';
+import type { IdentityValues } from './identity-fields.tsx';
 
 /** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
 export function PatientSearch({ onFound }: { onFound: (patient: { id: string; name: string }) => void }) {
-  const [said, setSaid] = useState<Identity>();
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [said, setSaid] = useState<IdentityValues>();
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
   const look = useAction('doctor.find-patient');
   // The form around it is filled in while the institutions are asked.
@@ -26,7 +26,7 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
     );
   const name = `${said.given} ${said.family}`.trim();
   const find = async (): Promise<void> => {
-    const missing = missingIn(said, t('doctor.find.missing'));
+    const missing = missingIdentityErrors(said, t('doctor.find.missing'));
     setProblems(missing);
     setAnswer(undefined);
     if (missing.length > 0) return;
@@ -62,8 +62,8 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
               {t('doctor.find.action')}
             </Button>
           </div>
-          {look.isRunning ? <Progress step={look.step} label={t('doctor.find.looking')} /> : null}
-          <Failure error={look.error} />
+          {look.isRunning ? <ProgressBar step={look.step} label={t('doctor.find.looking')} /> : null}
+          <ErrorMessage error={look.error} />
           {answer === undefined ? null : <Answer answer={answer} name={name} onFound={onFound} />}
         </div>
       </Panel>
@@ -81,15 +81,15 @@ function Answer(props: {
   return (
     <div role="status">
       {answer.found.length === 0 ? (
-        <Empty title={t('doctor.find.none')}>
+        <EmptyState title={t('doctor.find.none')}>
           <p>{t('doctor.find.none.text')}</p>
-        </Empty>
+        </EmptyState>
       ) : (
         <ul class="picks" aria-label={t('doctor.find.found')}>
           {answer.found.map(({ id, home }) => (
             <li key={id}>
               <Button kind="secondary" onClick={() => onFound({ id, name })}>
-                <Data>{name}</Data> <span class="soft">{t('doctor.find.at', { home })}</span>
+                <Literal>{name}</Literal> <span class="soft">{t('doctor.find.at', { home })}</span>
               </Button>
             </li>
           ))}

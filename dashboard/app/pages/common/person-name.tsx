@@ -1,5 +1,5 @@
 import './common.css';
-import { Data } from '../../design/index.ts';
+import { Literal } from '../../design/index.ts';
 
 /** Letters of an id that tell two people of one page apart. */
 const SHORT = 8;
@@ -10,7 +10,7 @@ export const shortId = (id: string): string => id.slice(0, SHORT);
 export function PersonName({ name, id }: { name: string; id: string }) {
   return (
     <span title={id} class={name === '' ? 'short-id' : undefined}>
-      {name === '' ? <Data isCode>{shortId(id)}</Data> : <Data>{name}</Data>}
+      {name === '' ? <Literal isCode>{shortId(id)}</Literal> : <Literal>{name}</Literal>}
     </span>
   );
 }

@@ -2,10 +2,10 @@ import { Button } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 
 /** Entries that a list shows at first, and more with each press. */
-export const STEP = 50;
+export const SHOW_MORE_COUNT = 50;
 
 /** The way to what a list that begins with the newest does not show yet; nothing when that is all. */
-export function More({ older, onMore }: { older: number; onMore: () => void }) {
+export function ShowMore({ older, onMore }: { older: number; onMore: () => void }) {
   if (older === 0) return null;
   return (
     <div class="actions">

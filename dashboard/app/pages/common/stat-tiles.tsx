@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { Link } from '../../design/index.ts';
 import { numberText } from '../../i18n/format.ts';
 
-interface Figure {
+interface StatTile {
   label: string;
   value: number;
   /** Somebody waits for the reader. */
@@ -14,7 +14,7 @@ interface Figure {
 }
 
 /** Numbers, each with what it counts. */
-export function Figures({ figures }: { figures: readonly Figure[] }) {
+export function StatTiles({ figures }: { figures: readonly StatTile[] }) {
   return (
     <ul class="figures">
       {figures.map(({ label, value, isWaiting, to, note }) => (

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitLine,
+  CommitStatus,
   Link,
   Notice,
   Page as Frame,
@@ -9,32 +9,32 @@ import {
   TextArea,
   TextField,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Written } from '../../worker/record/write-records.ts';
+import type { WriteResult } from '../../worker/record/write-records.ts';
 import { t } from '../../i18n/translate.ts';
-import { KeptForm } from '../common/draft-form.tsx';
-import { placeOf } from '../record/chart-location.ts';
-import { RecordReady } from '../record/access-guard.tsx';
+import { DraftForm } from '../common/draft-form.tsx';
+import { chartLocation } from '../record/chart-location.ts';
+import { RecordAccessGuard } from '../record/access-guard.tsx';
 
 /** A note into the record of a patient of this doctor. */
 export function Page({ parameters }: PageProps) {
   const patient = parameters['patient'] ?? '';
   const state = useCall('record.holds', { patient });
-  const [written, setWritten] = useState<Written>();
+  const [written, setWritten] = useState<WriteResult>();
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <Frame title={t('doctor.note.title')} lead={t('doctor.note.lead')}>
-      <RecordReady state={state} place={placeOf({ patient })}>
+      <RecordAccessGuard state={state} place={chartLocation({ patient })}>
         {({ banner }) => <PatientBanner banner={banner} />}
-      </RecordReady>
+      </RecordAccessGuard>
       {isRefused ? null : written === undefined ? (
         <NoteForm patient={patient} onWritten={setWritten} />
       ) : (
         <Notice tone="good" title={t('doctor.note.done')}>
-          <CommitLine height={written.height} stored={written.holders} total={written.institutions} />
+          <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
           <p>
             <Link to={`/doctor/patients/${patient}/records/${written.id}`}>{t('doctor.note.open')}</Link>
           </p>
@@ -47,15 +47,15 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written: Written) => void }) {
+function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written: WriteResult) => void }) {
   const [title, setTitle] = useState('');
   const [text, setText] = useState('');
-  const check = (): Problem[] => [
+  const check = (): FieldError[] => [
     ...(title.trim() === '' ? [{ field: 'note-title', text: t('doctor.note.name.missing') }] : []),
     ...(text.trim() === '' ? [{ field: 'note-text', text: t('doctor.note.text.missing') }] : []),
   ];
   return (
-    <KeptForm
+    <DraftForm
       call="doctor.add-note"
       draft={`note:${patient}`}
       typed={{ title, text }}
@@ -95,6 +95,6 @@ function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written
           />
         </>
       )}
-    </KeptForm>
+    </DraftForm>
   );
 }

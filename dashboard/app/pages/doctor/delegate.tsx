@@ -1,28 +1,28 @@
 import { useMemo, useState } from 'preact/hooks';
 import {
-  CommitLine,
-  Data,
-  Empty,
+  CommitStatus,
+  Literal,
+  EmptyState,
   Link,
   Notice,
   Page as Frame,
   SelectField,
-  Steps,
+  FormWizard,
 } from '../../design/index.ts';
-import type { Step } from '../../design/index.ts';
-import { navigate, query } from '../../router/location.ts';
+import type { WizardStep } from '../../design/index.ts';
+import { navigate, currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { PatientLine } from '../../worker/doctor/patients.ts';
-import type { Recipient } from '../../worker/sharing/recipients.ts';
+import type { PatientRow } from '../../worker/doctor/patients.ts';
+import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { t } from '../../i18n/translate.ts';
-import { Asked } from '../sharing/request-message.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { defaultShare, sharedWith } from '../sharing/share-values.ts';
+import { RequestMessage } from '../sharing/request-message.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { defaultShare, withRecipient } from '../sharing/share-values.ts';
 import type { ShareValues } from '../sharing/share-values.ts';
-import { recipientText, shareInputOf, shareSteps } from '../sharing/share-steps.tsx';
-import { patientText } from '../common/name-text.ts';
-import { Outcome } from '../common/action-status.tsx';
+import { recipientText, toShareInput, shareSteps } from '../sharing/share-steps.tsx';
+import { patientNameText } from '../common/name-text.ts';
+import { ActionStatus } from '../common/action-status.tsx';
 
 interface Values extends ShareValues {
   patient: string;
@@ -34,22 +34,22 @@ export function Page() {
   const patients = useCall('doctor.patients', undefined);
   return (
     <Frame title={t('doctor.delegate.title')} lead={t('doctor.delegate.lead')}>
-      <Ready state={recipients}>
+      <CallResult state={recipients}>
         {(others) => (
-          <Ready state={patients}>
+          <CallResult state={patients}>
             {(all) => {
               const own = all.filter(({ state }) => state === 'in-charge');
               return own.length === 0 ? (
-                <Empty title={t('doctor.patients.none')}>
+                <EmptyState title={t('doctor.patients.none')}>
                   <p>{t('doctor.patients.none.text')}</p>
-                </Empty>
+                </EmptyState>
               ) : (
                 <Wizard recipients={others} patients={own} />
               );
             }}
-          </Ready>
+          </CallResult>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -58,41 +58,41 @@ function Wizard({
   recipients,
   patients,
 }: {
-  recipients: readonly Recipient[];
-  patients: readonly PatientLine[];
+  recipients: readonly ShareRecipient[];
+  patients: readonly PatientRow[];
 }) {
   const delegate = useAction('doctor.delegate');
   const [done, setDone] = useState<{ height: number; grant: string; isOnRecord: boolean }>();
   const nowMs = useMemo(() => Date.now(), []);
-  const asked = new URLSearchParams(query.value);
+  const asked = new URLSearchParams(currentQuery.value);
   const request = asked.get('request') ?? undefined;
   const known = patients.some(({ id }) => id === asked.get('patient'));
   const initial: Values = {
     ...defaultShare(nowMs),
-    ...sharedWith(recipients, asked.get('to') ?? ''),
+    ...withRecipient(recipients, asked.get('to') ?? ''),
     patient: known ? (asked.get('patient') ?? '') : '',
   };
   const [patient, setPatient] = useState(initial.patient);
   const submit = async (values: Values): Promise<void> => {
-    const input = { ...shareInputOf(values, request, nowMs), patient: values.patient };
+    const input = { ...toShareInput(values, request, nowMs), patient: values.patient };
     const signed = await delegate.run(input);
     if (signed !== undefined) setDone(signed);
   };
   if (done !== undefined) return <Signed {...done} />;
   // The steps of a share know nothing of a patient: they see and set their own answers only.
-  const steps = shareSteps(recipients, nowMs) as unknown as Step<Values>[];
+  const steps = shareSteps(recipients, nowMs) as unknown as WizardStep<Values>[];
   const whose = patients.find(({ id }) => id === patient);
   return (
     <>
       {whose === undefined ? null : (
         <p>
           <strong>
-            <Data>{patientText(whose.person, whose.id)}</Data>
+            <Literal>{patientNameText(whose.person, whose.id)}</Literal>
           </strong>
         </p>
       )}
-      {request === undefined ? null : <Asked id={request} />}
-      <Steps
+      {request === undefined ? null : <RequestMessage id={request} />}
+      <FormWizard
         steps={known ? steps : [patientStep(patients), ...steps]}
         initial={initial}
         given={known ? patientStep(patients).answers(initial) : []}
@@ -104,14 +104,14 @@ function Wizard({
         beforeSubmit={({ delegate: chosen }) => (
           <Before recipient={recipients.find(({ id }) => id === chosen)} />
         )}
-        outcome={<Outcome of={delegate} working={t('doctor.delegate.working')} />}
+        outcome={<ActionStatus of={delegate} working={t('doctor.delegate.working')} />}
       />
     </>
   );
 }
 
-function patientStep(patients: readonly PatientLine[]): Step<Values> {
-  const textOf = ({ person, id }: PatientLine): string => patientText(person, id);
+function patientStep(patients: readonly PatientRow[]): WizardStep<Values> {
+  const textOf = ({ person, id }: PatientRow): string => patientNameText(person, id);
   return {
     id: 'patient',
     title: t('doctor.delegate.patient'),
@@ -137,7 +137,7 @@ function patientStep(patients: readonly PatientLine[]): Step<Values> {
   };
 }
 
-function Before({ recipient }: { recipient: Recipient | undefined }) {
+function Before({ recipient }: { recipient: ShareRecipient | undefined }) {
   return (
     <Notice title={t('sharing.new.before')}>
       <ul>
@@ -156,7 +156,7 @@ function Before({ recipient }: { recipient: Recipient | undefined }) {
 function Signed({ height, isOnRecord }: { height: number; isOnRecord: boolean }) {
   return (
     <Notice tone="good" title={t('doctor.delegate.done')}>
-      <CommitLine height={height} />
+      <CommitStatus height={height} />
       {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
       <p>
         <Link to="/doctor/delegations">{t('doctor.delegations.title')}</Link>

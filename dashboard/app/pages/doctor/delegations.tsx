@@ -1,21 +1,31 @@
 import '../record/record.css';
-import { Agreed, Button, Data, Empty, Link, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
+import {
+  CommitNotice,
+  Button,
+  Literal,
+  EmptyState,
+  Link,
+  Page as Frame,
+  Panel,
+  Tag,
+  Time,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Delegation } from '../../worker/doctor/delegations.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { personText } from '../common/name-text.ts';
-import { useQuestion } from '../../state/use-confirmation.ts';
-import { runningAndPast, TakeBack } from '../sharing/revoke-dialog.tsx';
-import { Answers, useUnread } from '../messaging/consult.tsx';
-import type { Unread } from '../messaging/consult.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import { splitActiveAndPast, RevokeDialog } from '../sharing/revoke-dialog.tsx';
+import { ConsultReplies, useUnreadConsults } from '../messaging/consult.tsx';
+import type { UnreadByShare } from '../messaging/consult.tsx';
 
 /** What this doctor shares of her patients, and the way to end it. */
 export function Page() {
   const state = useCall('doctor.delegations', undefined);
-  const unread = useUnread();
-  const { asked, ask, height, changed, ...answer } = useQuestion<Delegation>(state.reload);
+  const unread = useUnreadConsults();
+  const { asked, ask, height, changed, ...answer } = useConfirmation<Delegation>(state.reload);
   return (
     <Frame
       title={t('doctor.delegations.title')}
@@ -27,14 +37,14 @@ export function Page() {
         </Link>
       }
     >
-      <Agreed height={height} what={t('sharing.revoked')} />
-      <Ready state={state}>
+      <CommitNotice height={height} what={t('sharing.revoked')} />
+      <CallResult state={state}>
         {(all) => {
-          const [running, past] = runningAndPast(all, changed);
+          const [running, past] = splitActiveAndPast(all, changed);
           return all.length === 0 ? (
-            <Empty title={t('doctor.delegations.none')}>
+            <EmptyState title={t('doctor.delegations.none')}>
               <p>{t('doctor.delegations.none.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <>
               <List
@@ -47,10 +57,10 @@ export function Page() {
             </>
           );
         }}
-      </Ready>
+      </CallResult>
       {asked === undefined ? null : (
-        <TakeBack
-          name={personText(asked.delegateName, asked.delegate)}
+        <RevokeDialog
+          name={personNameText(asked.delegateName, asked.delegate)}
           call="doctor.revoke"
           input={{ patient: asked.patient, grant: asked.id }}
           {...answer}
@@ -63,7 +73,7 @@ export function Page() {
 function List(props: {
   title: string;
   delegations: readonly Delegation[];
-  unread: Unread;
+  unread: UnreadByShare;
   onEnd?: (delegation: Delegation) => void;
 }) {
   if (props.delegations.length === 0) return null;
@@ -87,14 +97,14 @@ function Line(props: {
   return (
     <li>
       <span class="line-title">
-        <Data>{personText(one.delegateName, one.delegate)}</Data>
+        <Literal>{personNameText(one.delegateName, one.delegate)}</Literal>
       </span>
       <span class="line-end">
-        <StateTag state={one.state} />
+        <DelegationStatusTag state={one.state} />
       </span>
       <span class="line-facts">
         <span>
-          {t('doctor.requests.about')} <Data>{personText(one.patientName, one.patient)}</Data>
+          {t('doctor.requests.about')} <Literal>{personNameText(one.patientName, one.patient)}</Literal>
         </span>
         <span>{one.purpose === '' ? t('design.unknown') : purposeName(one.purpose)}</span>
         {one.includesNew ? <span>{t('doctor.delegations.includes-new')}</span> : null}
@@ -111,16 +121,16 @@ function Line(props: {
         <div class="actions">
           <Button
             kind="danger"
-            label={`${t('sharing.revoke')}: ${personText(one.delegateName, one.delegate)}`}
+            label={`${t('sharing.revoke')}: ${personNameText(one.delegateName, one.delegate)}`}
             onClick={() => onEnd(one)}
           >
             {t('sharing.revoke')}
           </Button>
         </div>
       )}
-      <Answers
+      <ConsultReplies
         grant={one.id}
-        name={personText(one.delegateName, one.delegate)}
+        name={personNameText(one.delegateName, one.delegate)}
         isRunning={one.state === 'running'}
         record={one.patient}
         unread={unread}
@@ -129,7 +139,7 @@ function Line(props: {
   );
 }
 
-export function StateTag({ state }: { state: Delegation['state'] }) {
+export function DelegationStatusTag({ state }: { state: Delegation['state'] }) {
   if (state === 'running') return <Tag tone="good">{t('doctor.delegations.state.running')}</Tag>;
   return <Tag>{state === 'over' ? t('sharing.state.over') : t('sharing.state.revoked')}</Tag>;
 }

@@ -1,29 +1,29 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Data,
+  Literal,
   ErrorSummary,
   Notice,
-  Outcome as Focused,
+  FocusOnMount as Focused,
   Panel,
   RadiosField,
   SelectField,
-  Summary,
+  SummaryList,
   TextArea,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
-import { query } from '../../router/location.ts';
+import type { FieldError } from '../../design/index.ts';
+import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
-import type { PersonView } from '../../worker/record/patient-identity.ts';
+import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { useWraps } from '../account/use-credentials.ts';
-import { Confirm } from '../account/reauthenticate.tsx';
-import { PatientChoice } from './patient-picker.tsx';
-import { personText } from '../common/name-text.ts';
-import { Outcome } from '../common/action-status.tsx';
+import { useCredentials } from '../account/use-credentials.ts';
+import { Reauthenticate } from '../account/reauthenticate.tsx';
+import { PatientPicker } from './patient-picker.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { ActionStatus } from '../common/action-status.tsx';
 
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 const HOURS = ['4', '12', '24', '72'] as const;
@@ -39,7 +39,7 @@ interface Values {
 /** Reason code and words, then the person once more: nobody breaks the glass with a window that was left open. */
 export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }) {
   const [values, setValues] = useState<Values>(() => ({
-    patient: new URLSearchParams(query.value).get('patient') ?? '',
+    patient: new URLSearchParams(currentQuery.value).get('patient') ?? '',
     name: '',
     reason: undefined,
     text: '',
@@ -47,7 +47,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
   }));
   /** Whom it is about, once the answers are checked. */
   const [about, setAbout] = useState<string>();
-  const account = useWraps();
+  const account = useCredentials();
   const ask = useAction('doctor.request-emergency');
   const { reason, hours } = values;
   const run = async (): Promise<void> => {
@@ -60,10 +60,14 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
       {about !== undefined ? (
         <>
           <Focused>
-            <Summary rows={[{ label: t('doctor.column.patient'), value: <Data>{about}</Data> }]} />
-            <Confirm name={account.name} why={t('doctor.emergency.confirm')} onConfirmed={() => void run()} />
+            <SummaryList rows={[{ label: t('doctor.column.patient'), value: <Literal>{about}</Literal> }]} />
+            <Reauthenticate
+              name={account.name}
+              why={t('doctor.emergency.confirm')}
+              onConfirmed={() => void run()}
+            />
           </Focused>
-          <Outcome of={ask} working={t('doctor.emergency.working')} />
+          <ActionStatus of={ask} working={t('doctor.emergency.working')} />
           <Button kind="quiet" onClick={() => setAbout(undefined)}>
             {t('design.back')}
           </Button>
@@ -75,7 +79,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
   );
 }
 
-function problemsOf({ patient, reason, text }: Values): Problem[] {
+function problemsOf({ patient, reason, text }: Values): FieldError[] {
   return [
     ...(patient === '' ? [{ field: 'patient', text: t('doctor.request.patient.wrong') }] : []),
     ...(reason === undefined ? [{ field: 'reason', text: t('doctor.emergency.reason.missing') }] : []),
@@ -90,7 +94,7 @@ interface Asked {
 }
 
 function Questions({ values, onChange, onChecked }: Asked) {
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [isAbsent, setAbsent] = useState(false);
   const look = useAction('doctor.emergency-place');
   const hint = t('doctor.emergency.name.hint');
@@ -117,7 +121,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
           <p>{t('doctor.emergency.absent.text')}</p>
         </Notice>
       ) : null}
-      <PatientChoice
+      <PatientPicker
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}
         problems={problems}
@@ -150,7 +154,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
           label: t('doctor.emergency.hours.count', { count: Number(value) }),
         }))}
       />
-      <Outcome of={look} />
+      <ActionStatus of={look} />
       <div class="actions">
         <Button type="submit" isBusy={look.isRunning}>
           {t('design.continue')}
@@ -164,7 +168,10 @@ const reasonText = (reason: (typeof REASONS)[number]): string =>
   reason === 'DISASTER' ? t('doctor.emergency.reason.disaster') : purposeName(reason);
 
 /** As the request will name her. */
-function aboutText(known: PersonView | undefined, typed: Values): string {
+function aboutText(known: PatientIdentityView | undefined, typed: Values): string {
   const { name, born } = known ?? { name: typed.name.trim(), born: '' };
-  return listText([personText(name, typed.patient), ...(born === '' ? [] : [said({ date: born })])]);
+  return listText([
+    personNameText(name, typed.patient),
+    ...(born === '' ? [] : [formatPhrase({ date: born })]),
+  ]);
 }

@@ -4,9 +4,9 @@ import '../common/link-cards.css';
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
-  Agreed,
-  CommitLine,
-  Data,
+  CommitNotice,
+  CommitStatus,
+  Literal,
   Loading,
   Notice,
   Page as Frame,
@@ -14,28 +14,28 @@ import {
   Tag,
   Time,
 } from '../../design/index.ts';
-import { blocks } from '../../state/network.ts';
+import { recentBlocks } from '../../state/network.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
-import type { EmergencyLine } from '../../worker/emergencies.ts';
+import type { EmergencyRow } from '../../worker/emergencies.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { More, STEP } from '../common/show-more.tsx';
-import { SummarySheet } from '../record/patient-summary.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { ReasonText } from '../common/emergency-reason.tsx';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { PatientSummarySheet } from '../record/patient-summary.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
-import { personText } from '../common/name-text.ts';
-import { Marks, ReadLine } from '../record/resource-row.tsx';
-import { PrintButton, Receipts } from '../record/receipts.tsx';
-import { Outcome } from '../common/action-status.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { ResourceTags, ResourceRow } from '../record/resource-row.tsx';
+import { PrintButton, ReceiptsPanel } from '../record/receipts.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 /** Asking for access without the patient's consent: a reason, a second person, an end, a review. What runs stands first. */
 export function Page() {
-  const [limit, setLimit] = useState(STEP);
+  const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const state = useCall('doctor.emergencies', { limit });
   const [height, setHeight] = useState<number>();
   const [endedHeight, setEndedHeight] = useState<number>();
@@ -44,7 +44,7 @@ export function Page() {
   const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
   const mine = lines.filter(({ doctor }) => doctor === me);
   const asked = lines.find(({ requestedHeight }) => requestedHeight === height);
-  const list = (title: string, some: readonly EmergencyLine[]) =>
+  const list = (title: string, some: readonly EmergencyRow[]) =>
     some.length === 0 ? null : (
       <Panel title={title}>
         <ul class="lines">
@@ -62,11 +62,11 @@ export function Page() {
     <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')} isWide={mine.some(isOpen)}>
       {height === undefined || (asked?.phase ?? 'waiting') !== 'waiting' ? null : (
         <Notice tone="good" title={t('doctor.emergency.done')}>
-          <CommitLine height={height} />
+          <CommitStatus height={height} />
           <p>{t('doctor.emergency.done.text')}</p>
         </Notice>
       )}
-      <Agreed height={endedHeight} />
+      <CommitNotice height={endedHeight} />
       {list(t('doctor.emergency.now'), mine.filter(isMoving))}
       {height === undefined ? (
         <>
@@ -78,7 +78,7 @@ export function Page() {
           <EmergencyForm onAsked={noting(setHeight)} />
         </>
       ) : null}
-      <Ready state={state}>
+      <CallResult state={state}>
         {({ older }) => (
           <>
             {list(
@@ -89,20 +89,20 @@ export function Page() {
               t('doctor.emergency.others'),
               lines.filter((line) => !mine.includes(line)),
             )}
-            <More older={older} onMore={() => setLimit(limit + STEP)} />
+            <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
-const isOpen = ({ phase }: EmergencyLine): boolean => phase === 'open';
-const isMoving = (line: EmergencyLine): boolean => line.phase === 'waiting' || isOpen(line);
+const isOpen = ({ phase }: EmergencyRow): boolean => phase === 'open';
+const isMoving = (line: EmergencyRow): boolean => line.phase === 'waiting' || isOpen(line);
 
 /** Somebody vouches, ends or judges it elsewhere: the list follows the blocks while one of them waits or runs. */
 function useNewsOf(isFollowed: boolean, reload: () => void): void {
-  const newest = blocks.value[0]?.height;
+  const newest = recentBlocks.value[0]?.height;
   useEffect(() => {
     if (newest !== undefined && isFollowed) reload();
   }, [newest]);
@@ -110,7 +110,7 @@ function useNewsOf(isFollowed: boolean, reload: () => void): void {
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 
-function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: number) => void }) {
+function Line(props: { line: EmergencyRow; isMine: boolean; onEnded: (height?: number) => void }) {
   const { line, isMine, onEnded } = props;
   const end = useAction('doctor.end-emergency');
   const open = useAction('doctor.open-emergency');
@@ -124,11 +124,11 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
   return (
     <li>
       <span class="line-title">
-        <Data>{personText(line.patientName, line.patient)}</Data>
+        <Literal>{personNameText(line.patientName, line.patient)}</Literal>
       </span>
       <span class="line-end">
         <Tag tone={phase === 'open' ? 'halt' : phase === 'waiting' ? 'wait' : 'plain'}>
-          {phase === undefined ? <Data>{line.phase}</Data> : t(`sharing.emergency.phase.${phase}`)}
+          {phase === undefined ? <Literal>{line.phase}</Literal> : t(`sharing.emergency.phase.${phase}`)}
         </Tag>
       </span>
       <span class="line-facts">
@@ -145,17 +145,17 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
       </span>
       {isMine ? null : (
         <p>
-          {t('doctor.emergency.by')} <Data>{personText(line.doctorName, line.doctor)}</Data>
+          {t('doctor.emergency.by')} <Literal>{personNameText(line.doctorName, line.doctor)}</Literal>
           {t('design.comma')}
-          <Data>{line.doctorHome}</Data>
+          <Literal>{line.doctorHome}</Literal>
         </p>
       )}
-      <ReasonText text={line.text} />
+      <EmergencyReasonQuote text={line.text} />
       {phase === 'open' && isMine ? (
         <div class="stack sheet">
           {line.expiresAtMs === null ? null : <Countdown untilMs={line.expiresAtMs} onOver={onEnded} />}
-          <Outcome of={end} />
-          <Outcome of={open} />
+          <ActionStatus of={end} />
+          <ActionStatus of={open} />
           {open.isRunning ? <Loading what={t('doctor.emergency.opening')} /> : null}
           <div class="actions">
             <Button
@@ -187,15 +187,15 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
           <p>{t(`doctor.emergency.${gap}.text`)}</p>
         </Notice>
       )}
-      {summary === null ? null : <SummarySheet summary={summary} />}
+      {summary === null ? null : <PatientSummarySheet summary={summary} />}
       {records.map(({ id, read, json }) => (
         <Panel key={id}>
           <ul class="lines">
             <li>
-              {read === null ? t('clinical.untitled') : <ReadLine read={read} />}
+              {read === null ? t('clinical.untitled') : <ResourceRow read={read} />}
               {read === null ? null : (
                 <span class="line-facts">
-                  {said(read.time)} <Marks read={read} />
+                  {formatPhrase(read.time)} <ResourceTags read={read} />
                 </span>
               )}
             </li>
@@ -210,7 +210,7 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
           )}
         </Panel>
       ))}
-      <Receipts opened={opened} text={t('doctor.opened.emergency', { threshold })} />
+      <ReceiptsPanel opened={opened} text={t('doctor.opened.emergency', { threshold })} />
     </div>
   );
 }

@@ -1,31 +1,31 @@
 import '../common/link-cards.css';
 import {
-  Data,
-  Empty,
+  Literal,
+  EmptyState,
   Link,
   Loading,
   Page as Frame,
   Panel,
-  ProofLine,
+  ProofStatus,
   Table,
   Tag,
   Time,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { ALERTS_PATH, isCounted, waiting } from '../../state/tasks.ts';
+import { ALERTS_PATH, areTasksCounted, taskCounts } from '../../state/tasks.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
-import type { WorkLine } from '../../worker/doctor/work-list.ts';
+import type { WorkListRow } from '../../worker/doctor/work-list.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { patientText } from '../common/name-text.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { patientNameText } from '../common/name-text.ts';
 
 /** What needs the doctor today. */
 export function Page() {
   const home = useCall('doctor.home', undefined);
   return (
     <Frame title={t('doctor.home.hello')} lead={t('doctor.home.lead')} isWide>
-      <Ready state={home}>
+      <CallResult state={home}>
         {(view) => (
           <>
             <Waiting view={view} />
@@ -41,26 +41,26 @@ export function Page() {
             {view.isLooking ||
             view.proof === null ||
             view.work?.some(({ isIncomplete }) => isIncomplete) === true ? null : (
-              <ProofLine {...view.proof} />
+              <ProofStatus {...view.proof} />
             )}
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
 function Waiting({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
-  const messages = waiting.value['/doctor/messages'] ?? 0;
-  const answers = waiting.value['/doctor/delegations'] ?? 0;
-  const alerts = waiting.value[ALERTS_PATH] ?? 0;
+  const messages = taskCounts.value['/doctor/messages'] ?? 0;
+  const answers = taskCounts.value['/doctor/delegations'] ?? 0;
+  const alerts = taskCounts.value[ALERTS_PATH] ?? 0;
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
   return (
     <Panel title={t('doctor.home.waiting')}>
       {messages + answers + requests + shared + emergencies + sealed + alerts === 0 ? (
         <p class="soft">
-          {t(isCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
+          {t(areTasksCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
         </p>
       ) : null}
       <ul class="numbered">
@@ -105,12 +105,12 @@ function Waiting({ view }: { view: DoctorHome }) {
   );
 }
 
-function WorkList({ work }: { work: readonly WorkLine[] }) {
+function WorkList({ work }: { work: readonly WorkListRow[] }) {
   if (work.length === 0) {
     return (
-      <Empty title={t('doctor.patients.none')}>
+      <EmptyState title={t('doctor.patients.none')}>
         <p>{t('doctor.patients.none.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
@@ -123,10 +123,10 @@ function WorkList({ work }: { work: readonly WorkLine[] }) {
           id: 'patient',
           label: t('doctor.column.patient'),
           isHead: true,
-          sort: ({ person, id }) => patientText(person, id),
+          sort: ({ person, id }) => patientNameText(person, id),
           cell: ({ person, id }) => (
             <Link to={`/doctor/patients/${id}`}>
-              <Data>{patientText(person, id)}</Data>
+              <Literal>{patientNameText(person, id)}</Literal>
             </Link>
           ),
         },

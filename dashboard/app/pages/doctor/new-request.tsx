@@ -1,26 +1,34 @@
 import { useState } from 'preact/hooks';
-import { CommitLine, Empty, Link, Notice, Page as Frame, RadiosField, TextArea } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
-import { query } from '../../router/location.ts';
+import {
+  CommitStatus,
+  EmptyState,
+  Link,
+  Notice,
+  Page as Frame,
+  RadiosField,
+  TextArea,
+} from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
+import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { AskedPerson } from '../../worker/doctor/requests.ts';
-import { manner } from '../../i18n/locale.ts';
+import type { RequestRecipient } from '../../worker/doctor/requests.ts';
+import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { KeptForm } from '../common/draft-form.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { personText } from '../common/name-text.ts';
-import { PatientChoice } from './patient-picker.tsx';
+import { DraftForm } from '../common/draft-form.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { PatientPicker } from './patient-picker.tsx';
 
 /** Asks a patient, or a doctor in charge of her, to share something. */
 export function Page() {
-  const [patient, setPatient] = useState(() => new URLSearchParams(query.value).get('patient') ?? '');
+  const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
   const [name, setName] = useState('');
   const [height, setHeight] = useState<number>();
   if (height !== undefined) {
     return (
       <Frame title={t('doctor.request.title')}>
         <Notice tone="good" title={t('doctor.request.done')}>
-          <CommitLine height={height} />
+          <CommitStatus height={height} />
           <p>
             <Link to="/doctor/requests">{t('doctor.requests.title')}</Link>
           </p>
@@ -30,7 +38,7 @@ export function Page() {
   }
   return (
     <Frame title={t('doctor.request.title')} lead={t('doctor.request.lead')}>
-      <PatientChoice
+      <PatientPicker
         patient={patient}
         onChange={(next) => {
           setPatient(next);
@@ -53,19 +61,19 @@ interface About {
 /** Who can be asked about the patient. */
 function Asked(about: About) {
   const state = useCall('doctor.who-to-ask', { patient: about.patient });
-  return <Ready state={state}>{(asked) => <AskForm {...about} asked={asked} />}</Ready>;
+  return <CallResult state={state}>{(asked) => <AskForm {...about} asked={asked} />}</CallResult>;
 }
 
-function AskForm(props: About & { asked: AskedPerson[] }) {
+function AskForm(props: About & { asked: RequestRecipient[] }) {
   const [to, setTo] = useState<string>();
   const [message, setMessage] = useState('');
-  if (props.asked.length === 0) return <Empty title={t('doctor.request.nobody')} />;
-  const check = (): Problem[] => [
+  if (props.asked.length === 0) return <EmptyState title={t('doctor.request.nobody')} />;
+  const check = (): FieldError[] => [
     ...(to === undefined ? [{ field: 'to', text: t('doctor.request.to.missing') }] : []),
     ...(message.trim() === '' ? [{ field: 'message', text: t('doctor.request.message.missing') }] : []),
   ];
   return (
-    <KeptForm
+    <DraftForm
       call="doctor.request-access"
       draft={`request:${props.patient}`}
       typed={{ message }}
@@ -89,8 +97,8 @@ function AskForm(props: About & { asked: AskedPerson[] }) {
               label:
                 kind === 'patient'
                   ? t('doctor.request.to.patient', { home })
-                  : t('doctor.request.to.doctor', { name: personText(name, id), home }),
-              ...(speciality === '' ? {} : { hint: manner().speciality(speciality) }),
+                  : t('doctor.request.to.doctor', { name: personNameText(name, id), home }),
+              ...(speciality === '' ? {} : { hint: currentLocale().speciality(speciality) }),
             }))}
           />
           <TextArea
@@ -104,6 +112,6 @@ function AskForm(props: About & { asked: AskedPerson[] }) {
           />
         </>
       )}
-    </KeptForm>
+    </DraftForm>
   );
 }

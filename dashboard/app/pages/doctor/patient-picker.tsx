@@ -1,13 +1,13 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Button, Data, TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import { Button, Literal, TextField } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { isNamed } from '../../i18n/name-match.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { matchesName } from '../../i18n/name-match.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
-import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 
 const SHOWN_MAX = 6;
 
@@ -15,10 +15,10 @@ const SHOWN_MAX = 6;
  * Whom it is about: somebody of whom something was shared with this doctor, by any part of the name, whoever has a card, or a document.
  * `patient`: hex, empty while nobody is chosen.
  */
-export function PatientChoice(props: {
+export function PatientPicker(props: {
   patient: string;
   onChange: (patient: string) => void;
-  problems?: readonly Problem[];
+  problems?: readonly FieldError[];
   /** The field below a card of somebody whose name is not known. */
   naming: { value: string; onInput: (name: string) => void; hint: string };
 }) {
@@ -29,7 +29,7 @@ export function PatientChoice(props: {
   const [searched, setSearched] = useState<{ id: string; name: string }>();
   const chosen =
     known.find(({ id }) => id === patient)?.person ?? (searched?.id === patient ? searched : undefined);
-  const found = known.filter(({ person }) => isNamed(person.name, text)).slice(0, SHOWN_MAX);
+  const found = known.filter(({ person }) => matchesName(person.name, text)).slice(0, SHOWN_MAX);
   const isStranger = state.kind === 'ready' && patient === '' && text.trim() !== '' && found.length === 0;
   return (
     <div class="stack">
@@ -40,7 +40,7 @@ export function PatientChoice(props: {
         value={chosen !== undefined && text === patient ? chosen.name : text}
         onInput={(next) => {
           setText(next);
-          onChange(numberIn(next));
+          onChange(parseAccountNumber(next));
         }}
         problems={problems}
         lengthMax={SCANNED_LENGTH_MAX}
@@ -65,8 +65,8 @@ export function PatientChoice(props: {
                   onChange(id);
                 }}
               >
-                <Data>{person.name}</Data>
-                {person.born === '' ? null : <span class="soft"> {said({ date: person.born })}</span>}
+                <Literal>{person.name}</Literal>
+                {person.born === '' ? null : <span class="soft"> {formatPhrase({ date: person.born })}</span>}
               </Button>
             </li>
           ))}

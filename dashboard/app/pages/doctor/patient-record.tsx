@@ -2,12 +2,12 @@ import { Link, Page as Frame, PatientBanner } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { RecordChart } from '../record/patient-chart.tsx';
-import { placeOf } from '../record/chart-location.ts';
+import { PatientChart } from '../record/patient-chart.tsx';
+import { chartLocation } from '../record/chart-location.ts';
 
 /** The record of one patient: who she is, how she is, and everything that was written. */
 export function Page({ parameters }: PageProps) {
-  const place = placeOf(parameters);
+  const place = chartLocation(parameters);
   const { patient } = place.whose;
   // Who she is stands at once, however long her record is. What fails here fails there too, and is said there.
   const whose = useCall('doctor.whose', { patient });
@@ -29,9 +29,9 @@ export function Page({ parameters }: PageProps) {
   );
   return (
     <Frame title={t('doctor.patient.title')} isWide actions={whose.kind === 'failed' ? undefined : actions}>
-      <RecordChart place={place}>
+      <PatientChart place={place}>
         {whose.kind === 'ready' ? <PatientBanner banner={whose.value} /> : null}
-      </RecordChart>
+      </PatientChart>
     </Frame>
   );
 }

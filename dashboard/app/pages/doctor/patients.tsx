@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import {
-  Agreed,
+  CommitNotice,
   Button,
-  Data,
-  Empty,
+  Literal,
+  EmptyState,
   Link,
   Notice,
   Page as Frame,
@@ -12,13 +12,13 @@ import {
   TextField,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { PatientLine } from '../../worker/doctor/patients.ts';
-import { said } from '../../i18n/format-phrase.ts';
-import { isNamed } from '../../i18n/name-match.ts';
+import type { PatientRow } from '../../worker/doctor/patients.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { matchesName } from '../../i18n/name-match.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { patientText } from '../common/name-text.ts';
-import { Question } from '../common/confirm-dialog.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { patientNameText } from '../common/name-text.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 /** Everybody this doctor is or was in charge of. */
 export function Page() {
@@ -40,13 +40,13 @@ export function Page() {
         </Link>
       }
     >
-      <Agreed height={height} />
-      <Ready state={patients}>
+      <CommitNotice height={height} />
+      <CallResult state={patients}>
         {(list) =>
           list.length === 0 ? (
-            <Empty title={t('doctor.patients.none')}>
+            <EmptyState title={t('doctor.patients.none')}>
               <p>{t('doctor.patients.none.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <>
               {list
@@ -63,19 +63,21 @@ export function Page() {
                   onInput={setName}
                 />
               </div>
-              <List patients={list.filter(({ person, id }) => isNamed(patientText(person, id), name))} />
+              <List
+                patients={list.filter(({ person, id }) => matchesName(patientNameText(person, id), name))}
+              />
             </>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
 /** A patient's account was recovered: the doctor decides whether its new holder gets the record. */
-function GiveKeys({ line, onDone }: { line: PatientLine; onDone: (done: { height: number }) => void }) {
+function GiveKeys({ line, onDone }: { line: PatientRow; onDone: (done: { height: number }) => void }) {
   const [isAsked, setAsked] = useState(false);
-  const name = patientText(line.person, line.id);
+  const name = patientNameText(line.person, line.id);
   return (
     <Notice tone="wait" title={t('doctor.seal.title', { name })}>
       <p>{t('doctor.seal.text')}</p>
@@ -85,7 +87,7 @@ function GiveKeys({ line, onDone }: { line: PatientLine; onDone: (done: { height
         </Button>
       </div>
       {isAsked ? (
-        <Question
+        <ConfirmDialog
           title={t('doctor.seal.action')}
           call="doctor.give-keys"
           input={{ patient: line.id }}
@@ -98,14 +100,14 @@ function GiveKeys({ line, onDone }: { line: PatientLine; onDone: (done: { height
           }}
         >
           <p>{t('doctor.seal.warning', { name })}</p>
-        </Question>
+        </ConfirmDialog>
       ) : null}
     </Notice>
   );
 }
 
-function List({ patients }: { patients: readonly PatientLine[] }) {
-  if (patients.length === 0) return <Empty title={t('doctor.patients.unfound')} />;
+function List({ patients }: { patients: readonly PatientRow[] }) {
+  if (patients.length === 0) return <EmptyState title={t('doctor.patients.unfound')} />;
   return (
     <Table
       caption={t('doctor.patients.title')}
@@ -117,25 +119,25 @@ function List({ patients }: { patients: readonly PatientLine[] }) {
           id: 'patient',
           label: t('doctor.column.patient'),
           isHead: true,
-          sort: ({ person, id }) => patientText(person, id),
+          sort: ({ person, id }) => patientNameText(person, id),
           cell: ({ person, id, state }) =>
             state === 'in-charge' ? (
               <Link to={`/doctor/patients/${id}`}>
-                <Data>{patientText(person, id)}</Data>
+                <Literal>{patientNameText(person, id)}</Literal>
               </Link>
             ) : person.name === '' && state !== 'ended' ? (
               t('doctor.patients.unnamed')
             ) : (
-              <Data>{patientText(person, id)}</Data>
+              <Literal>{patientNameText(person, id)}</Literal>
             ),
         },
         {
           id: 'born',
           label: t('doctor.column.born'),
           sort: ({ person }) => person.born ?? '',
-          cell: ({ person }) => <Data>{said({ date: person.born })}</Data>,
+          cell: ({ person }) => <Literal>{formatPhrase({ date: person.born })}</Literal>,
         },
-        { id: 'home', label: t('doctor.column.home'), cell: ({ home }) => <Data>{home}</Data> },
+        { id: 'home', label: t('doctor.column.home'), cell: ({ home }) => <Literal>{home}</Literal> },
         {
           id: 'state',
           label: t('doctor.column.state'),

@@ -1,22 +1,32 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Agreed, Button, Data, Link, Page as Frame, Panel, Summary, Tag, Time } from '../../design/index.ts';
+import {
+  CommitNotice,
+  Button,
+  Literal,
+  Link,
+  Page as Frame,
+  Panel,
+  SummaryList,
+  Tag,
+  Time,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorRequest } from '../../worker/doctor/requests.ts';
 import { t } from '../../i18n/translate.ts';
-import { More, STEP } from '../common/show-more.tsx';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
 import { studyRow } from '../sharing/study-row.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { statusText } from '../sharing/request-status.ts';
-import { personText } from '../common/name-text.ts';
-import { useQuestion } from '../../state/use-confirmation.ts';
-import { Question } from '../common/confirm-dialog.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { requestStatusText } from '../sharing/request-status.ts';
+import { personNameText } from '../common/name-text.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 /** What others ask of this doctor, and what she asked of others. */
 export function Page() {
-  const [limit, setLimit] = useState(STEP);
+  const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const state = useCall('doctor.requests', { limit });
-  const { asked, ask, height, ...answer } = useQuestion<DoctorRequest>(state.reload);
+  const { asked, ask, height, ...answer } = useConfirmation<DoctorRequest>(state.reload);
   return (
     <Frame
       title={t('doctor.requests.title')}
@@ -28,8 +38,8 @@ export function Page() {
         </Link>
       }
     >
-      <Agreed height={height} />
-      <Ready state={state}>
+      <CommitNotice height={height} />
+      <CallResult state={state}>
         {({ lines: requests, older }) => (
           <>
             <List
@@ -43,12 +53,12 @@ export function Page() {
               empty={t('doctor.requests.from-me.none')}
               requests={requests.filter(({ direction }) => direction === 'from-me')}
             />
-            <More older={older} onMore={() => setLimit(limit + STEP)} />
+            <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />
           </>
         )}
-      </Ready>
+      </CallResult>
       {asked === undefined ? null : (
-        <Question
+        <ConfirmDialog
           title={t('doctor.requests.refuse.title')}
           call="doctor.refuse-request"
           input={{ id: asked.id, reason: '' }}
@@ -102,36 +112,36 @@ function Line({
   return (
     <li>
       <span class="line-title">
-        <Data>{patient === other ? about : personText(otherName, other)}</Data>
+        <Literal>{patient === other ? about : personNameText(otherName, other)}</Literal>
         {otherHome === '' ? null : (
           <span class="soft">
             {t('design.comma')}
-            <Data>{otherHome}</Data>
+            <Literal>{otherHome}</Literal>
           </span>
         )}
       </span>
       <span class="line-end">
-        <Tag tone={tone}>{statusText(status)}</Tag>
+        <Tag tone={tone}>{requestStatusText(status)}</Tag>
       </span>
       <span class="line-facts">
         {patient === other ? (
           <span>{t('doctor.requests.own')}</span>
         ) : (
           <span>
-            {t('doctor.requests.about')} <Data>{about}</Data>
+            {t('doctor.requests.about')} <Literal>{about}</Literal>
           </span>
         )}
         <Time atMs={timeMs} />
       </span>
-      {request.study === null ? null : <Summary rows={studyRow(request.study)} />}
+      {request.study === null ? null : <SummaryList rows={studyRow(request.study)} />}
       {message === '' ? null : (
         <p class="said">
-          <Data>{message}</Data>
+          <Literal>{message}</Literal>
         </p>
       )}
       {reason === '' ? null : (
         <p class="said">
-          {t('doctor.requests.reason')} <Data>{reason}</Data>
+          {t('doctor.requests.reason')} <Literal>{reason}</Literal>
         </p>
       )}
       {status === 'granted' && onRefuse === undefined && grant !== '' ? (

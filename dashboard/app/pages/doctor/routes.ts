@@ -1,28 +1,34 @@
-import { pagesOf } from '../../router/route.ts';
-import type { Route } from '../../router/route.ts';
-import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
+import { routeFactory } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
+import {
+  entryFormRoute,
+  loadMessagesPage,
+  loadEncryptedViewPage,
+  loadRecordPage,
+  loadSeriesPage,
+} from '../record/routes.ts';
 
-const page = pagesOf('doctor');
+const page = routeFactory('doctor');
 
-export const doctorRoutes: Route[] = [
+export const doctorRoutes: PageRoute[] = [
   page('', 'doctor.home.title', () => import('./home.tsx'), 1),
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx'), 2),
   page('/patients/:patient', 'doctor.patient.title', () => import('./patient-record.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
   page('/patients/:patient/note', 'doctor.note.title', () => import('./add-note.tsx')),
-  page('/patients/:patient/records/:id', 'doctor.record.title', record),
-  entryForm('/patients/:patient', 'doctor'),
-  page('/patients/:patient/records/:id/node', 'doctor.node.title', nodeView),
-  page('/patients/:patient/series/:code', 'doctor.series.title', series),
-  page('/messages', 'doctor.messages.title', messages, 2),
-  page('/messages/:person', 'doctor.messages.title', messages),
+  page('/patients/:patient/records/:id', 'doctor.record.title', loadRecordPage),
+  entryFormRoute('/patients/:patient', 'doctor'),
+  page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
+  page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
+  page('/messages', 'doctor.messages.title', loadMessagesPage, 2),
+  page('/messages/:person', 'doctor.messages.title', loadMessagesPage),
   page('/requests', 'doctor.requests.title', () => import('./requests.tsx'), 3),
   page('/requests/new', 'doctor.request.title', () => import('./new-request.tsx')),
   page('/delegations', 'doctor.delegations.title', () => import('./delegations.tsx'), 4),
   page('/delegations/new', 'doctor.delegate.title', () => import('./delegate.tsx')),
   page('/shared', 'doctor.shared.title', () => import('./shared-with-me.tsx'), 5),
   page('/shared/:grant', 'doctor.granted.title', () => import('./shared-record.tsx')),
-  page('/shared/:grant/records/:id', 'doctor.record.title', record),
-  page('/shared/:grant/series/:code', 'doctor.series.title', series),
+  page('/shared/:grant/records/:id', 'doctor.record.title', loadRecordPage),
+  page('/shared/:grant/series/:code', 'doctor.series.title', loadSeriesPage),
   page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx'), 6),
 ];

@@ -2,13 +2,13 @@ import { Page as Frame } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { t } from '../../i18n/translate.ts';
 import { BackLink } from '../record/back-link.tsx';
-import { placeOf } from '../record/chart-location.ts';
+import { chartLocation } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { RecordList } from '../record/record-list.tsx';
 
 /** Words over sealed records, compared on this device, with a proof that nothing was left out. */
 export function Page({ parameters }: PageProps) {
-  const place = placeOf(parameters);
+  const place = chartLocation(parameters);
   return (
     <Frame title={t('doctor.search.title')} lead={t('doctor.search.lead')} isWide>
       <RecordBanner patient={place.whose.patient} />

@@ -1,18 +1,18 @@
 import '../record/record.css';
-import { Data, Page as Frame, Panel, Time } from '../../design/index.ts';
+import { Literal, Page as Frame, Panel, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
-import { Advice, useUnread } from '../messaging/consult.tsx';
-import { patientText } from '../common/name-text.ts';
-import { Ready } from '../common/call-result.tsx';
+import { ConsultPanel, useUnreadConsults } from '../messaging/consult.tsx';
+import { patientNameText } from '../common/name-text.ts';
+import { CallResult } from '../common/call-result.tsx';
 import { exactMonthsText } from '../sharing/share-period.ts';
-import { RecordChart } from '../record/patient-chart.tsx';
-import { placeOf } from '../record/chart-location.ts';
+import { PatientChart } from '../record/patient-chart.tsx';
+import { chartLocation } from '../record/chart-location.ts';
 import { issuerText, PrintButton, ShareReceipts } from '../record/receipts.tsx';
-import { ShareOver } from '../record/access-guard.tsx';
+import { ShareEndedNotice } from '../record/access-guard.tsx';
 
 /** Somebody else's patient, as far as she is shared: opened through the institutions, each opening with a receipt. */
 export function Page({ parameters }: PageProps) {
@@ -20,12 +20,12 @@ export function Page({ parameters }: PageProps) {
   const share = state.kind === 'ready' ? state.value : undefined;
   return (
     <Frame
-      title={share === undefined ? t('doctor.granted.title') : patientText(share.person, share.patient)}
+      title={share === undefined ? t('doctor.granted.title') : patientNameText(share.person, share.patient)}
       lead={t('doctor.granted.lead')}
       isWide
       actions={share?.state === 'running' ? <PrintButton /> : undefined}
     >
-      <Ready state={state}>{(ready) => <Share share={ready} />}</Ready>
+      <CallResult state={state}>{(ready) => <Share share={ready} />}</CallResult>
     </Frame>
   );
 }
@@ -33,16 +33,16 @@ export function Page({ parameters }: PageProps) {
 function Share({ share }: { share: SharedGrant }) {
   const { id: grant, categories } = share;
   const isRunning = share.state === 'running';
-  const count = useUnread()[grant] ?? 0;
-  const advice = () => <Advice grant={grant} name={issuerText(share)} isRunning={isRunning} />;
+  const count = useUnreadConsults()[grant] ?? 0;
+  const advice = () => <ConsultPanel grant={grant} name={issuerText(share)} isRunning={isRunning} />;
   const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
   return (
     <>
       <Terms share={share} />
       {isRunning ? (
         <>
-          <RecordChart
-            place={placeOf({ grant })}
+          <PatientChart
+            place={chartLocation({ grant })}
             categories={categories}
             tabs={[{ id: 'advice', label, content: advice }]}
           />
@@ -50,7 +50,7 @@ function Share({ share }: { share: SharedGrant }) {
         </>
       ) : (
         <>
-          <ShareOver />
+          <ShareEndedNotice />
           {advice()}
         </>
       )}
@@ -65,7 +65,7 @@ function Terms({ share }: { share: SharedGrant }) {
     <Panel title={t('doctor.granted.from', { name: issuerText(share), home })}>
       {message === '' ? null : (
         <p class="said">
-          <Data>{message}</Data>
+          <Literal>{message}</Literal>
         </p>
       )}
       <p class="line-facts">
@@ -73,7 +73,7 @@ function Terms({ share }: { share: SharedGrant }) {
         <span>
           {t('doctor.granted.until')} <Time atMs={expiresAtMs} />
         </span>
-        {issuerContact === '' ? null : <Data>{issuerContact}</Data>}
+        {issuerContact === '' ? null : <Literal>{issuerContact}</Literal>}
         {periods.map(({ categories, months }) => (
           <span key={categories.join()}>
             {categoryNames(categories)}: {exactMonthsText(months)}

@@ -1,28 +1,28 @@
 import '../record/record.css';
-import { Data, Empty, Link, Page as Frame, Panel, Time } from '../../design/index.ts';
+import { Literal, EmptyState, Link, Page as Frame, Panel, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { StateTag } from './delegations.tsx';
-import { patientText, personText } from '../common/name-text.ts';
-import { UnreadTag, useUnread } from '../messaging/consult.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { DelegationStatusTag } from './delegations.tsx';
+import { patientNameText, personNameText } from '../common/name-text.ts';
+import { UnreadTag, useUnreadConsults } from '../messaging/consult.tsx';
 
 /** What others share with this doctor, under which condition and until when. */
 export function Page() {
   const state = useCall('doctor.shared', undefined);
-  const unread = useUnread();
+  const unread = useUnreadConsults();
   return (
     <Frame title={t('doctor.shared.title')} lead={t('doctor.shared.lead')} isWide>
-      <Ready state={state}>
+      <CallResult state={state}>
         {(grants) =>
           grants.length === 0 ? (
-            <Empty title={t('doctor.shared.none')}>
+            <EmptyState title={t('doctor.shared.none')}>
               <p>{t('doctor.shared.none.text')}</p>
               <Link to="/doctor/requests/new">{t('doctor.request.title')}</Link>
-            </Empty>
+            </EmptyState>
           ) : (
             <Panel>
               <ul class="lines">
@@ -33,7 +33,7 @@ export function Page() {
             </Panel>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -41,15 +41,15 @@ export function Page() {
 function Line({ grant, unread }: { grant: SharedGrant; unread: number | undefined }) {
   const { id, issuer, issuerName, home, patient, person, message, purpose, categories, expiresAtMs, state } =
     grant;
-  const name = <Data>{patientText(person, patient)}</Data>;
+  const name = <Literal>{patientNameText(person, patient)}</Literal>;
   return (
     <li>
       <span class="line-title">
         {state === 'running' || unread !== undefined ? <Link to={`/doctor/shared/${id}`}>{name}</Link> : name}
-        {person.born === '' ? null : <span class="soft"> {said({ date: person.born })}</span>}
+        {person.born === '' ? null : <span class="soft"> {formatPhrase({ date: person.born })}</span>}
       </span>
       <span class="line-end">
-        <UnreadTag unread={unread} /> <StateTag state={state} />
+        <UnreadTag unread={unread} /> <DelegationStatusTag state={state} />
       </span>
       <span class="line-facts">
         <span>
@@ -57,11 +57,11 @@ function Line({ grant, unread }: { grant: SharedGrant; unread: number | undefine
             t('doctor.shared.own')
           ) : (
             <>
-              {t('doctor.shared.by')} <Data>{personText(issuerName, issuer)}</Data>
+              {t('doctor.shared.by')} <Literal>{personNameText(issuerName, issuer)}</Literal>
             </>
           )}
           {t('design.comma')}
-          <Data>{home}</Data>
+          <Literal>{home}</Literal>
         </span>
         <span>{purpose === '' ? t('design.unknown') : purposeName(purpose)}</span>
         {state === 'revoked' ? null : (
@@ -72,7 +72,7 @@ function Line({ grant, unread }: { grant: SharedGrant; unread: number | undefine
       </span>
       {message === '' ? null : (
         <p class="said">
-          <Data>{message}</Data>
+          <Literal>{message}</Literal>
         </p>
       )}
       <p class="soft small">{categoryNames(categories)}</p>

@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks';
 import { DateField, TextArea, TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { localNow, typedNumber, withZone } from '../common/parse-input.ts';
-import { KeptForm } from '../common/draft-form.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { localNow, parseTypedNumber, withLocalOffset } from '../common/parse-input.ts';
+import { DraftForm } from '../common/draft-form.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 type Entry = OutputOf<'entry.appointment'>;
 type Written = OutputOf<'entry.save-appointment'>;
@@ -37,9 +37,9 @@ export function AppointmentForm(props: Place) {
 function Change(props: Place) {
   const state = useCall('entry.appointment', props.place);
   return (
-    <Ready state={state}>
+    <CallResult state={state}>
       {(entry) => <Form {...props} initial={typedOf(entry)} stored={entry.start} />}
-    </Ready>
+    </CallResult>
   );
 }
 
@@ -49,9 +49,9 @@ const typedOf = (entry: Entry): Typed => ({
   minutes: String(entry.minutes),
 });
 
-function problemsOf({ what, start, minutes }: Typed, before: string): Problem[] {
+function problemsOf({ what, start, minutes }: Typed, before: string): FieldError[] {
   const startMs = new Date(start).getTime();
-  const length = typedNumber(minutes);
+  const length = parseTypedNumber(minutes);
   // What has taken place can still be put right.
   const isAhead = startMs > Date.now() || start === before;
   return [
@@ -71,11 +71,11 @@ function Form({ place, initial, stored, onWritten }: Place & { initial: Typed; s
   const isTyped = Object.entries(initial).some(([field, text]) => typed[field as keyof Typed] !== text);
   const input = () => {
     const isMoved = stored === undefined || typed.start !== initial.start;
-    const start = isMoved ? withZone(typed.start) : stored;
-    return { ...place, entry: { ...typed, start, minutes: typedNumber(typed.minutes) } };
+    const start = isMoved ? withLocalOffset(typed.start) : stored;
+    return { ...place, entry: { ...typed, start, minutes: parseTypedNumber(typed.minutes) } };
   };
   return (
-    <KeptForm
+    <DraftForm
       call="entry.save-appointment"
       draft={`appointment:${place.patient}:${place.record}`}
       typed={isTyped ? typed : { what: '', start: '', minutes: '', who: '', place: '', note: '' }}
@@ -93,11 +93,15 @@ function Form({ place, initial, stored, onWritten }: Place & { initial: Typed; s
           problems={problems}
         />
       )}
-    </KeptForm>
+    </DraftForm>
   );
 }
 
-function Fields(props: { typed: Typed; set: (part: Partial<Typed>) => void; problems: readonly Problem[] }) {
+function Fields(props: {
+  typed: Typed;
+  set: (part: Partial<Typed>) => void;
+  problems: readonly FieldError[];
+}) {
   const { typed, set, problems } = props;
   return (
     <>

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import {
   CheckboxesField,
-  CommitLine,
+  CommitStatus,
   Link,
   Notice,
   Page as Frame,
@@ -9,15 +9,15 @@ import {
   TextArea,
   TextField,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
-import { path, query } from '../../router/location.ts';
+import type { FieldError } from '../../design/index.ts';
+import { currentPath, currentQuery } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { AppointmentForm } from './appointment-form.tsx';
-import { KeptForm } from '../common/draft-form.tsx';
+import { DraftForm } from '../common/draft-form.tsx';
 import { RecordBanner } from '../record/record-banner.tsx';
 
 type Entry = OutputOf<'entry.read'>;
@@ -41,9 +41,9 @@ const EMPTY = {
 export function Page({ parameters }: PageProps) {
   const isAppointment = parameters['kind'] === 'appointment';
   const kind = KINDS.find((one) => one === parameters['kind']) ?? 'condition';
-  const record = new URLSearchParams(query.value).get('record') ?? '';
+  const record = new URLSearchParams(currentQuery.value).get('record') ?? '';
   const place = { patient: parameters['patient'] ?? '', record };
-  const base = path.value.split('/entries/')[0] ?? '';
+  const base = currentPath.value.split('/entries/')[0] ?? '';
   const [written, setWritten] = useState<Written>();
   const isNew = record === '';
   return (
@@ -51,7 +51,7 @@ export function Page({ parameters }: PageProps) {
       title={t(isNew ? `entry.${isAppointment ? 'appointment' : kind}.title` : 'entry.correct.title')}
       lead={t(isNew ? 'entry.lead' : 'entry.correct.lead')}
     >
-      {path.value.startsWith('/doctor/') ? <RecordBanner patient={place.patient} /> : null}
+      {currentPath.value.startsWith('/doctor/') ? <RecordBanner patient={place.patient} /> : null}
       {written === undefined ? (
         isAppointment ? (
           <AppointmentForm place={place} onWritten={setWritten} />
@@ -63,7 +63,7 @@ export function Page({ parameters }: PageProps) {
       ) : (
         <div role="status">
           <Notice tone="good" title={t('entry.done')}>
-            <CommitLine height={written.height} stored={written.holders} total={written.institutions} />
+            <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
           </Notice>
           {isAppointment ? null : <MissedSummary patient={place.patient} />}
         </div>
@@ -88,7 +88,9 @@ function MissedSummary({ patient }: { patient: string }) {
 function Correction({ place, onWritten }: { place: Place; onWritten: (written: Written) => void }) {
   const state = useCall('entry.read', place);
   return (
-    <Ready state={state}>{(entry) => <Form place={place} initial={entry} onWritten={onWritten} />}</Ready>
+    <CallResult state={state}>
+      {(entry) => <Form place={place} initial={entry} onWritten={onWritten} />}
+    </CallResult>
   );
 }
 
@@ -96,7 +98,7 @@ function Correction({ place, onWritten }: { place: Place; onWritten: (written: W
 const plainDate = (text: string): string =>
   text.trim().replaceAll(/[٠-٩]/g, (digit) => String(digit.charCodeAt(0) - 0x660));
 
-function problemsOf({ name, since, isNone }: Entry): Problem[] {
+function problemsOf({ name, since, isNone }: Entry): FieldError[] {
   const date = plainDate(since);
   const isDate = /^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.test(date);
   const isPast = date <= new Date().toISOString().slice(0, date.length);
@@ -118,7 +120,7 @@ function Form(props: { place: Place; initial: Entry; onWritten: (written: Writte
     ? { ...EMPTY, kind: entry.kind, isNone: true }
     : { ...entry, since: plainDate(since) };
   return (
-    <KeptForm
+    <DraftForm
       call="entry.save"
       draft={`entry:${place.patient}:${place.record}:${initial.kind}`}
       typed={isTyped ? { name, detail, since, note } : { name: '', detail: '', since: '', note: '' }}
@@ -137,7 +139,7 @@ function Form(props: { place: Place; initial: Entry; onWritten: (written: Writte
           ) : null}
         </>
       )}
-    </KeptForm>
+    </DraftForm>
   );
 }
 
@@ -158,7 +160,11 @@ function NoneKnown(props: { patient: string; entry: Entry; set: (part: Partial<E
   );
 }
 
-function Fields(props: { entry: Entry; set: (part: Partial<Entry>) => void; problems: readonly Problem[] }) {
+function Fields(props: {
+  entry: Entry;
+  set: (part: Partial<Entry>) => void;
+  problems: readonly FieldError[];
+}) {
   const { entry, set, problems } = props;
   const { kind } = entry;
   return (

@@ -1,13 +1,13 @@
-import { Data, Link, Panel } from '../../design/index.ts';
+import { Literal, Link, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AppointmentView } from '../../worker/entry/upcoming-appointments.ts';
-import { dateText, dayText, minuteText, writtenDayText } from '../../i18n/format.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { dateText, dayText, minuteText, partialDateText } from '../../i18n/format.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 /** Appointments that lie ahead, and a way to one more. `patient`: hex, empty for one's own; `base`: where the pages of the record are. */
-export function Appointments(props: {
+export function UpcomingAppointments(props: {
   patient?: string;
   base: string;
   /** False when the reader may be missing records. */
@@ -17,9 +17,9 @@ export function Appointments(props: {
 }) {
   const { patient = '', base, isComplete, isAlone = false } = props;
   const state = useCall('contact.appointments', { patient });
-  if (state.kind === 'failed' && isAlone) return <Ready state={state}>{() => null}</Ready>;
+  if (state.kind === 'failed' && isAlone) return <CallResult state={state}>{() => null}</CallResult>;
   if (state.kind !== 'ready') return null;
-  const title = said({ word: 'section.appointments' });
+  const title = formatPhrase({ word: 'section.appointments' });
   const add = (
     <Link to={`${base}/entries/appointment`} label={`${t('clinical.add')}: ${title}`}>
       {t('clinical.add')}
@@ -51,17 +51,17 @@ function Appointment({ one, base }: { one: AppointmentView; base: string }) {
   const when =
     start.length > 10
       ? minuteText(startMs).replace(dateText(startMs), dayText(startMs))
-      : writtenDayText(start);
+      : partialDateText(start);
   const Head = isOff ? 's' : 'span';
   return (
     <li>
       <a class="line-title" href={`${base}/records/${id}`}>
         <Head>
-          <Data>{when}</Data>: {said(what)}
+          <Literal>{when}</Literal>: {formatPhrase(what)}
         </Head>
       </a>
-      <span class="line-end">{said(status)}</span>
-      <span class="line-facts">{said(aside)}</span>
+      <span class="line-end">{formatPhrase(status)}</span>
+      <span class="line-facts">{formatPhrase(aside)}</span>
     </li>
   );
 }

@@ -4,17 +4,17 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { KeptForm } from '../common/draft-form.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { Talk } from './message-thread.tsx';
-import type { Said } from './message-thread.tsx';
-import { Outcome } from '../common/action-status.tsx';
-import { count } from '../../state/watch-tasks.ts';
+import { DraftForm } from '../common/draft-form.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { MessageThread } from './message-thread.tsx';
+import type { ThreadMessage } from './message-thread.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
+import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 
 /** As `ADVICE_LENGTH_MAX`. */
 const LENGTH_MAX = 4_000;
 
-interface AdviceProps {
+interface ConsultProps {
   grant: string;
   /** Of the other. */
   name: string;
@@ -24,15 +24,15 @@ interface AdviceProps {
 }
 
 /** By share: how many notes are new; nothing for one under which nobody wrote. */
-export type Unread = Readonly<Record<string, number>>;
+export type UnreadByShare = Readonly<Record<string, number>>;
 
-export function useUnread(): Unread {
+export function useUnreadConsults(): UnreadByShare {
   const state = useCall('contact.unread-advice', undefined);
   return state.kind === 'ready' ? state.value : {};
 }
 
 /** Under a share that one gave: nothing until the doctor who has it answered. `unread`: undefined until then. */
-export function Answers({ unread, ...advice }: AdviceProps & { unread: number | undefined }) {
+export function ConsultReplies({ unread, ...advice }: ConsultProps & { unread: number | undefined }) {
   const [isOpen, setOpen] = useState(false);
   if (unread === undefined) return null;
   return (
@@ -40,7 +40,7 @@ export function Answers({ unread, ...advice }: AdviceProps & { unread: number | 
       <summary>
         {t('contact.advice.answers', { name: advice.name })} <UnreadTag unread={unread} />
       </summary>
-      {isOpen ? <Advice {...advice} /> : null}
+      {isOpen ? <ConsultPanel {...advice} /> : null}
     </details>
   );
 }
@@ -49,37 +49,39 @@ export const UnreadTag = ({ unread = 0 }: { unread: number | undefined }) =>
   unread === 0 ? null : <Tag tone="wait">{t('clinical.unread', { count: unread })}</Tag>;
 
 /** What the one who shared and the doctor who was asked write to each other, for either of them. */
-export function Advice({ grant, name, isRunning, record }: AdviceProps) {
+export function ConsultPanel({ grant, name, isRunning, record }: ConsultProps) {
   const state = useCall('contact.advice', { grant });
   const newest = state.kind === 'ready' ? (state.value.notes.at(-1)?.id ?? '') : undefined;
   useEffect(() => {
     // What was fetched is read, and the count in the menu says so at once.
-    if (newest !== undefined) void count();
+    if (newest !== undefined) void refreshTaskCounts();
   }, [newest]);
-  const below = (one: Said) =>
-    record === undefined || one.isOwn ? null : <ToRecord patient={record} name={name} said={one} />;
+  const below = (one: ThreadMessage) =>
+    record === undefined || one.isOwn ? null : <SaveToRecord patient={record} name={name} said={one} />;
   return (
     <div class="stack advice no-print">
-      <Ready state={state}>
+      <CallResult state={state}>
         {({ notes, unopened }) => (
           <>
-            {notes.length === 0 ? null : <Talk said={notes} name={name} below={below} />}
+            {notes.length === 0 ? null : <MessageThread said={notes} name={name} below={below} />}
             {unopened === 0 ? null : <p>{t('contact.advice.unopened', { count: unopened })}</p>}
           </>
         )}
-      </Ready>
-      {isRunning ? <AdviceForm grant={grant} name={name} after={newest ?? ''} onSent={state.reload} /> : null}
+      </CallResult>
+      {isRunning ? (
+        <ConsultForm grant={grant} name={name} after={newest ?? ''} onSent={state.reload} />
+      ) : null}
     </div>
   );
 }
 
-function AdviceForm(props: { grant: string; name: string; after: string; onSent: () => void }) {
+function ConsultForm(props: { grant: string; name: string; after: string; onSent: () => void }) {
   const { grant, name, after } = props;
   const [text, setText] = useState('');
   const [isSent, setSent] = useState(false);
   const field = `advice-${grant.slice(0, 16)}`;
   return (
-    <KeptForm
+    <DraftForm
       call="contact.send-advice"
       draft={`advice:${grant}`}
       typed={{ text }}
@@ -107,12 +109,12 @@ function AdviceForm(props: { grant: string; name: string; after: string; onSent:
           lengthMax={LENGTH_MAX}
         />
       )}
-    </KeptForm>
+    </DraftForm>
   );
 }
 
 /** As a note of the doctor in charge, which says whose words they are. */
-function ToRecord({ patient, name, said }: { patient: string; name: string; said: Said }) {
+function SaveToRecord({ patient, name, said }: { patient: string; name: string; said: ThreadMessage }) {
   const add = useAction('doctor.add-note');
   const [isAdded, setAdded] = useState(false);
   const run = async (): Promise<void> => {
@@ -121,7 +123,7 @@ function ToRecord({ patient, name, said }: { patient: string; name: string; said
   };
   return (
     <div class="soft" role="status">
-      <Outcome of={add} />
+      <ActionStatus of={add} />
       {isAdded ? (
         t('doctor.note.done')
       ) : (

@@ -1,30 +1,30 @@
 import '../record/record.css';
-import { Data, Empty, Link, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
+import { Literal, EmptyState, Link, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { personText } from '../common/name-text.ts';
-import { Ready } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { CallResult } from '../common/call-result.tsx';
 
 type Line = OutputOf<'contact.people'>[number];
 
 /** With whom somebody writes. */
-export function PeoplePage() {
+export function ContactsPage() {
   const now = session.value;
   const role = now.kind === 'signed-in' && now.person.role === 'doctor' ? 'doctor' : 'patient';
   const state = useCall('contact.people', undefined);
   return (
     <Frame title={t('contact.title')} lead={t(`contact.lead.${role}`)}>
-      <Ready state={state}>
+      <CallResult state={state}>
         {(people) =>
           people.length === 0 ? (
-            <Empty title={t(`contact.nobody.${role}`)}>
+            <EmptyState title={t(`contact.nobody.${role}`)}>
               <p>{t(`contact.nobody.${role}.text`)}</p>
               <Link to={role === 'doctor' ? '/doctor/patients' : '/patient/doctors'}>
                 {t(`contact.nobody.${role}.link`)}
               </Link>
-            </Empty>
+            </EmptyState>
           ) : (
             <Panel>
               <ul class="lines">
@@ -35,7 +35,7 @@ export function PeoplePage() {
             </Panel>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -45,7 +45,7 @@ function Person({ line, to }: { line: Line; to: string }) {
   return (
     <li>
       <a class="line-title" href={to}>
-        <Data>{personText(name, id)}</Data>
+        <Literal>{personNameText(name, id)}</Literal>
       </a>
       {unread === 0 ? null : (
         <span class="line-end">

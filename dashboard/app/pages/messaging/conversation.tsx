@@ -1,17 +1,17 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, Empty, Link, Notice, Page as Frame } from '../../design/index.ts';
+import { Button, EmptyState, Link, Notice, Page as Frame } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { CallState } from '../../state/use-call.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { personText } from '../common/name-text.ts';
+import { personNameText } from '../common/name-text.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { MessageForm } from './message-form.tsx';
-import { Talk } from './message-thread.tsx';
-import { count } from '../../state/watch-tasks.ts';
+import { MessageThread } from './message-thread.tsx';
+import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 
 type Conversation = OutputOf<'contact.conversation'>;
 
@@ -24,9 +24,9 @@ export function ConversationPage({ person }: { person: string }) {
   const now = session.value;
   const isDoctor = now.kind === 'signed-in' && now.person.role === 'doctor';
   const state = useCall('contact.conversation', { person, count });
-  useRead(person, state);
+  useMarkRead(person, state);
   const talk = state.kind === 'ready' ? state.value : undefined;
-  const name = personText(talk?.name ?? '', person);
+  const name = personNameText(talk?.name ?? '', person);
   return (
     <Frame
       title={talk === undefined ? t('contact.title') : t('contact.with', { name })}
@@ -34,13 +34,13 @@ export function ConversationPage({ person }: { person: string }) {
     >
       {isDoctor ? <RecordBanner patient={person} /> : null}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
-        <Ready state={state}>
+        <CallResult state={state}>
           {(ready) =>
             ready.messages.length === 0 && state.kind === 'ready' && state.isReloading ? null : (
               <Messages talk={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
             )
           }
-        </Ready>
+        </CallResult>
       )}
       {talk === undefined ? null : talk.isOpen ? (
         <MessageForm
@@ -68,14 +68,14 @@ function answeredBy({ messages }: Conversation): string {
 }
 
 /** What stands on a screen that somebody looks at is read, and the count in the menu says so at once. */
-function useRead(person: string, state: CallState<Conversation>): void {
+function useMarkRead(person: string, state: CallState<Conversation>): void {
   const height = state.kind === 'ready' && !state.isReloading ? state.value.height : undefined;
   useEffect(() => {
     if (height === undefined) return;
     const mark = (): void => {
       if (document.hidden) return;
       void call('contact.mark-read', { person, height })
-        .then(count)
+        .then(refreshTaskCounts)
         .catch(() => undefined);
     };
     mark();
@@ -88,9 +88,9 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
   const { talk, name, onOlder } = props;
   if (talk.messages.length === 0) {
     return (
-      <Empty title={t('contact.empty')}>
+      <EmptyState title={t('contact.empty')}>
         <p>{t('contact.empty.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
@@ -100,7 +100,7 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
           {t('contact.older', { count: talk.left })}
         </Button>
       )}
-      <Talk said={talk.messages} name={name} />
+      <MessageThread said={talk.messages} name={name} />
     </>
   );
 }

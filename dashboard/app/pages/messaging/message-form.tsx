@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { Agreed, TextArea } from '../../design/index.ts';
+import { CommitNotice, TextArea } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { KeptForm } from '../common/draft-form.tsx';
+import { DraftForm } from '../common/draft-form.tsx';
 
 /** As many characters as a message may have. */
 const LENGTH_MAX = 4_000;
@@ -23,7 +23,7 @@ export function MessageForm(props: {
   };
   return (
     <>
-      <KeptForm
+      <DraftForm
         call="contact.send"
         draft={`message:${person}`}
         typed={{ text }}
@@ -50,8 +50,8 @@ export function MessageForm(props: {
             lengthMax={LENGTH_MAX}
           />
         )}
-      </KeptForm>
-      <Agreed height={height} what={t('contact.sent')} />
+      </DraftForm>
+      <CommitNotice height={height} what={t('contact.sent')} />
     </>
   );
 }

@@ -1,10 +1,10 @@
 import '../common/common.css';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { Data, Time } from '../../design/index.ts';
+import { Literal, Time } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 
-export interface Said {
+export interface ThreadMessage {
   id: string;
   isOwn: boolean;
   text: string;
@@ -12,10 +12,10 @@ export interface Said {
 }
 
 /** What two people wrote to each other, with the newest in sight. `name`: of the other; `below`: what can be done with one. */
-export function Talk(props: {
-  said: readonly Said[];
+export function MessageThread(props: {
+  said: readonly ThreadMessage[];
   name: string;
-  below?: (one: Said) => ComponentChildren;
+  below?: (one: ThreadMessage) => ComponentChildren;
 }) {
   const { said, name } = props;
   const list = useRef<HTMLDivElement>(null);
@@ -29,7 +29,7 @@ export function Talk(props: {
         {said.map((one) => (
           <li key={one.id} class={one.isOwn ? 'is-own' : undefined}>
             <span class="talk-by">
-              {one.isOwn ? <span>{t('contact.you')}</span> : <Data>{name}</Data>}
+              {one.isOwn ? <span>{t('contact.you')}</span> : <Literal>{name}</Literal>}
               <Time atMs={one.timeMs} />
             </span>
             <p class="talk-text" dir="auto" translate={false}>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { BlockEvent, NodeStatus } from '#client/sdk';
-import { Data } from '../../design/index.ts';
+import { Literal } from '../../design/index.ts';
 import { clockText, timeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { shortHash } from './health.ts';
@@ -8,7 +8,7 @@ import { shortHash } from './health.ts';
 const BLOCKS_SHOWN_MAX = 8;
 const COLUMNS = ['block', 'time', 'transactions', 'proposer', 'signers', 'hash'] as const;
 
-export function Blocks({
+export function BlocksTable({
   blocks,
   status,
 }: {
@@ -59,7 +59,7 @@ function Row({ block, status }: { block: BlockEvent; status: NodeStatus | undefi
   return (
     <tr role="row" id={`block-${height}`}>
       <th role="rowheader" scope="row" data-label={t('network.column.block')}>
-        <Data>{height}</Data>
+        <Literal>{height}</Literal>
       </th>
       <Cell column="time" className="aside">
         <time dateTime={new Date(timeMs).toISOString()} title={timeText(timeMs)} translate={false}>
@@ -67,10 +67,10 @@ function Row({ block, status }: { block: BlockEvent; status: NodeStatus | undefi
         </time>
       </Cell>
       <Cell column="transactions" className="number">
-        <Data>{transactions}</Data>
+        <Literal>{transactions}</Literal>
       </Cell>
       <Cell column="proposer" className="wide">
-        {round === 0 ? <Data>{name}</Data> : t('network.proposer.round', { name, round })}
+        {round === 0 ? <Literal>{name}</Literal> : t('network.proposer.round', { name, round })}
       </Cell>
       <Cell column="signers" className="number aside">
         {t('network.signers', { signers, total: status?.validators.length ?? 0 })}

@@ -2,10 +2,10 @@ import type { NodeStatus } from '#client/sdk';
 import { t } from '../../i18n/translate.ts';
 
 /** How the condition is painted; the words never depend on the colour. */
-export type Tone = 'waiting' | 'working' | 'stopped' | 'syncing';
+export type HealthTone = 'waiting' | 'working' | 'stopped' | 'syncing';
 
-export interface Condition {
-  tone: Tone;
+export interface NetworkHealth {
+  tone: HealthTone;
   headline: string;
   detail: string;
 }
@@ -14,7 +14,7 @@ const NUMBERS = ['2', '3', '4', '5', '6', '7', '8', '9'] as const;
 const PHASES = ['idle', 'proposing', 'preparing', 'committing', 'deciding'] as const;
 
 /** The state of the network as a person says it. */
-export function conditionOf(status: NodeStatus): Condition {
+export function networkHealth(status: NodeStatus): NetworkHealth {
   const total = status.validators.length;
   const { reachable, quorum, height } = status;
   if (status.fork !== undefined)
@@ -64,14 +64,14 @@ export function conditionOf(status: NodeStatus): Condition {
 }
 
 /** What can be said when the node has fallen silent: what it said last, and that it is not known any more. */
-export function silenceAfter(last: NodeStatus | undefined): Condition {
+export function healthWhenDisconnected(last: NodeStatus | undefined): NetworkHealth {
   return {
     tone: 'waiting',
     headline: t('network.silent'),
     detail:
       last === undefined
         ? t('network.silent.never')
-        : t('network.silent.last', { headline: conditionOf(last).headline }),
+        : t('network.silent.last', { headline: networkHealth(last).headline }),
   };
 }
 
@@ -97,7 +97,7 @@ function numberWord(count: number): string {
 }
 
 /** Where an institution stands, as this node sees it. */
-export function standingOf(validator: NodeStatus['validators'][number], ownHeight: number): string {
+export function institutionStatus(validator: NodeStatus['validators'][number], ownHeight: number): string {
   const { height } = validator;
   if (validator.self) return t('network.at', { height: ownHeight });
   if (height === null) return t(validator.connected ? 'network.at.connected' : 'network.at.never');

@@ -1,9 +1,9 @@
 import type { NodeStatus } from '#client/sdk';
-import { Data, Tag } from '../../design/index.ts';
+import { Literal, Tag } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { standingOf } from './health.ts';
+import { institutionStatus } from './health.ts';
 
-export function Institutions({ status }: { status: NodeStatus | undefined }) {
+export function InstitutionList({ status }: { status: NodeStatus | undefined }) {
   const validators = status?.validators ?? [];
   const coming = status?.rules?.coming ?? 0;
   return (
@@ -16,10 +16,10 @@ export function Institutions({ status }: { status: NodeStatus | undefined }) {
             <li key={each.id} class={isIn ? 'is-in' : 'is-out'}>
               <span class="dot" aria-hidden="true" />
               <span class="institution-name">
-                <Data>{each.name}</Data> {each.self ? <Tag>{t('network.self')}</Tag> : null}
+                <Literal>{each.name}</Literal> {each.self ? <Tag>{t('network.self')}</Tag> : null}
               </span>
               <span class="reach">{t(isIn ? 'network.reach.in' : 'network.reach.out')}</span>
-              <span class="standing">{standingOf(each, status?.height ?? 0)}</span>
+              <span class="standing">{institutionStatus(each, status?.height ?? 0)}</span>
               {(each.rules ?? 0) < coming ? (
                 <span class="unready">{t('network.rules.unready', { version: coming })}</span>
               ) : null}

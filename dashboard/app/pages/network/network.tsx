@@ -1,24 +1,24 @@
 import './network.css';
 import { useEffect, useState } from 'preact/hooks';
 import type { NodeStatus } from '#client/sdk';
-import { Data } from '../../design/index.ts';
-import { blocks, connection, status } from '../../state/network.ts';
-import { agoText, timeText } from '../../i18n/format.ts';
+import { Literal } from '../../design/index.ts';
+import { recentBlocks, connectionState, networkStatus } from '../../state/network.ts';
+import { relativeTimeText, timeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { Blocks } from './blocks-table.tsx';
-import { conditionOf, phaseText, silenceAfter } from './health.ts';
-import type { Condition } from './health.ts';
-import { Institutions } from './institutions.tsx';
+import { BlocksTable } from './blocks-table.tsx';
+import { networkHealth, phaseText, healthWhenDisconnected } from './health.ts';
+import type { NetworkHealth } from './health.ts';
+import { InstitutionList } from './institutions.tsx';
 
 /** The network as this node sees it, live. */
 export function Page() {
-  const now = status.value;
-  const isLost = connection.value === 'lost';
+  const now = networkStatus.value;
+  const isLost = connectionState.value === 'lost';
   const condition = isLost
-    ? silenceAfter(now)
+    ? healthWhenDisconnected(now)
     : now === undefined
       ? ({ tone: 'waiting', headline: t('network.asking'), detail: t('network.asking.detail') } as const)
-      : conditionOf(now);
+      : networkHealth(now);
   useEffect(() => {
     document.title = `${condition.headline} · ${now?.name ?? t('network.this')} · ${t('shell.name')}`;
   }, [condition.headline, now?.name]);
@@ -27,27 +27,27 @@ export function Page() {
       <header class="network-head">
         <p class="eyebrow">{t('network.eyebrow')}</p>
         <h1 id="name" tabIndex={-1}>
-          {now === undefined ? t('network.this') : <Data>{now.name}</Data>}
+          {now === undefined ? t('network.this') : <Literal>{now.name}</Literal>}
         </h1>
-        <p class="network-name">{now === undefined ? null : <Data>{now.network}</Data>}</p>
+        <p class="network-name">{now === undefined ? null : <Literal>{now.network}</Literal>}</p>
       </header>
-      <ConditionPanel condition={condition} status={now} />
+      <HealthPanel condition={condition} status={now} />
       <Figures status={now} />
       <div class="columns">
-        <Institutions status={now} />
-        <Blocks blocks={blocks.value} status={now} />
+        <InstitutionList status={now} />
+        <BlocksTable blocks={recentBlocks.value} status={now} />
       </div>
-      <Promises />
+      <Guarantees />
       <Identity status={now} />
     </div>
   );
 }
 
-function ConditionPanel({
+function HealthPanel({
   condition,
   status: now,
 }: {
-  condition: Condition;
+  condition: NetworkHealth;
   status: NodeStatus | undefined;
 }) {
   const inReach = (now?.validators ?? [])
@@ -137,7 +137,7 @@ function LastBlock({ status: now }: { status: NodeStatus | undefined }) {
   return (
     <>
       <span id="ago" class="figure">
-        {agoText(Date.now() - now.timeMs)}
+        {relativeTimeText(Date.now() - now.timeMs)}
       </span>
       <time class="note" translate={false} dateTime={new Date(now.timeMs).toISOString()}>
         {timeText(now.timeMs)}
@@ -146,7 +146,7 @@ function LastBlock({ status: now }: { status: NodeStatus | undefined }) {
   );
 }
 
-function Promises() {
+function Guarantees() {
   return (
     <section class="promises" aria-labelledby="promises-title">
       <h2 id="promises-title" class="hidden">
@@ -187,7 +187,7 @@ function Identity({ status: now }: { status: NodeStatus | undefined }) {
             {name === 'rules' ? (
               (value ?? '–')
             ) : (
-              <Data isCode={name !== 'version' && name !== 'since'}>{value ?? '–'}</Data>
+              <Literal isCode={name !== 'version' && name !== 'since'}>{value ?? '–'}</Literal>
             )}
           </dd>
         </div>

@@ -1,5 +1,5 @@
-import type { Route } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
 
-export const networkRoutes: Route[] = [
+export const networkRoutes: PageRoute[] = [
   { path: '/network', role: 'public', title: 'network.title', page: () => import('./network.tsx') },
 ];

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import { Button, DateField, ErrorSummary, FileField, TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { startUpload } from '../../state/uploads.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -22,7 +22,7 @@ export function AddDocument() {
   /** One for each file; one before there is any. */
   const [titles, setTitles] = useState<readonly string[]>(['']);
   const [date, setDate] = useState(() => dayOf(Date.now()));
-  const [problems, setProblems] = useState<Problem[]>([]);
+  const [problems, setProblems] = useState<FieldError[]>([]);
   const [only] = files;
   const choose = (chosen: File[]): void => {
     setFiles(chosen);
@@ -87,7 +87,7 @@ function Titles(props: {
   files: readonly File[];
   titles: readonly string[];
   onChange: (titles: readonly string[]) => void;
-  problems: readonly Problem[];
+  problems: readonly FieldError[];
 }) {
   const { files, titles, onChange, problems } = props;
   return titles.map((title, i) => (

@@ -1,42 +1,46 @@
 import { useState } from 'preact/hooks';
-import { CommitLine, DateField, Link, Notice, SelectField, TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
-import type { Written } from '../../worker/record/write-records.ts';
-import { signName } from '../../i18n/clinical-names.ts';
-import { manner } from '../../i18n/locale.ts';
+import { CommitStatus, DateField, Link, Notice, SelectField, TextField } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
+import type { WriteResult } from '../../worker/record/write-records.ts';
+import { measurementName } from '../../i18n/clinical-names.ts';
+import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { KeptForm } from '../common/draft-form.tsx';
-import { checkReading, MEASURES } from './validate-measurement.ts';
-import type { ReadingForm } from './validate-measurement.ts';
-import { localNow, typedNumber, withZone } from '../common/parse-input.ts';
+import { DraftForm } from '../common/draft-form.tsx';
+import { validateMeasurement, MANUAL_MEASURES } from './validate-measurement.ts';
+import type { MeasurementForm } from './validate-measurement.ts';
+import { localNow, parseTypedNumber, withLocalOffset } from '../common/parse-input.ts';
 
-export function AddReading() {
-  const [form, setForm] = useState<ReadingForm>(() => ({
+export function AddMeasurement() {
+  const [form, setForm] = useState<MeasurementForm>(() => ({
     code: '85354-9',
     value: '',
     second: '',
     when: localNow(Date.now()),
   }));
-  const [written, setWritten] = useState<Written>();
-  const set = (part: Partial<ReadingForm>): void => setForm((before) => ({ ...before, ...part }));
+  const [written, setWritten] = useState<WriteResult>();
+  const set = (part: Partial<MeasurementForm>): void => setForm((before) => ({ ...before, ...part }));
   const isPressure = form.code === '85354-9';
   const isTyped = form.value !== '' || form.second !== '';
-  const restore = ({ code, ...typed }: Partial<Record<keyof ReadingForm, string>>): void => {
-    const measure = MEASURES.find((each) => each.code === code);
+  const restore = ({ code, ...typed }: Partial<Record<keyof MeasurementForm, string>>): void => {
+    const measure = MANUAL_MEASURES.find((each) => each.code === code);
     set({ value: '', second: '', ...typed, ...(measure === undefined ? {} : { code: measure.code }) });
   };
   const input = () => {
-    const one = { code: form.code, value: typedNumber(form.value), effective: withZone(form.when) };
-    return isPressure ? { ...one, second: typedNumber(form.second) } : one;
+    const one = {
+      code: form.code,
+      value: parseTypedNumber(form.value),
+      effective: withLocalOffset(form.when),
+    };
+    return isPressure ? { ...one, second: parseTypedNumber(form.second) } : one;
   };
   return (
     <div class="stack">
-      <KeptForm
+      <DraftForm
         call="patient.add-reading"
         draft="reading"
         typed={isTyped ? { ...form } : { code: '', value: '', second: '', when: '' }}
         restore={restore}
-        check={() => checkReading(form, Date.now())}
+        check={() => validateMeasurement(form, Date.now())}
         input={input}
         onSent={(done) => {
           setWritten(done);
@@ -56,11 +60,11 @@ export function AddReading() {
             problems={problems}
           />
         )}
-      </KeptForm>
+      </DraftForm>
       <div role="status">
         {written === undefined ? null : (
           <Notice tone="good" title={t('patient.reading.added')}>
-            <CommitLine height={written.height} stored={written.holders} total={written.institutions} />
+            <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
             <Link to={`/patient/series/${isPressure ? '8480-6' : form.code}`}>
               {t('patient.reading.see')}
             </Link>
@@ -72,13 +76,13 @@ export function AddReading() {
 }
 
 function Fields(props: {
-  form: ReadingForm;
-  set: (part: Partial<ReadingForm>) => void;
-  problems: readonly Problem[];
+  form: MeasurementForm;
+  set: (part: Partial<MeasurementForm>) => void;
+  problems: readonly FieldError[];
 }) {
   const { form, set, problems } = props;
   const isPressure = form.code === '85354-9';
-  const unit = manner().unit(MEASURES.find(({ code }) => code === form.code)?.unit ?? '');
+  const unit = currentLocale().unit(MANUAL_MEASURES.find(({ code }) => code === form.code)?.unit ?? '');
   return (
     <>
       <SelectField
@@ -86,7 +90,7 @@ function Fields(props: {
         label={t('patient.reading.sign')}
         value={form.code}
         onChange={(code) => set({ code })}
-        options={MEASURES.map(({ code }) => ({ value: code, label: signName(code) }))}
+        options={MANUAL_MEASURES.map(({ code }) => ({ value: code, label: measurementName(code) }))}
       />
       <TextField
         name="value"

@@ -2,7 +2,7 @@ import '../record/record.css';
 import { Link, Page as Frame, Tabs } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { AddDocument } from './add-document.tsx';
-import { AddReading } from './add-measurement.tsx';
+import { AddMeasurement } from './add-measurement.tsx';
 import { ImportFile } from './import/import-file.tsx';
 
 export function Page() {
@@ -11,7 +11,7 @@ export function Page() {
       <Tabs
         label={t('patient.add.ways')}
         tabs={[
-          { id: 'reading', label: t('patient.add.reading'), content: () => <AddReading /> },
+          { id: 'reading', label: t('patient.add.reading'), content: () => <AddMeasurement /> },
           { id: 'document', label: t('patient.add.document'), content: () => <AddDocument /> },
           { id: 'entry', label: t('patient.add.entry'), content: () => <Entries /> },
           { id: 'import', label: t('patient.add.import'), content: () => <ImportFile /> },

@@ -1,18 +1,18 @@
 import '../record/record.css';
-import { Data, Link, Notice, Page as Frame, Panel, Summary, Time } from '../../design/index.ts';
+import { Literal, Link, Notice, Page as Frame, Panel, SummaryList, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { AccessLine } from '../../worker/patient/audit-entries.ts';
+import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import { listText } from '../../i18n/locale.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { actorText, actText } from './audit-text.ts';
-import { ReadLine } from '../record/resource-row.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { personText } from '../common/name-text.ts';
+import { actorText, auditEntryText } from './audit-text.ts';
+import { ResourceRow } from '../record/resource-row.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 interface LineView {
-  line: AccessLine;
+  line: AuditEntryView;
   signers: string[];
   blockHash: string;
 }
@@ -23,7 +23,7 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('patient.line', { position: Number(parameters['position']) });
   return (
     <Frame title={t('patient.line.title')}>
-      <Ready state={state}>{(view) => <Line {...view} />}</Ready>
+      <CallResult state={state}>{(view) => <Line {...view} />}</CallResult>
       <p>
         <Link to="/patient/accesses">{t('design.back')}</Link>
       </p>
@@ -34,13 +34,13 @@ export function Page({ parameters }: PageProps) {
 function Line({ line, signers, blockHash }: LineView) {
   return (
     <>
-      <Panel title={actText(line)}>
-        <Summary
+      <Panel title={auditEntryText(line)}>
+        <SummaryList
           rows={[
-            { label: t('patient.line.who'), value: <Data>{actorText(line)}</Data> },
+            { label: t('patient.line.who'), value: <Literal>{actorText(line)}</Literal> },
             ...(line.subject === ''
               ? []
-              : [{ label: t('patient.line.whom'), value: personText(line.subjectName, line.subject) }]),
+              : [{ label: t('patient.line.whom'), value: personNameText(line.subjectName, line.subject) }]),
             { label: t('patient.line.when'), value: <Time atMs={line.timeMs} withSeconds /> },
             { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${line.certainty}`) },
             ...(line.records.length === 0
@@ -50,18 +50,18 @@ function Line({ line, signers, blockHash }: LineView) {
         />
         <details>
           <summary>{t('patient.line.proof')}</summary>
-          <Summary
+          <SummaryList
             rows={[
               {
                 label: t('patient.line.block'),
                 value: (
                   <>
-                    <Data>{line.height}</Data> <Data isCode>{blockHash}</Data>
+                    <Literal>{line.height}</Literal> <Literal isCode>{blockHash}</Literal>
                   </>
                 ),
               },
-              { label: t('patient.line.transaction'), value: <Data isCode>{line.transaction}</Data> },
-              { label: t('patient.line.signed'), value: <Data>{listText(signers)}</Data> },
+              { label: t('patient.line.transaction'), value: <Literal isCode>{line.transaction}</Literal> },
+              { label: t('patient.line.signed'), value: <Literal>{listText(signers)}</Literal> },
             ]}
           />
         </details>
@@ -84,7 +84,7 @@ function Line({ line, signers, blockHash }: LineView) {
 function Records({ ids }: { ids: readonly string[] }) {
   const state = useCall('record.some', { patient: '', ids: ids.slice(0, RECORDS_SHOWN_MAX) });
   return (
-    <Ready state={state}>
+    <CallResult state={state}>
       {(lines) => (
         <ul class="lines">
           {lines.map(({ id, read }) => (
@@ -93,8 +93,8 @@ function Records({ ids }: { ids: readonly string[] }) {
                 <a href={`/patient/records/${id}`}>{t('clinical.untitled')}</a>
               ) : (
                 <>
-                  <ReadLine read={read} href={`/patient/records/${id}`} />
-                  <span class="line-facts">{said(read.time)}</span>
+                  <ResourceRow read={read} href={`/patient/records/${id}`} />
+                  <span class="line-facts">{formatPhrase(read.time)}</span>
                 </>
               )}
             </li>
@@ -104,6 +104,6 @@ function Records({ ids }: { ids: readonly string[] }) {
           ) : null}
         </ul>
       )}
-    </Ready>
+    </CallResult>
   );
 }

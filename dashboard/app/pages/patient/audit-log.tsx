@@ -2,12 +2,12 @@ import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Data,
-  Empty,
+  Literal,
+  EmptyState,
   Notice,
   Page as Frame,
   Panel,
-  ProofLine,
+  ProofStatus,
   RadiosField,
   Tag,
   Time,
@@ -15,21 +15,21 @@ import {
 import { saveFile } from '../../design/save-file.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { AccessLine } from '../../worker/patient/audit-entries.ts';
-import type { RefusalLine } from '../../worker/patient/audit-log.ts';
+import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
+import type { RefusalRow } from '../../worker/patient/audit-log.ts';
 import { minuteText } from '../../i18n/format.ts';
-import { recordsIn, visitsOf } from '../../worker/patient/visits.ts';
+import { distinctRecords, groupIntoVisits } from '../../worker/patient/visits.ts';
 import { t } from '../../i18n/translate.ts';
-import { actText, hasSeen } from './audit-text.ts';
-import { Ready } from '../common/call-result.tsx';
-import { More, STEP } from '../common/show-more.tsx';
-import { personText } from '../common/name-text.ts';
-import { Outcome } from '../common/action-status.tsx';
+import { auditEntryText, isViewingEntry } from './audit-text.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { ActionStatus } from '../common/action-status.tsx';
 
 type Filter = 'seen' | 'others' | 'all';
 
 export function Page() {
-  const [limit, setLimit] = useState(2 * STEP);
+  const [limit, setLimit] = useState(2 * SHOW_MORE_COUNT);
   const state = useCall('patient.audit', { limit });
   const [filter, setFilter] = useState<Filter>('others');
   return (
@@ -45,35 +45,38 @@ export function Page() {
           { value: 'all', label: t('patient.accesses.all') },
         ]}
       />
-      <Ready state={state}>
+      <CallResult state={state}>
         {(view) => (
           <>
-            <Lines lines={view.lines.filter((line) => isShown(line, filter))} isWhole={view.older === 0} />
-            <More older={view.older} onMore={() => setLimit(2 * view.lines.length)} />
-            {view.older === 0 ? <ProofLine {...view.proof} /> : null}
+            <AuditEntryList
+              lines={view.lines.filter((line) => isShown(line, filter))}
+              isWhole={view.older === 0}
+            />
+            <ShowMore older={view.older} onMore={() => setLimit(2 * view.lines.length)} />
+            {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
             <Refused refusals={view.refusals} />
-            <Keep />
+            <DownloadAuditLog />
             <Notice title={t('patient.accesses.certainty.title')}>
               <p>{t('patient.accesses.certainty.text')}</p>
             </Notice>
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
-const isShown = (line: AccessLine, filter: Filter): boolean =>
-  filter === 'all' || (!line.isOwn && (filter === 'others' || hasSeen(line)));
+const isShown = (line: AuditEntryView, filter: Filter): boolean =>
+  filter === 'all' || (!line.isOwn && (filter === 'others' || isViewingEntry(line)));
 
-function Lines({ lines: all, isWhole }: { lines: readonly AccessLine[]; isWhole: boolean }) {
-  const lines = visitsOf(all);
+function AuditEntryList({ lines: all, isWhole }: { lines: readonly AuditEntryView[]; isWhole: boolean }) {
+  const lines = groupIntoVisits(all);
   if (lines.length === 0) {
     if (!isWhole) return null;
     return (
-      <Empty title={t('patient.accesses.empty')}>
+      <EmptyState title={t('patient.accesses.empty')}>
         <p>{t('patient.accesses.empty.text')}</p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
@@ -91,24 +94,24 @@ function Lines({ lines: all, isWhole }: { lines: readonly AccessLine[]; isWhole:
 const ROLES = ['doctor', 'researcher', 'auditor'] as const;
 
 /** One line, or all of a visit under what they come to. */
-function Visit({ lines }: { lines: readonly AccessLine[] }) {
+function Visit({ lines }: { lines: readonly AuditEntryView[] }) {
   const [newest] = lines;
   if (newest === undefined) return null;
   const role = ROLES.find((one) => one === newest.actorRole);
-  const records = recordsIn(lines);
+  const records = distinctRecords(lines);
   return (
     <li>
       {lines.length === 1 ? (
         <a class="line-title" href={`/patient/accesses/${newest.position}`}>
-          {actText(newest)}
+          {auditEntryText(newest)}
         </a>
       ) : (
         <details>
-          <summary class="line-title">{actText({ ...newest, records })}</summary>
+          <summary class="line-title">{auditEntryText({ ...newest, records })}</summary>
           <ul class="lines">
             {lines.map((line) => (
               <li key={line.position}>
-                <a href={`/patient/accesses/${line.position}`}>{actText(line)}</a>
+                <a href={`/patient/accesses/${line.position}`}>{auditEntryText(line)}</a>
                 <Time atMs={line.timeMs} />
               </li>
             ))}
@@ -121,7 +124,7 @@ function Visit({ lines }: { lines: readonly AccessLine[] }) {
           <span>
             {t(`shell.role.${role}`)}
             {t('design.comma')}
-            <Data>{newest.actorHome}</Data>
+            <Literal>{newest.actorHome}</Literal>
           </span>
         )}
         <Tag tone={newest.certainty === 'word' ? 'busy' : 'plain'}>
@@ -134,7 +137,7 @@ function Visit({ lines }: { lines: readonly AccessLine[] }) {
 
 const REASONS = ['grant-revoked', 'grant-expired', 'delegate-not-active', 'emergency-over'] as const;
 
-function Refused({ refusals }: { refusals: readonly RefusalLine[] }) {
+function Refused({ refusals }: { refusals: readonly RefusalRow[] }) {
   if (refusals.length === 0) return null;
   return (
     <Panel title={t('patient.accesses.refused')}>
@@ -143,7 +146,7 @@ function Refused({ refusals }: { refusals: readonly RefusalLine[] }) {
         {refusals.map(({ delegate, delegateName, code, count, lastMs }) => (
           <li key={`${delegate}/${code}/${lastMs}`}>
             {t('patient.accesses.refused.line', {
-              name: personText(delegateName, delegate),
+              name: personNameText(delegateName, delegate),
               count,
               time: minuteText(lastMs),
               code: t(`patient.accesses.refused.${REASONS.find((one) => one === code) ?? 'other'}`),
@@ -155,7 +158,7 @@ function Refused({ refusals }: { refusals: readonly RefusalLine[] }) {
   );
 }
 
-function Keep() {
+function DownloadAuditLog() {
   const file = useAction('patient.audit-file');
   const save = async (format: 'proof' | 'csv' | 'fhir'): Promise<void> => {
     const made = await file.run({ format });
@@ -171,7 +174,7 @@ function Keep() {
           </Button>
         ))}
       </div>
-      <Outcome of={file} />
+      <ActionStatus of={file} />
     </Panel>
   );
 }

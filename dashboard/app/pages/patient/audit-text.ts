@@ -1,29 +1,29 @@
-import type { AccessLine } from '../../worker/patient/audit-entries.ts';
-import { hasWord, t } from '../../i18n/translate.ts';
-import type { words } from '../../i18n/en/patient-home.ts';
-import { personText } from '../common/name-text.ts';
+import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
+import { hasTranslation, t } from '../../i18n/translate.ts';
+import type { patientHomeEn } from '../../i18n/en/patient-home.ts';
+import { personNameText } from '../common/name-text.ts';
 
-type ActKey = Extract<keyof typeof words, `patient.act.${string}`>;
+type ActKey = Extract<keyof typeof patientHomeEn, `patient.act.${string}`>;
 
 /** Acts by which somebody has seen something of the content, or tried to find it. */
 const SEEING = new Set(['access.request', 'access.search', 'access.report', 'emergency.countersign']);
 
-export const hasSeen = ({ kind }: AccessLine): boolean => SEEING.has(kind);
+export const isViewingEntry = ({ kind }: AuditEntryView): boolean => SEEING.has(kind);
 
 /** Who did it; somebody without a name by role and institution. */
-export function actorText({ actorName, actorRole, actorHome, actor, isOwn }: AccessLine): string {
+export function actorText({ actorName, actorRole, actorHome, actor, isOwn }: AuditEntryView): string {
   if (isOwn) return t('clinical.you');
   if (actorName !== '') return actorName;
   if (actorRole === 'device') return t('patient.accesses.device', { id: actor.slice(0, 8) });
   if (actorRole === 'administrator') return t('patient.accesses.administrator', { home: actorHome });
-  return personText('', actor);
+  return personNameText('', actor);
 }
 
 /** A line as a sentence. */
-export function actText(line: AccessLine): string {
+export function auditEntryText(line: AuditEntryView): string {
   const name = actorText(line);
-  const subject = line.subject === '' ? '' : personText(line.subjectName, line.subject);
+  const subject = line.subject === '' ? '' : personNameText(line.subjectName, line.subject);
   const key = `patient.act.${line.kind}${line.action === '' ? '' : `.${line.action}`}`;
   const facts = { name, subject, kind: line.kind, count: line.records.length };
-  return t(hasWord(key) ? (key as string as ActKey) : 'patient.act.other', facts);
+  return t(hasTranslation(key) ? (key as string as ActKey) : 'patient.act.other', facts);
 }

@@ -1,29 +1,29 @@
 import '../record/record.css';
-import { Agreed, Button, Data, Empty, Page as Frame, Panel, Tag } from '../../design/index.ts';
+import { CommitNotice, Button, Literal, EmptyState, Page as Frame, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { DeviceLine } from '../../worker/patient/devices.ts';
+import type { DeviceRow } from '../../worker/patient/devices.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { EnrolDevice } from './enrol-device.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { monthsText } from '../sharing/share-period.ts';
-import { useQuestion } from '../../state/use-confirmation.ts';
-import { Question } from '../common/confirm-dialog.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { monthRangeText } from '../sharing/share-period.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 export function Page() {
   const state = useCall('patient.devices', undefined);
-  const { asked, ask, height, ...answer } = useQuestion<string>(state.reload);
+  const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
   return (
     <Frame title={t('patient.devices.title')} lead={t('patient.devices.lead')}>
-      <Agreed height={height} />
-      <Ready state={state}>
+      <CommitNotice height={height} />
+      <CallResult state={state}>
         {(devices) => (
           <Panel title={t('patient.devices.list')}>
             {devices.length === 0 ? (
-              <Empty title={t('patient.devices.empty')}>
+              <EmptyState title={t('patient.devices.empty')}>
                 <p>{t('patient.devices.empty.text')}</p>
-              </Empty>
+              </EmptyState>
             ) : (
               <ul class="lines">
                 {devices.map((device) => (
@@ -33,10 +33,10 @@ export function Page() {
             )}
           </Panel>
         )}
-      </Ready>
+      </CallResult>
       <EnrolDevice onDone={state.reload} />
       {asked === undefined ? null : (
-        <Question
+        <ConfirmDialog
           title={t('patient.devices.revoke.title')}
           call="patient.revoke-device"
           input={{ device: asked }}
@@ -44,19 +44,19 @@ export function Page() {
           {...answer}
         >
           <p>{t('patient.devices.revoke.does')}</p>
-        </Question>
+        </ConfirmDialog>
       )}
     </Frame>
   );
 }
 
-function Device({ device, onRevoke }: { device: DeviceLine; onRevoke: () => void }) {
+function Device({ device, onRevoke }: { device: DeviceRow; onRevoke: () => void }) {
   const { id, status, categories, months, registeredMs } = device;
   const known = status === 'active' || status === 'revoked' ? status : undefined;
   return (
     <li>
       <span class="line-title">
-        {t('patient.devices.one')} <Data isCode>{`${id.slice(0, 4)} ${id.slice(4, 8)}`}</Data>
+        {t('patient.devices.one')} <Literal isCode>{`${id.slice(0, 4)} ${id.slice(4, 8)}`}</Literal>
       </span>
       <span class="line-facts">
         <Tag tone={status === 'active' ? 'good' : 'plain'}>
@@ -70,7 +70,7 @@ function Device({ device, onRevoke }: { device: DeviceLine; onRevoke: () => void
             {t('patient.devices.writes')}: {categoryNames(categories)}
           </span>
         )}
-        {months.length === 0 ? null : <span>{monthsText(months)}</span>}
+        {months.length === 0 ? null : <span>{monthRangeText(months)}</span>}
       </span>
       {status === 'active' ? (
         <span class="actions">

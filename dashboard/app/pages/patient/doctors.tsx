@@ -1,19 +1,19 @@
 import '../record/record.css';
-import { Button, Data, Empty, Agreed, Page as Frame, Panel } from '../../design/index.ts';
+import { Button, Literal, EmptyState, CommitNotice, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { DoctorLine } from '../../worker/patient/doctors-and-emergency.ts';
+import type { DoctorRow } from '../../worker/patient/doctors-and-emergency.ts';
 import { dateText } from '../../i18n/format.ts';
-import { listText, manner } from '../../i18n/locale.ts';
+import { listText, currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { useQuestion } from '../../state/use-confirmation.ts';
-import type { Asking } from '../../state/use-confirmation.ts';
-import { Question } from '../common/confirm-dialog.tsx';
-import { personText } from '../common/name-text.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import type { ConfirmationState } from '../../state/use-confirmation.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 interface Asked {
   act: 'accept' | 'end';
-  doctor: DoctorLine;
+  doctor: DoctorRow;
 }
 
 const GROUPS = [
@@ -25,16 +25,16 @@ const GROUPS = [
 
 export function Page() {
   const state = useCall('patient.doctors', undefined);
-  const { asked, ask, height, ...answer } = useQuestion<Asked>(state.reload);
+  const { asked, ask, height, ...answer } = useConfirmation<Asked>(state.reload);
   return (
     <Frame title={t('patient.doctors.title')} lead={t('patient.doctors.lead')}>
-      <Agreed height={height} what={t('patient.doctors.done')} />
-      <Ready state={state}>
+      <CommitNotice height={height} what={t('patient.doctors.done')} />
+      <CallResult state={state}>
         {(doctors) =>
           doctors.length === 0 ? (
-            <Empty title={t('patient.doctors.empty')}>
+            <EmptyState title={t('patient.doctors.empty')}>
               <p>{t('patient.doctors.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <>
               {GROUPS.map(([status, title]) => (
@@ -48,13 +48,13 @@ export function Page() {
             </>
           )
         }
-      </Ready>
+      </CallResult>
       {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
     </Frame>
   );
 }
 
-function Group(props: { title: string; doctors: readonly DoctorLine[]; onAsk: (asked: Asked) => void }) {
+function Group(props: { title: string; doctors: readonly DoctorRow[]; onAsk: (asked: Asked) => void }) {
   if (props.doctors.length === 0) return null;
   return (
     <Panel title={props.title}>
@@ -67,14 +67,14 @@ function Group(props: { title: string; doctors: readonly DoctorLine[]; onAsk: (a
   );
 }
 
-function Doctor({ doctor, onAsk }: { doctor: DoctorLine; onAsk: (asked: Asked) => void }) {
+function Doctor({ doctor, onAsk }: { doctor: DoctorRow; onAsk: (asked: Asked) => void }) {
   const { status, speciality, home } = doctor;
-  const name = personText(doctor.name, doctor.id);
+  const name = personNameText(doctor.name, doctor.id);
   return (
     <li>
       <span class="line-title">{name}</span>
       <span class="line-facts">
-        <Data>{listText([manner().speciality(speciality), home].filter(Boolean))}</Data>
+        <Literal>{listText([currentLocale().speciality(speciality), home].filter(Boolean))}</Literal>
         {doctor.changedMs === 0 ? null : (
           <span>
             {t(status === 'ended' ? 'patient.doctors.until' : 'patient.doctors.since', {
@@ -104,18 +104,21 @@ function Doctor({ doctor, onAsk }: { doctor: DoctorLine; onAsk: (asked: Asked) =
   );
 }
 
-const acceptText = ({ isOutdated }: DoctorLine): string =>
+const acceptText = ({ isOutdated }: DoctorRow): string =>
   t(isOutdated ? 'patient.doctors.again' : 'patient.doctors.accept');
 
-const endText = (status: DoctorLine['status']): string =>
+const endText = (status: DoctorRow['status']): string =>
   t(status === 'proposed' ? 'patient.doctors.decline' : 'patient.doctors.end');
 
-function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
+function Confirm({
+  asked,
+  ...answer
+}: Pick<ConfirmationState<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
   const { act, doctor } = asked;
   const isAccept = act === 'accept';
   return (
-    <Question
-      title={titleText(asked, personText(doctor.name, doctor.id))}
+    <ConfirmDialog
+      title={titleText(asked, personNameText(doctor.name, doctor.id))}
       call={isAccept ? 'patient.accept-doctor' : 'patient.end-doctor'}
       input={{ doctor: doctor.id }}
       action={isAccept ? acceptText(doctor) : endText(doctor.status)}
@@ -124,7 +127,7 @@ function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'>
     >
       <p>{t(isAccept ? 'patient.doctors.accept.does' : 'patient.doctors.end.does')}</p>
       {isAccept ? null : <p>{t('patient.doctors.end.not')}</p>}
-    </Question>
+    </ConfirmDialog>
   );
 }
 

@@ -1,20 +1,20 @@
 import {
   Button,
   DownloadButton,
-  Failure,
+  ErrorMessage,
   Notice,
   Page as Frame,
   Panel,
-  Progress,
+  ProgressBar,
 } from '../../design/index.ts';
 import { useState } from 'preact/hooks';
 import { useAction } from '../../state/use-action.ts';
-import type { Downloaded } from '../../worker/patient/download.ts';
+import type { RecordDownload } from '../../worker/patient/download.ts';
 import { t } from '../../i18n/translate.ts';
 
 export function Page() {
   const download = useAction('patient.download');
-  const [made, setMade] = useState<Downloaded>();
+  const [made, setMade] = useState<RecordDownload>();
   const start = async (): Promise<void> => setMade(await download.run(undefined));
   const { step } = download;
   const label =
@@ -27,8 +27,8 @@ export function Page() {
         <p>{t('patient.download.warning')}</p>
       </Notice>
       <Panel>
-        {download.isRunning ? <Progress step={undefined} label={label} /> : null}
-        <Failure error={download.error} onRetry={() => void start()} />
+        {download.isRunning ? <ProgressBar step={undefined} label={label} /> : null}
+        <ErrorMessage error={download.error} onRetry={() => void start()} />
         {made === undefined ? (
           <div class="actions">
             <Button isBusy={download.isRunning} onClick={() => void start()}>
@@ -48,7 +48,7 @@ export function Page() {
   );
 }
 
-function Ready({ made }: { made: Downloaded }) {
+function Ready({ made }: { made: RecordDownload }) {
   const { name, mediaType, file: bytes } = made;
   return (
     <div class="stack" role="status">

@@ -1,13 +1,13 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
-  Agreed,
+  CommitNotice,
   Button,
-  Failure,
+  ErrorMessage,
   Notice,
   Page as Frame,
   Panel,
-  Progress,
+  ProgressBar,
   Tag,
   Time,
 } from '../../design/index.ts';
@@ -17,11 +17,11 @@ import type { EmergencyView } from '../../worker/patient/doctors-and-emergency.t
 import { dateText } from '../../i18n/format.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
-import { SummarySheet } from '../record/patient-summary.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { ReasonText } from '../common/emergency-reason.tsx';
-import { personText } from '../common/name-text.ts';
-import { Outcome } from '../common/action-status.tsx';
+import { PatientSummarySheet } from '../record/patient-summary.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { ActionStatus } from '../common/action-status.tsx';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 const VERDICTS = ['justified', 'not-justified'] as const;
@@ -30,7 +30,7 @@ export function Page() {
   const state = useCall('patient.emergency', undefined);
   return (
     <Frame title={t('patient.emergency.title')} lead={t('patient.emergency.lead')}>
-      <Ready state={state}>
+      <CallResult state={state}>
         {(view) => (
           <>
             {view.isBehind ? (
@@ -43,7 +43,7 @@ export function Page() {
             {view.deposit === null ? null : <Written key={view.deposit.height} />}
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
@@ -56,9 +56,9 @@ function Written() {
     <section aria-labelledby="summary-title" class="stack">
       <h2 id="summary-title">{t('patient.emergency.summary')}</h2>
       <p class="soft">{t('patient.emergency.summary.text')}</p>
-      <Ready state={state}>
-        {(summary) => (summary === null ? null : <SummarySheet summary={summary} />)}
-      </Ready>
+      <CallResult state={state}>
+        {(summary) => (summary === null ? null : <PatientSummarySheet summary={summary} />)}
+      </CallResult>
     </section>
   );
 }
@@ -93,9 +93,9 @@ function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
           <a href="/patient/card">{t('patient.emergency.card')}</a>
         </p>
       ) : null}
-      {running === undefined ? null : <Progress step={running.step} label={t('design.commit.waiting')} />}
-      <Failure error={error} />
-      <Agreed height={height} />
+      {running === undefined ? null : <ProgressBar step={running.step} label={t('design.commit.waiting')} />}
+      <ErrorMessage error={error} />
+      <CommitNotice height={height} />
       <div class="actions">
         {/* Who is reading now reads with what was prepared before. */}
         {isOn && view.accesses.some(({ phase }) => phase === 'waiting' || phase === 'open') ? null : (
@@ -136,20 +136,20 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
   return (
     <Panel title={t('patient.emergency.list')}>
       {view.accesses.length === 0 ? <p class="soft">{t('patient.emergency.none')}</p> : null}
-      <Outcome of={end} />
-      <Agreed height={height} />
-      <Outcome of={review} />
+      <ActionStatus of={end} />
+      <CommitNotice height={height} />
+      <ActionStatus of={review} />
       <ul class="lines">
         {view.accesses.map(({ id, doctorName, reason, text, phase, verdict, mayReview, timeMs }) => (
           <li key={id}>
-            <span class="line-title">{personText(doctorName, id)}</span>
+            <span class="line-title">{personNameText(doctorName, id)}</span>
             <span class="line-facts">
               <Time atMs={timeMs} />
               <span>{purposeName(reason)}</span>
               <Tag tone={phase === 'open' || phase === 'waiting' ? 'halt' : 'plain'}>{phaseText(phase)}</Tag>
               {verdict === '' ? null : <Tag>{verdictText(verdict)}</Tag>}
             </span>
-            <ReasonText text={text} />
+            <EmergencyReasonQuote text={text} />
             {phase === 'open' || phase === 'waiting' ? (
               <span class="actions">
                 <Button kind="danger" isBusy={end.isRunning} onClick={() => void stop(id)}>

@@ -4,18 +4,18 @@ import {
   CheckboxesField,
   CopyCode,
   ErrorSummary,
-  Agreed,
+  CommitNotice,
   Panel,
   QrCode,
   SelectField,
   TextArea,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
-import { Outcome } from '../common/action-status.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 const WRITABLE = ['vital-signs', 'laboratory', 'device', 'other'];
 const AHEAD = ['1', '3', '6', '12'] as const;
@@ -36,7 +36,7 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
   };
   return (
     <Panel title={t('patient.devices.enrol')}>
-      <Agreed height={height} what={t('patient.devices.added')} />
+      <CommitNotice height={height} what={t('patient.devices.added')} />
       <h3>{t('patient.devices.step.1')}</h3>
       {code === undefined ? (
         <Button kind="secondary" isBusy={invite.isRunning} onClick={() => void ask()}>
@@ -50,7 +50,7 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
           <Answer onDone={done} />
         </div>
       )}
-      <Outcome of={invite} />
+      <ActionStatus of={invite} />
     </Panel>
   );
 }
@@ -60,7 +60,7 @@ function Answer({ onDone }: { onDone: (height: number) => void }) {
   const [answer, setAnswer] = useState('');
   const [categories, setCategories] = useState(['vital-signs']);
   const [ahead, setAhead] = useState<(typeof AHEAD)[number]>('3');
-  const [problems, setProblems] = useState<Problem[]>([]);
+  const [problems, setProblems] = useState<FieldError[]>([]);
   const send = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const found = [
@@ -101,7 +101,7 @@ function Answer({ onDone }: { onDone: (height: number) => void }) {
           label: t('patient.devices.ahead.months', { count: Number(value) }),
         }))}
       />
-      <Outcome of={enrol} working={t('design.commit.waiting')} />
+      <ActionStatus of={enrol} working={t('design.commit.waiting')} />
       <div class="actions">
         <Button type="submit" isBusy={enrol.isRunning}>
           {t('patient.devices.add')}

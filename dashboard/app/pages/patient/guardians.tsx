@@ -1,41 +1,41 @@
 import '../record/record.css';
-import { Agreed, Button, Link, Page as Frame, Panel } from '../../design/index.ts';
+import { CommitNotice, Button, Link, Page as Frame, Panel } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { GuardianshipTag, untilText } from '../common/guardianship-tag.tsx';
+import { GuardianshipTag, guardianshipEndText } from '../common/guardianship-tag.tsx';
 import { PersonName, shortId } from '../common/person-name.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { useQuestion } from '../../state/use-confirmation.ts';
-import type { Asking } from '../../state/use-confirmation.ts';
-import { Question } from '../common/confirm-dialog.tsx';
-import { Outcome } from '../common/action-status.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import type { ConfirmationState } from '../../state/use-confirmation.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
 import type { Proposal } from '../common/decision.tsx';
 import { ALERTS_PATH } from '../../state/tasks.ts';
 
 type View = OutputOf<'patient.guardians'>;
 type Guardian = View['guardians'][number];
-type Ward = View['wards'][number];
-type Asked = Proposal | { layDown: string };
+type Dependant = View['wards'][number];
+type PendingAction = Proposal | { layDown: string };
 
 /** Who may act for me, and for whom I may act. */
 export function Page() {
   const state = useCall('patient.guardians', undefined);
-  const { asked, ask, height, ...answer } = useQuestion<Asked>(state.reload);
+  const { asked, ask, height, ...answer } = useConfirmation<PendingAction>(state.reload);
   return (
     <Frame title={t('ties.guardian.title')} lead={t('ties.guardian.lead')}>
-      <Agreed height={height} />
-      <Ready state={state}>
+      <CommitNotice height={height} />
+      <CallResult state={state}>
         {({ guardians, wards, hasObjections }) => (
           <>
-            <Mine guardians={guardians} onAsk={ask} onDone={answer.onDone} />
-            <Wards wards={wards} mayRequestErasure={hasObjections} onAsk={ask} />
+            <MyGuardians guardians={guardians} onAsk={ask} onDone={answer.onDone} />
+            <Dependants wards={wards} mayRequestErasure={hasObjections} onAsk={ask} />
           </>
         )}
-      </Ready>
+      </CallResult>
       {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
     </Frame>
   );
@@ -48,10 +48,10 @@ const wantsRenewal = ({ state, keys }: Guardian): boolean =>
 const lacksKeys = ({ state, keys }: Guardian): boolean =>
   (state === 'waiting' || state === 'active') && keys === 'none';
 
-function Mine(props: {
+function MyGuardians(props: {
   guardians: readonly Guardian[];
-  onAsk: (asked: Asked) => void;
-  onDone: Asking<Asked>['onDone'];
+  onAsk: (asked: PendingAction) => void;
+  onDone: ConfirmationState<PendingAction>['onDone'];
 }) {
   const { guardians } = props;
   return (
@@ -81,7 +81,7 @@ function Mine(props: {
   );
 }
 
-function GuardianActions({ line, onAsk }: { line: Guardian; onAsk: (asked: Asked) => void }) {
+function GuardianActions({ line, onAsk }: { line: Guardian; onAsk: (asked: PendingAction) => void }) {
   const pair = { person: line.patient, guardian: line.guardian };
   const shared = { name: line.guardianName || shortId(line.guardian), onAsk };
   return (
@@ -92,7 +92,7 @@ function GuardianActions({ line, onAsk }: { line: Guardian; onAsk: (asked: Asked
   );
 }
 
-function ErasureAction({ line, onAsk }: { line: Ward; onAsk: (asked: Asked) => void }) {
+function ErasureAction({ line, onAsk }: { line: Dependant; onAsk: (asked: PendingAction) => void }) {
   if (line.isErasureRequested) return <Link to={ALERTS_PATH}>{t('ties.guardian.ward.erasure')}</Link>;
   const name = line.patientName || shortId(line.patient);
   return (
@@ -100,11 +100,11 @@ function ErasureAction({ line, onAsk }: { line: Ward; onAsk: (asked: Asked) => v
   );
 }
 
-function Facts({ line }: { line: Guardian | Ward }) {
+function Facts({ line }: { line: Guardian | Dependant }) {
   return (
     <span class="line-facts">
       <GuardianshipTag state={line.state} fromMs={line.fromMs} />
-      <span>{untilText(line.untilMs)}</span>
+      <span>{guardianshipEndText(line.untilMs)}</span>
       {line.changedMs === 0 ? null : (
         <span>{t('ties.guardian.since', { date: dateText(line.changedMs) })}</span>
       )}
@@ -112,7 +112,7 @@ function Facts({ line }: { line: Guardian | Ward }) {
   );
 }
 
-function Renew({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
+function Renew({ onDone }: Pick<ConfirmationState<PendingAction>, 'onDone'>) {
   const seal = useAction('patient.renew-keys');
   const act = async (): Promise<void> => {
     const done = await seal.run(undefined);
@@ -121,7 +121,7 @@ function Renew({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
   return (
     <>
       <p>{t('ties.guardian.seal.text')}</p>
-      <Outcome of={seal} working={t('design.commit.waiting')} />
+      <ActionStatus of={seal} working={t('design.commit.waiting')} />
       <div class="actions">
         <Button isBusy={seal.isRunning} onClick={() => void act()}>
           {t('ties.guardian.seal')}
@@ -131,7 +131,11 @@ function Renew({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
   );
 }
 
-function Wards(props: { wards: readonly Ward[]; mayRequestErasure: boolean; onAsk: (asked: Asked) => void }) {
+function Dependants(props: {
+  wards: readonly Dependant[];
+  mayRequestErasure: boolean;
+  onAsk: (asked: PendingAction) => void;
+}) {
   const { wards, mayRequestErasure, onAsk } = props;
   return (
     <Panel title={t('ties.guardian.wards')}>
@@ -173,10 +177,13 @@ function Wards(props: { wards: readonly Ward[]; mayRequestErasure: boolean; onAs
   );
 }
 
-function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
+function Confirm({
+  asked,
+  ...answer
+}: Pick<ConfirmationState<PendingAction>, 'onClose' | 'onDone'> & { asked: PendingAction }) {
   if ('decision' in asked) return <DecisionQuestion proposal={asked} {...answer} />;
   return (
-    <Question
+    <ConfirmDialog
       title={t('ties.guardian.lay-down.title')}
       call="patient.end-ward"
       input={{ patient: asked.layDown }}
@@ -184,6 +191,6 @@ function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'>
       {...answer}
     >
       <p>{t('ties.guardian.lay-down.text')}</p>
-    </Question>
+    </ConfirmDialog>
   );
 }

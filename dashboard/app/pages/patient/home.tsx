@@ -1,11 +1,11 @@
 import '../record/record.css';
-import { Link, Notice, Page as Frame, Panel, ProofLine, Time } from '../../design/index.ts';
+import { Link, Notice, Page as Frame, Panel, ProofStatus, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { isCounted, waiting } from '../../state/tasks.ts';
-import type { HomeView } from '../../worker/patient/home.ts';
+import { areTasksCounted, taskCounts } from '../../state/tasks.ts';
+import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
-import { actText } from './audit-text.ts';
-import { Ready } from '../common/call-result.tsx';
+import { auditEntryText } from './audit-text.ts';
+import { CallResult } from '../common/call-result.tsx';
 import { HomeRecord } from './home-record.tsx';
 
 export function Page() {
@@ -22,22 +22,22 @@ export function Page() {
   );
   return (
     <Frame title={t('patient.home.hello')} isWide actions={actions}>
-      <Ready state={home}>
+      <CallResult state={home}>
         {(view) => (
           <>
-            <EmergencyNotice count={view.emergencies} />
+            <EmergencyAccessNotice count={view.emergencies} />
             <Waiting view={view} />
             <HomeRecord />
             <Accesses view={view} />
-            <ProofLine {...view.proof} />
+            <ProofStatus {...view.proof} />
           </>
         )}
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
-export function EmergencyNotice({ count }: { count: number }) {
+export function EmergencyAccessNotice({ count }: { count: number }) {
   return count === 0 ? null : (
     <Notice tone="halt" title={t('patient.home.emergency', { count })}>
       <p>{t('patient.home.emergency.text')}</p>
@@ -48,13 +48,13 @@ export function EmergencyNotice({ count }: { count: number }) {
   );
 }
 
-function Waiting({ view }: { view: HomeView }) {
+function Waiting({ view }: { view: PatientHome }) {
   const { requests, assignments } = view;
-  const messages = waiting.value['/patient/messages'] ?? 0;
+  const messages = taskCounts.value['/patient/messages'] ?? 0;
   return (
     <Panel title={t('patient.home.waiting')}>
       {requests + assignments + messages === 0 ? (
-        <p class="soft">{t(isCounted() ? 'patient.home.waiting.none' : 'design.loading')}</p>
+        <p class="soft">{t(areTasksCounted() ? 'patient.home.waiting.none' : 'design.loading')}</p>
       ) : null}
       {requests === 0 ? null : (
         <p>
@@ -76,7 +76,7 @@ function Waiting({ view }: { view: HomeView }) {
   );
 }
 
-function Accesses({ view }: { view: HomeView }) {
+function Accesses({ view }: { view: PatientHome }) {
   return (
     <Panel title={t('patient.home.accesses')}>
       {view.accesses.length === 0 ? (
@@ -85,7 +85,7 @@ function Accesses({ view }: { view: HomeView }) {
         <ul class="lines">
           {view.accesses.map((line) => (
             <li key={line.position}>
-              <a href={`/patient/accesses/${line.position}`}>{actText(line)}</a>
+              <a href={`/patient/accesses/${line.position}`}>{auditEntryText(line)}</a>
               <span class="soft small">
                 <Time atMs={line.timeMs} />
               </span>

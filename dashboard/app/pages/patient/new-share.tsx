@@ -1,49 +1,49 @@
 import '../record/record.css';
 import { useMemo, useState } from 'preact/hooks';
-import { CommitLine, Empty, Link, Notice, Page as Frame, Steps } from '../../design/index.ts';
-import { navigate, query } from '../../router/location.ts';
+import { CommitStatus, EmptyState, Link, Notice, Page as Frame, FormWizard } from '../../design/index.ts';
+import { navigate, currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Recipient } from '../../worker/sharing/recipients.ts';
+import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { Asked } from '../sharing/request-message.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { defaultShare, sharedWith } from '../sharing/share-values.ts';
+import { RequestMessage } from '../sharing/request-message.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { defaultShare, withRecipient } from '../sharing/share-values.ts';
 import type { ShareValues } from '../sharing/share-values.ts';
-import { recipientText, shareInputOf, shareSteps } from '../sharing/share-steps.tsx';
-import { Outcome } from '../common/action-status.tsx';
+import { recipientText, toShareInput, shareSteps } from '../sharing/share-steps.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 /** Who, what, why and until when; then all answers to check; then the signature. */
 export function Page() {
   const recipients = useCall('patient.recipients', undefined);
   return (
     <Frame title={t('patient.share.title')}>
-      <Ready state={recipients}>
+      <CallResult state={recipients}>
         {(list) =>
-          list.length === 0 ? <Empty title={t('sharing.new.who.wrong')} /> : <Wizard recipients={list} />
+          list.length === 0 ? <EmptyState title={t('sharing.new.who.wrong')} /> : <Wizard recipients={list} />
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
-function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
+function Wizard({ recipients }: { recipients: readonly ShareRecipient[] }) {
   const share = useAction('patient.share');
   const [done, setDone] = useState<{ height: number; isOnRecord: boolean }>();
   const nowMs = useMemo(() => Date.now(), []);
-  const asked = new URLSearchParams(query.value);
+  const asked = new URLSearchParams(currentQuery.value);
   const request = asked.get('request') ?? undefined;
-  const initial = { ...defaultShare(nowMs), ...sharedWith(recipients, asked.get('to') ?? '') };
+  const initial = { ...defaultShare(nowMs), ...withRecipient(recipients, asked.get('to') ?? '') };
   const submit = async (values: ShareValues): Promise<void> => {
-    const signed = await share.run(shareInputOf(values, request, nowMs));
+    const signed = await share.run(toShareInput(values, request, nowMs));
     if (signed !== undefined) setDone(signed);
   };
   if (done !== undefined) return <Shared {...done} />;
   return (
     <>
-      {request === undefined ? null : <Asked id={request} />}
-      <Steps
+      {request === undefined ? null : <RequestMessage id={request} />}
+      <FormWizard
         steps={shareSteps(recipients, nowMs)}
         initial={initial}
         submitLabel={t('sharing.new.sign')}
@@ -51,13 +51,13 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
         isBusy={share.isRunning}
         onCancel={() => navigate('/patient/sharing')}
         beforeSubmit={(values) => <Before values={values} recipients={recipients} />}
-        outcome={<Outcome of={share} working={t('design.commit.waiting')} />}
+        outcome={<ActionStatus of={share} working={t('design.commit.waiting')} />}
       />
     </>
   );
 }
 
-function Before({ values, recipients }: { values: ShareValues; recipients: readonly Recipient[] }) {
+function Before({ values, recipients }: { values: ShareValues; recipients: readonly ShareRecipient[] }) {
   const found = recipients.find(({ id }) => id === values.delegate);
   const name = found === undefined ? '' : recipientText(found);
   const date = dateText(Date.parse(`${values.until}T00:00:00Z`), 'UTC');
@@ -79,7 +79,7 @@ function Shared({ height, isOnRecord }: { height: number; isOnRecord: boolean })
   return (
     <div role="status" class="stack">
       <Notice tone="good" title={t('patient.share.done')}>
-        <CommitLine height={height} isSaved={false} />
+        <CommitStatus height={height} isSaved={false} />
         {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
       </Notice>
       <Link to="/patient/sharing">{t('patient.share.done.list')}</Link>

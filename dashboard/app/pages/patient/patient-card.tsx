@@ -1,5 +1,5 @@
 import '../account/recovery-sheet.css';
-import { Button, Data, Page as Frame, QrCode } from '../../design/index.ts';
+import { Button, Literal, Page as Frame, QrCode } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 
@@ -13,11 +13,11 @@ export function Page() {
       <section class="recovery-sheet recovery-columns" aria-label={t('account.card')}>
         <div>
           <h2>
-            <Data>{name}</Data>
+            <Literal>{name}</Literal>
           </h2>
           <p>{t('account.card.finder')}</p>
           <p class="soft small">
-            <Data isCode>{id}</Data>
+            <Literal isCode>{id}</Literal>
           </p>
         </div>
         <QrCode text={`${location.origin}/doctor/requests/new?patient=${id}`} />

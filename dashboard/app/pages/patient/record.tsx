@@ -1,12 +1,12 @@
 import { Link, Page as Frame } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { t } from '../../i18n/translate.ts';
-import { RecordChart } from '../record/patient-chart.tsx';
-import { placeOf } from '../record/chart-location.ts';
+import { PatientChart } from '../record/patient-chart.tsx';
+import { chartLocation } from '../record/chart-location.ts';
 
 /** One's own record, or that of somebody for whom the reader acts: as their doctors see it. */
 export function Page({ parameters }: PageProps) {
-  const place = placeOf(parameters);
+  const place = chartLocation(parameters);
   const isOwn = place.reader === 'patient';
   const words = isOwn ? 'patient.records' : 'ties.guardian.ward';
   const action = (
@@ -16,7 +16,7 @@ export function Page({ parameters }: PageProps) {
   );
   return (
     <Frame title={t(`${words}.title`)} lead={t(`${words}.lead`)} isWide actions={action}>
-      <RecordChart place={place} />
+      <PatientChart place={place} />
     </Frame>
   );
 }

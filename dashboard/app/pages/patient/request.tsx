@@ -1,17 +1,26 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Data, Link, Agreed, Page as Frame, Panel, Summary, TextArea, Time } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import {
+  Literal,
+  Link,
+  CommitNotice,
+  Page as Frame,
+  Panel,
+  SummaryList,
+  TextArea,
+  Time,
+} from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { listText, manner } from '../../i18n/locale.ts';
+import { listText, currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { KeptForm } from '../common/draft-form.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { statusText } from '../sharing/request-status.ts';
+import { DraftForm } from '../common/draft-form.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { requestStatusText } from '../sharing/request-status.ts';
 import { studyRow } from '../sharing/study-row.tsx';
-import { personText } from '../common/name-text.ts';
+import { personNameText } from '../common/name-text.ts';
 
 type RequestView = OutputOf<'patient.request'>;
 
@@ -24,8 +33,8 @@ export function Page({ parameters }: PageProps) {
   };
   return (
     <Frame title={t('patient.request.title')}>
-      <Agreed height={height} what={t('patient.request.refused')} />
-      <Ready state={state}>
+      <CommitNotice height={height} what={t('patient.request.refused')} />
+      <CallResult state={state}>
         {(request) => (
           <>
             <Facts request={request} />
@@ -34,7 +43,7 @@ export function Page({ parameters }: PageProps) {
             ) : null}
           </>
         )}
-      </Ready>
+      </CallResult>
       <p>
         <Link to="/patient/requests">{t('design.back')}</Link>
       </p>
@@ -46,16 +55,18 @@ function Facts({ request }: { request: RequestView }) {
   const { fromName, from, speciality, home, message, status, timeMs } = request;
   return (
     <Panel>
-      <Summary
+      <SummaryList
         rows={[
           {
             label: t('patient.request.from'),
             value: (
-              <Data>
+              <Literal>
                 {listText(
-                  [personText(fromName, from), manner().speciality(speciality), home].filter(Boolean),
+                  [personNameText(fromName, from), currentLocale().speciality(speciality), home].filter(
+                    Boolean,
+                  ),
                 )}
-              </Data>
+              </Literal>
             ),
           },
           { label: t('patient.request.when'), value: <Time atMs={timeMs} /> },
@@ -67,11 +78,11 @@ function Facts({ request }: { request: RequestView }) {
                 t('patient.request.message.none')
               ) : (
                 <span class="said">
-                  <Data>{message}</Data>
+                  <Literal>{message}</Literal>
                 </span>
               ),
           },
-          { label: t('patient.request.status'), value: statusText(status) },
+          { label: t('patient.request.status'), value: requestStatusText(status) },
         ]}
       />
     </Panel>
@@ -80,7 +91,7 @@ function Facts({ request }: { request: RequestView }) {
 
 function Answer({ request, onRefused }: { request: RequestView; onRefused: (height: number) => void }) {
   const [reason, setReason] = useState('');
-  const check = (): Problem[] =>
+  const check = (): FieldError[] =>
     reason.trim() === '' ? [{ field: 'reason', text: t('sharing.request.reason.wrong') }] : [];
   return (
     <>
@@ -90,7 +101,7 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: (heig
         </Link>
       </div>
       <Panel title={t('sharing.request.refuse')}>
-        <KeptForm
+        <DraftForm
           call="patient.refuse"
           draft={`refusal:${request.id}`}
           typed={{ reason }}
@@ -113,7 +124,7 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: (heig
               lengthMax={1000}
             />
           )}
-        </KeptForm>
+        </DraftForm>
       </Panel>
     </>
   );

@@ -1,26 +1,26 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Empty, Page as Frame, Panel, Tag } from '../../design/index.ts';
+import { EmptyState, Page as Frame, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { RequestLine } from '../../worker/patient/sharing.ts';
+import type { RequestRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { More, STEP } from '../common/show-more.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { statusText } from '../sharing/request-status.ts';
-import { personText } from '../common/name-text.ts';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { requestStatusText } from '../sharing/request-status.ts';
+import { personNameText } from '../common/name-text.ts';
 
 export function Page() {
-  const [limit, setLimit] = useState(STEP);
+  const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const state = useCall('patient.requests', { limit });
   return (
     <Frame title={t('patient.requests.title')} lead={t('patient.requests.lead')}>
-      <Ready state={state}>
+      <CallResult state={state}>
         {({ lines: requests, older }) =>
           requests.length === 0 ? (
-            <Empty title={t('patient.requests.empty')}>
+            <EmptyState title={t('patient.requests.empty')}>
               <p>{t('patient.requests.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <>
               {Object.entries(groupsOf(requests)).map(([group, some]) =>
@@ -28,24 +28,24 @@ export function Page() {
                   <Group key={group} title={t(`patient.requests.${group as GroupName}`)} requests={some} />
                 ),
               )}
-              <More older={older} onMore={() => setLimit(limit + STEP)} />
+              <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />
             </>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
 type GroupName = 'open' | 'answered' | 'others';
 
-const groupsOf = (requests: readonly RequestLine[]): Record<GroupName, RequestLine[]> => ({
+const groupsOf = (requests: readonly RequestRow[]): Record<GroupName, RequestRow[]> => ({
   open: requests.filter(({ asked, status }) => asked === null && status === 'open'),
   answered: requests.filter(({ asked, status }) => asked === null && status !== 'open'),
   others: requests.filter(({ asked }) => asked !== null),
 });
 
-function Group({ title, requests }: { title: string; requests: readonly RequestLine[] }) {
+function Group({ title, requests }: { title: string; requests: readonly RequestRow[] }) {
   return (
     <Panel title={title}>
       {requests.length === 0 ? <p class="soft">{t('patient.requests.none')}</p> : null}
@@ -54,20 +54,22 @@ function Group({ title, requests }: { title: string; requests: readonly RequestL
           <li key={request.id}>
             {request.asked === null ? (
               <a class="line-title" href={`/patient/requests/${request.id}`}>
-                {personText(request.fromName, request.from)}
+                {personNameText(request.fromName, request.from)}
               </a>
             ) : (
               <span class="line-title">
                 {t('patient.requests.other', {
-                  name: personText(request.fromName, request.from),
-                  asked: personText(request.asked.name, request.asked.id),
+                  name: personNameText(request.fromName, request.from),
+                  asked: personNameText(request.asked.name, request.asked.id),
                 })}
               </span>
             )}
             <span class="line-facts">
               <span>{request.home}</span>
               <span>{t('patient.requests.asked', { date: dateText(request.timeMs) })}</span>
-              <Tag tone={request.status === 'open' ? 'busy' : 'plain'}>{statusText(request.status)}</Tag>
+              <Tag tone={request.status === 'open' ? 'busy' : 'plain'}>
+                {requestStatusText(request.status)}
+              </Tag>
             </span>
           </li>
         ))}

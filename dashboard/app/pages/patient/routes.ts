@@ -1,21 +1,27 @@
-import { pagesOf } from '../../router/route.ts';
-import type { Route } from '../../router/route.ts';
-import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
+import { routeFactory } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
+import {
+  entryFormRoute,
+  loadMessagesPage,
+  loadEncryptedViewPage,
+  loadRecordPage,
+  loadSeriesPage,
+} from '../record/routes.ts';
 
-const page = pagesOf('patient');
+const page = routeFactory('patient');
 
-export const patientRoutes: Route[] = [
+export const patientRoutes: PageRoute[] = [
   page('', 'patient.home.title', () => import('./home.tsx'), 1),
   page('/records', 'patient.records.title', () => import('./record.tsx'), 2),
-  page('/records/:id', 'record.title', record),
-  page('/records/:id/node', 'record.node.title', nodeView),
+  page('/records/:id', 'record.title', loadRecordPage),
+  page('/records/:id/node', 'record.node.title', loadEncryptedViewPage),
   page('/sealed', 'sealed.title', () => import('./unseal-record.tsx')),
-  page('/series/:code', 'record.series.title', series),
-  page('/messages', 'patient.messages.title', messages, 2),
-  page('/messages/:person', 'patient.messages.title', messages),
+  page('/series/:code', 'record.series.title', loadSeriesPage),
+  page('/messages', 'patient.messages.title', loadMessagesPage, 2),
+  page('/messages/:person', 'patient.messages.title', loadMessagesPage),
   page('/add', 'patient.add.title', () => import('./add-record.tsx'), 3),
-  entryForm('', 'patient'),
-  entryForm('/wards/:patient', 'patient'),
+  entryFormRoute('', 'patient'),
+  entryFormRoute('/wards/:patient', 'patient'),
   page('/accesses', 'patient.accesses.title', () => import('./audit-log.tsx'), 4),
   page('/accesses/:position', 'patient.line.title', () => import('./audit-entry.tsx')),
   page('/sharing', 'patient.sharing.title', () => import('./shares.tsx'), 5),
@@ -25,9 +31,9 @@ export const patientRoutes: Route[] = [
   page('/doctors', 'patient.doctors.title', () => import('./doctors.tsx'), 7),
   page('/guardians', 'patient.guardians.menu', () => import('./guardians.tsx'), 11),
   page('/wards/:patient', 'record.title', () => import('./record.tsx')),
-  page('/wards/:patient/records/:id', 'record.title', record),
-  page('/wards/:patient/records/:id/node', 'record.node.title', nodeView),
-  page('/wards/:patient/series/:code', 'record.series.title', series),
+  page('/wards/:patient/records/:id', 'record.title', loadRecordPage),
+  page('/wards/:patient/records/:id/node', 'record.node.title', loadEncryptedViewPage),
+  page('/wards/:patient/series/:code', 'record.series.title', loadSeriesPage),
   page('/emergency', 'patient.emergency.title', () => import('./emergency.tsx'), 8),
   page('/card', 'account.card', () => import('./patient-card.tsx')),
   page('/devices', 'patient.devices.title', () => import('./devices.tsx'), 9),

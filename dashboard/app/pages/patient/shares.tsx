@@ -1,25 +1,34 @@
 import '../record/record.css';
-import { Button, Empty, Link, Agreed, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
+import {
+  Button,
+  EmptyState,
+  Link,
+  CommitNotice,
+  Page as Frame,
+  Panel,
+  SummaryList,
+  Tag,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { waiting } from '../../state/tasks.ts';
-import type { GrantLine } from '../../worker/patient/sharing.ts';
+import { taskCounts } from '../../state/tasks.ts';
+import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { periodText } from '../sharing/share-period.ts';
-import { useQuestion } from '../../state/use-confirmation.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { sharePeriodText } from '../sharing/share-period.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
 import { studyRow } from '../sharing/study-row.tsx';
-import { runningAndPast, TakeBack } from '../sharing/revoke-dialog.tsx';
-import { personText } from '../common/name-text.ts';
-import { Answers, useUnread } from '../messaging/consult.tsx';
-import type { Unread } from '../messaging/consult.tsx';
-import { EmergencyNotice } from './home.tsx';
+import { splitActiveAndPast, RevokeDialog } from '../sharing/revoke-dialog.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { ConsultReplies, useUnreadConsults } from '../messaging/consult.tsx';
+import type { UnreadByShare } from '../messaging/consult.tsx';
+import { EmergencyAccessNotice } from './home.tsx';
 
 export function Page() {
   const state = useCall('patient.grants', undefined);
-  const unread = useUnread();
-  const { asked, ask, height, changed, ...answer } = useQuestion<GrantLine>(state.reload);
+  const unread = useUnreadConsults();
+  const { asked, ask, height, changed, ...answer } = useConfirmation<GrantRow>(state.reload);
   const actions = (
     <Link to="/patient/sharing/new" kind="primary">
       {t('patient.sharing.new')}
@@ -27,11 +36,11 @@ export function Page() {
   );
   return (
     <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
-      <Agreed height={height} what={t('sharing.revoked')} />
-      <EmergencyNotice count={waiting.value['/patient/emergency'] ?? 0} />
-      <Ready state={state}>
+      <CommitNotice height={height} what={t('sharing.revoked')} />
+      <EmergencyAccessNotice count={taskCounts.value['/patient/emergency'] ?? 0} />
+      <CallResult state={state}>
         {(grants) => {
-          const [running, past] = runningAndPast(grants, changed);
+          const [running, past] = splitActiveAndPast(grants, changed);
           return (
             <>
               <Group
@@ -45,10 +54,10 @@ export function Page() {
             </>
           );
         }}
-      </Ready>
+      </CallResult>
       {asked === undefined ? null : (
-        <TakeBack
-          name={personText(asked.delegateName, asked.delegate)}
+        <RevokeDialog
+          name={personNameText(asked.delegateName, asked.delegate)}
           call="patient.revoke"
           input={{ grant: asked.id }}
           {...answer}
@@ -60,16 +69,16 @@ export function Page() {
 
 function Group(props: {
   title: string;
-  grants: readonly GrantLine[];
-  unread: Unread;
-  onRevoke?: (grant: GrantLine) => void;
+  grants: readonly GrantRow[];
+  unread: UnreadByShare;
+  onRevoke?: (grant: GrantRow) => void;
   isFirst?: boolean;
 }) {
   if (props.grants.length === 0) {
     return props.isFirst === true ? (
-      <Empty title={t('patient.sharing.empty')}>
+      <EmptyState title={t('patient.sharing.empty')}>
         <p>{t('patient.sharing.empty.text')}</p>
-      </Empty>
+      </EmptyState>
     ) : null;
   }
   return (
@@ -87,11 +96,11 @@ function GrantPanel({
   unread,
   onRevoke,
 }: {
-  grant: GrantLine;
+  grant: GrantRow;
   unread: number | undefined;
-  onRevoke: ((grant: GrantLine) => void) | undefined;
+  onRevoke: ((grant: GrantRow) => void) | undefined;
 }) {
-  const name = personText(grant.delegateName, grant.delegate);
+  const name = personNameText(grant.delegateName, grant.delegate);
   const role = ROLES.find((each) => each === grant.delegateRole);
   const what = grant.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(grant.categories);
   const tag = role === undefined ? null : <Tag>{t(`shell.role.${role}`)}</Tag>;
@@ -103,17 +112,17 @@ function GrantPanel({
           <span>{t('patient.sharing.until', { date: dateText(grant.expiresAtMs) })}</span>
         )}
         {grant.isOwn ? null : (
-          <span>{t('patient.sharing.by', { name: personText(grant.issuerName, grant.issuer) })}</span>
+          <span>{t('patient.sharing.by', { name: personNameText(grant.issuerName, grant.issuer) })}</span>
         )}
         {grant.state === 'over' ? <Tag>{t('sharing.state.over')}</Tag> : null}
         {grant.state === 'revoked' ? <Tag tone="halt">{t('sharing.state.revoked')}</Tag> : null}
       </p>
-      <Summary
+      <SummaryList
         rows={[
           { label: t('patient.sharing.what'), value: what },
           ...(grant.months.length === 0
             ? []
-            : [{ label: t('sharing.new.months'), value: periodText(grant) }]),
+            : [{ label: t('sharing.new.months'), value: sharePeriodText(grant) }]),
           ...(grant.state === 'running'
             ? [
                 {
@@ -133,7 +142,7 @@ function GrantPanel({
           {t('sharing.revoke')}
         </Button>
       )}
-      <Answers grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />
+      <ConsultReplies grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />
     </Panel>
   );
 }

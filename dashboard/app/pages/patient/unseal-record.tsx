@@ -2,8 +2,8 @@ import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitLine,
-  Data,
+  CommitStatus,
+  Literal,
   Link,
   Notice,
   Page as Frame,
@@ -15,10 +15,10 @@ import { useCall } from '../../state/use-call.ts';
 import type { SealedView } from '../../worker/patient/unseal.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { personText } from '../common/name-text.ts';
-import { Question } from '../common/confirm-dialog.tsx';
-import { Outcome } from '../common/action-status.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 type Done = (height: number | null) => void;
 
@@ -37,15 +37,15 @@ export function Page() {
       <div role="status">
         {isDone ? (
           <Notice tone="good" title={t('sealed.done')}>
-            {height === null ? null : <CommitLine isSaved={false} height={height} />}
+            {height === null ? null : <CommitStatus isSaved={false} height={height} />}
             <Link to="/patient">{t('sealed.home')}</Link>
           </Notice>
         ) : null}
       </div>
-      <Ready state={state}>
+      <CallResult state={state}>
         {(view) =>
           view.isSealed ? (
-            <Ways view={view} onDone={done} onLook={state.reload} />
+            <UnsealOptions view={view} onDone={done} onLook={state.reload} />
           ) : isDone ? null : (
             <Notice tone="good" title={t('sealed.open')}>
               <p>{t('sealed.open.text')}</p>
@@ -53,12 +53,12 @@ export function Page() {
             </Notice>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
-function Ways(props: { view: SealedView; onDone: Done; onLook: () => void }) {
+function UnsealOptions(props: { view: SealedView; onDone: Done; onLook: () => void }) {
   const { view, onDone, onLook } = props;
   const { recoveredMs, shares } = view;
   return (
@@ -73,7 +73,7 @@ function Ways(props: { view: SealedView; onDone: Done; onLook: () => void }) {
       {view.hasDeposit ? <Deposit onDone={onDone} /> : null}
       <Helpers view={view} onLook={onLook} />
       <OldCode onDone={onDone} />
-      {view.helpers.length === 0 ? <StartAnew onDone={onDone} /> : null}
+      {view.helpers.length === 0 ? <StartNewRecord onDone={onDone} /> : null}
     </>
   );
 }
@@ -92,9 +92,9 @@ function Helpers({ view, onLook }: { view: SealedView; onLook: () => void }) {
       <ul class="lines">
         {view.helpers.map(({ id, name, home }) => (
           <li key={id}>
-            <span class="line-title">{personText(name, id)}</span>
+            <span class="line-title">{personNameText(name, id)}</span>
             <span class="line-facts">
-              <Data>{home}</Data>
+              <Literal>{home}</Literal>
             </span>
           </li>
         ))}
@@ -125,7 +125,7 @@ function OldCode({ onDone }: { onDone: Done }) {
           onInput={setCode}
           lengthMax={100}
         />
-        <Outcome of={unseal} working={t('sealed.working')} />
+        <ActionStatus of={unseal} working={t('sealed.working')} />
         <div class="actions">
           <Button type="submit" kind="secondary" isBusy={unseal.isRunning}>
             {t('sealed.code.action')}
@@ -157,7 +157,7 @@ function Deposit({ onDone }: { onDone: Done }) {
           onInput={setPassphrase}
           lengthMax={256}
         />
-        <Outcome of={unseal} working={t('sealed.working')} />
+        <ActionStatus of={unseal} working={t('sealed.working')} />
         <div class="actions">
           <Button type="submit" isBusy={unseal.isRunning}>
             {t('sealed.deposit.action')}
@@ -169,7 +169,7 @@ function Deposit({ onDone }: { onDone: Done }) {
 }
 
 /** The last way: what lies there is given up. */
-function StartAnew({ onDone }: { onDone: Done }) {
+function StartNewRecord({ onDone }: { onDone: Done }) {
   const [isAsked, setAsked] = useState(false);
   return (
     <Panel title={t('sealed.anew')}>
@@ -180,7 +180,7 @@ function StartAnew({ onDone }: { onDone: Done }) {
         </Button>
       </div>
       {isAsked ? (
-        <Question
+        <ConfirmDialog
           title={t('sealed.anew.title')}
           call="patient.start-anew"
           input={undefined}
@@ -192,7 +192,7 @@ function StartAnew({ onDone }: { onDone: Done }) {
           }}
         >
           <p>{t('sealed.anew.final')}</p>
-        </Question>
+        </ConfirmDialog>
       ) : null}
     </Panel>
   );

@@ -1,31 +1,31 @@
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
-  CommitLine,
-  Data,
+  CommitStatus,
+  Literal,
   Dialog,
-  Failure,
+  ErrorMessage,
   FileField,
   Link,
   Notice,
   Panel,
 } from '../../design/index.ts';
 import {
-  continueUpload,
+  resumeUploadWithFile,
   discardUpload,
   pauseUpload,
-  recallUploads,
+  restoreUploads,
   resumeUpload,
   uploads,
 } from '../../state/uploads.ts';
-import type { Upload } from '../../state/uploads.ts';
-import type { Step } from '../../worker/rpc/protocol.ts';
-import { sizeText } from '../../i18n/file-size.ts';
+import type { DocumentUpload } from '../../state/uploads.ts';
+import type { ProgressStep } from '../../worker/rpc/protocol.ts';
+import { fileSizeText } from '../../i18n/file-size.ts';
 import { t } from '../../i18n/translate.ts';
 
 /** Every document that is on its way, was begun in an earlier visit or has arrived, each with its own progress. */
 export function UploadList() {
-  useEffect(() => void recallUploads(), []);
+  useEffect(() => void restoreUploads(), []);
   return (
     <div class="stack">
       {uploads.value.map((upload) => (
@@ -35,16 +35,16 @@ export function UploadList() {
   );
 }
 
-function UploadLine({ upload }: { upload: Upload }) {
+function UploadLine({ upload }: { upload: DocumentUpload }) {
   const { state, title, step, error, written, erasedHeight } = upload;
   if (state === 'done' && written !== undefined) {
     return (
       <div role="status">
         <Notice tone="good" title={t('patient.document.added')}>
           <p>
-            <Data>{title}</Data>
+            <Literal>{title}</Literal>
           </p>
-          <CommitLine height={written.height} stored={written.holders} total={written.institutions} />
+          <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
           <Link to={`/patient/records/${written.id}`}>{t('patient.document.open')}</Link>
         </Notice>
       </div>
@@ -55,9 +55,9 @@ function UploadLine({ upload }: { upload: Upload }) {
       <div role="status">
         <Notice tone="good" title={t('patient.upload.discarded')}>
           <p>
-            <Data>{title}</Data>
+            <Literal>{title}</Literal>
           </p>
-          <CommitLine isSaved={false} height={erasedHeight} />
+          <CommitStatus isSaved={false} height={erasedHeight} />
         </Notice>
       </div>
     );
@@ -69,14 +69,14 @@ function UploadLine({ upload }: { upload: Upload }) {
       {step?.holders === undefined || step.institutions === undefined ? null : (
         <p class="soft">{t('design.commit.stored', { stored: step.holders, total: step.institutions })}</p>
       )}
-      <Failure error={error} />
+      <ErrorMessage error={error} />
       {state === 'left' ? <ChooseAgain upload={upload} /> : null}
-      <Acts upload={upload} />
+      <UploadActions upload={upload} />
     </Panel>
   );
 }
 
-function Line({ step, label }: { step: Step | undefined; label: string }) {
+function Line({ step, label }: { step: ProgressStep | undefined; label: string }) {
   return (
     <div class="progress">
       {step === undefined || step.total === 0 ? (
@@ -86,7 +86,7 @@ function Line({ step, label }: { step: Step | undefined; label: string }) {
       )}
       {step === undefined ? null : (
         <p class="soft">
-          {t('record.file.bytes', { done: sizeText(step.done), total: sizeText(step.total) })}
+          {t('record.file.bytes', { done: fileSizeText(step.done), total: fileSizeText(step.total) })}
         </p>
       )}
     </div>
@@ -94,23 +94,25 @@ function Line({ step, label }: { step: Step | undefined; label: string }) {
 }
 
 /** A browser gives a page no file that was not chosen in this visit. */
-function ChooseAgain({ upload: { id, name, size } }: { upload: Upload }) {
+function ChooseAgain({ upload: { id, name, size } }: { upload: DocumentUpload }) {
   const [isOther, setOther] = useState(false);
   const field = `again-${id}`;
   return (
     <FileField
       name={field}
       label={t('patient.upload.again')}
-      hint={t('patient.upload.again.hint', { name, size: sizeText(size) })}
-      problems={isOther ? [{ field, text: t('patient.upload.again.other', { size: sizeText(size) }) }] : []}
+      hint={t('patient.upload.again.hint', { name, size: fileSizeText(size) })}
+      problems={
+        isOther ? [{ field, text: t('patient.upload.again.other', { size: fileSizeText(size) }) }] : []
+      }
       onChoose={([file]) => {
-        if (file !== undefined) setOther(!continueUpload(id, file));
+        if (file !== undefined) setOther(!resumeUploadWithFile(id, file));
       }}
     />
   );
 }
 
-function stateText({ state, step, error }: Upload): string {
+function stateText({ state, step, error }: DocumentUpload): string {
   if (state === 'paused') return t('patient.upload.paused');
   if (state === 'left') return t('patient.upload.left');
   if (state === 'discarding') return t('patient.upload.discarding');
@@ -126,7 +128,7 @@ function stateText({ state, step, error }: Upload): string {
   }
 }
 
-function Acts({ upload: { id, state, title, step } }: { upload: Upload }) {
+function UploadActions({ upload: { id, state, title, step } }: { upload: DocumentUpload }) {
   const [isAsked, setAsked] = useState(false);
   if (state === 'discarding') return null;
   return (
@@ -153,7 +155,7 @@ function Acts({ upload: { id, state, title, step } }: { upload: Upload }) {
         onClose={() => setAsked(false)}
         closeLabel={t('design.cancel')}
       >
-        <p>{t('patient.upload.discard.text', { stored: sizeText(step?.done ?? 0) })}</p>
+        <p>{t('patient.upload.discard.text', { stored: fileSizeText(step?.done ?? 0) })}</p>
         <Button
           kind="danger"
           onClick={() => {

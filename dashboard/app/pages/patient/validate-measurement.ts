@@ -1,11 +1,11 @@
-import type { Problem } from '../../design/index.ts';
-import { signName } from '../../i18n/clinical-names.ts';
-import { manner } from '../../i18n/locale.ts';
+import type { FieldError } from '../../design/index.ts';
+import { measurementName } from '../../i18n/clinical-names.ts';
+import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { typedNumber } from '../common/parse-input.ts';
+import { parseTypedNumber } from '../common/parse-input.ts';
 
 /** What a person can type in: LOINC code, unit as people write it, and what a body can have. */
-export const MEASURES = [
+export const MANUAL_MEASURES = [
   { code: '85354-9', unit: 'mmHg', low: 20, high: 300 },
   { code: '8867-4', unit: '/min', low: 20, high: 300 },
   { code: '8310-5', unit: '°C', low: 25, high: 45 },
@@ -15,9 +15,9 @@ export const MEASURES = [
   { code: '8302-2', unit: 'cm', low: 20, high: 272 },
   { code: '15074-8', unit: 'mmol/L', low: 0.5, high: 80 },
 ] as const;
-export type MeasureCode = (typeof MEASURES)[number]['code'];
+export type MeasureCode = (typeof MANUAL_MEASURES)[number]['code'];
 
-export interface ReadingForm {
+export interface MeasurementForm {
   code: MeasureCode;
   value: string;
   /** Diastolic. */
@@ -26,18 +26,18 @@ export interface ReadingForm {
   when: string;
 }
 
-export function checkReading(form: ReadingForm, nowMs: number): Problem[] {
-  const measure = MEASURES.find(({ code }) => code === form.code) ?? MEASURES[0];
+export function validateMeasurement(form: MeasurementForm, nowMs: number): FieldError[] {
+  const measure = MANUAL_MEASURES.find(({ code }) => code === form.code) ?? MANUAL_MEASURES[0];
   const isPressure = form.code === '85354-9';
   const { low, high, unit } = measure;
-  const wrong = (field: string, text: string, code: string): Problem[] => {
-    const value = typedNumber(text);
-    const facts = { sign: signName(code), low, high, unit: manner().unit(unit) };
+  const wrong = (field: string, text: string, code: string): FieldError[] => {
+    const value = parseTypedNumber(text);
+    const facts = { sign: measurementName(code), low, high, unit: currentLocale().unit(unit) };
     if (Number.isNaN(value)) return [{ field, text: t('patient.reading.wrong.value', facts) }];
     return value < low || value > high ? [{ field, text: t('patient.reading.wrong.range', facts) }] : [];
   };
   const timeMs = new Date(form.when).getTime();
-  const isSwapped = isPressure && typedNumber(form.second) >= typedNumber(form.value);
+  const isSwapped = isPressure && parseTypedNumber(form.second) >= parseTypedNumber(form.value);
   return [
     ...wrong('value', form.value, isPressure ? '8480-6' : measure.code),
     ...(isPressure ? wrong('second', form.second, '8462-4') : []),

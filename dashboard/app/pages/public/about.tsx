@@ -1,8 +1,8 @@
-import { CopyCode, Data, Heading, Link, Page as Frame, Summary } from '../../design/index.ts';
+import { CopyCode, Literal, Heading, Link, Page as Frame, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 const PROMISES = ['keys', 'stores', 'reads', 'code', 'habit'] as const;
 
@@ -19,16 +19,16 @@ export function Page() {
         </section>
       ))}
       <Heading>{t('public.about.facts')}</Heading>
-      <Ready state={place}>
+      <CallResult state={place}>
         {({ name, institutions, quorum, version, chainId }) => (
-          <Ready state={agreed}>
+          <CallResult state={agreed}>
             {({ grantThresholdMin }) => (
-              <Summary
+              <SummaryList
                 rows={[
-                  { label: t('public.about.institution'), value: <Data>{name}</Data> },
+                  { label: t('public.about.institution'), value: <Literal>{name}</Literal> },
                   {
                     label: t('public.about.members'),
-                    value: <Data>{listText(institutions.map((one) => one.name))}</Data>,
+                    value: <Literal>{listText(institutions.map((one) => one.name))}</Literal>,
                   },
                   {
                     label: t('public.about.quorum'),
@@ -38,7 +38,7 @@ export function Page() {
                     label: t('public.about.proxies'),
                     value: t('public.about.of', { quorum: grantThresholdMin, total: institutions.length }),
                   },
-                  { label: t('public.about.version'), value: <Data>{version}</Data> },
+                  { label: t('public.about.version'), value: <Literal>{version}</Literal> },
                   {
                     label: t('public.about.chain'),
                     value: <CopyCode code={chainId} label={t('public.about.chain')} />,
@@ -46,9 +46,9 @@ export function Page() {
                 ]}
               />
             )}
-          </Ready>
+          </CallResult>
         )}
-      </Ready>
+      </CallResult>
       <p>
         <Link to="/network">{t('public.start.network')}</Link>
       </p>

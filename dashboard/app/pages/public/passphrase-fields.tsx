@@ -1,11 +1,11 @@
 import { TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
-import { status } from '../../state/network.ts';
+import type { FieldError } from '../../design/index.ts';
+import { networkStatus } from '../../state/network.ts';
 import { t } from '../../i18n/translate.ts';
 import { passphraseProblem } from './passphrase-quality.ts';
 
 /** A new passphrase and the account name that it goes with. */
-export interface NewAccount {
+export interface NewAccountValues {
   name: string;
   passphrase: string;
   again: string;
@@ -13,9 +13,9 @@ export interface NewAccount {
 
 /** Account name, passphrase and its repetition. The lock screen has fields of the other names, and may lie over these. */
 export function PassphraseFields(props: {
-  values: NewAccount;
-  set: (part: Partial<NewAccount>) => void;
-  problems: readonly Problem[];
+  values: NewAccountValues;
+  set: (part: Partial<NewAccountValues>) => void;
+  problems: readonly FieldError[];
   nameHint?: string;
 }) {
   const { values, set, problems, nameHint } = props;
@@ -57,10 +57,14 @@ export function PassphraseFields(props: {
 }
 
 /** What is wrong with them; empty when the account can be made. Loads the list of common ones: see there. */
-export async function newAccountProblems({ name, passphrase, again }: NewAccount): Promise<Problem[]> {
+export async function newAccountProblems({
+  name,
+  passphrase,
+  again,
+}: NewAccountValues): Promise<FieldError[]> {
   const missing =
     name.trim() === '' ? [{ field: 'new-account-name', text: t('public.sign-in.name.missing') }] : [];
-  const place = [status.value?.name ?? ''];
+  const place = [networkStatus.value?.name ?? ''];
   const problem =
     passphraseProblem(passphrase, name, place) ?? (await knownProblem(passphrase, [name, ...place]));
   if (problem !== undefined)

@@ -2,25 +2,25 @@ import '../common/link-cards.css';
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
-  Data,
+  Literal,
   DownloadButton,
   ErrorSummary,
-  Failure,
+  ErrorMessage,
   Form,
   Heading,
   Loading,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
-  Summary,
+  SummaryList,
   TextField,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { RecoverySheet } from '../account/recovery-sheet.tsx';
-import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 
 type NewKeys = OutputOf<'account.request-recovery'>;
 
@@ -38,9 +38,9 @@ export function Page() {
       {made === undefined ? (
         <NumberForm linked={linked} onMade={setMade} />
       ) : (
-        <Outcome>
-          <Made made={made} />
-        </Outcome>
+        <FocusOnMount>
+          <RecoveryRequestReady made={made} />
+        </FocusOnMount>
       )}
     </Frame>
   );
@@ -50,19 +50,20 @@ export function Page() {
 function useLinkedNumber(): string {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {
-    const follow = (): void => setHash((before) => (numberIn(location.hash) === '' ? before : location.hash));
+    const follow = (): void =>
+      setHash((before) => (parseAccountNumber(location.hash) === '' ? before : location.hash));
     window.addEventListener('hashchange', follow);
     return () => window.removeEventListener('hashchange', follow);
   }, []);
-  return numberIn(hash);
+  return parseAccountNumber(hash);
 }
 
 function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKeys) => void }) {
   const [person, setPerson] = useState('');
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const request = useAction('account.request-recovery');
   const submit = async (): Promise<void> => {
-    const number = linked || numberIn(person);
+    const number = linked || parseAccountNumber(person);
     const isWrong = number === '';
     setProblems(isWrong ? [{ field: 'number', text: t('public.recover.number.wrong') }] : []);
     if (!isWrong) onMade(await request.run({ person: number }));
@@ -83,7 +84,7 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
         <p>{t('public.recover.clinic.linked')}</p>
       )}
       {request.isRunning ? <Loading /> : null}
-      <Failure error={request.error} />
+      <ErrorMessage error={request.error} />
       <div class="actions">
         <Button type="submit" isBusy={request.isRunning}>
           {t('public.recover.clinic.action')}
@@ -93,10 +94,10 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
   );
 }
 
-function Made({ made }: { made: NewKeys }) {
+function RecoveryRequestReady({ made }: { made: NewKeys }) {
   const [isSaved, setSaved] = useState(false);
   const [isDone, setDone] = useState(false);
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const file = async () => {
     setSaved(true);
     setProblems([]);
@@ -113,14 +114,14 @@ function Made({ made }: { made: NewKeys }) {
       : setProblems([{ field: 'recovery-file', text: t('public.recover.clinic.unsaved') }]);
   if (isDone) {
     return (
-      <Outcome>
+      <FocusOnMount>
         <Notice tone="good" title={t('public.recover.clinic.next')}>
           <p>{t('public.recover.clinic.two')}</p>
           <p>
-            {t('public.recover.clinic.fingerprint')}: <Data isCode>{made.fingerprint}</Data>
+            {t('public.recover.clinic.fingerprint')}: <Literal isCode>{made.fingerprint}</Literal>
           </p>
         </Notice>
-      </Outcome>
+      </FocusOnMount>
     );
   }
   return (
@@ -128,11 +129,11 @@ function Made({ made }: { made: NewKeys }) {
       <ErrorSummary problems={problems} />
       <Heading>{t('public.recover.clinic.file')}</Heading>
       <p>{t('public.recover.clinic.file.text')}</p>
-      <Summary
+      <SummaryList
         rows={[
           {
             label: t('public.recover.clinic.fingerprint'),
-            value: <Data isCode>{made.fingerprint}</Data>,
+            value: <Literal isCode>{made.fingerprint}</Literal>,
           },
         ]}
       />

@@ -1,42 +1,42 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Failure,
+  ErrorMessage,
   Form,
   Loading,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
-  problemIf,
+  fieldErrorIf,
   TextField,
 } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
-import type { CodeEntry } from '../../worker/account/key-replacement.ts';
+import type { RecoveryCodeResult } from '../../worker/account/key-replacement.ts';
 import { t } from '../../i18n/translate.ts';
 import { FirstPassphrase } from '../account/passphrase.tsx';
-import { beginReplacement } from '../account/pending-replacement.ts';
-import { arrive } from './after-sign-in.ts';
-import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { openReplaceKeysPage } from '../account/pending-replacement.ts';
+import { redirectAfterSignIn } from './after-sign-in.ts';
+import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 
-type Entry = Exclude<CodeEntry, { kind: 'replace' }>;
+type Entry = Exclude<RecoveryCodeResult, { kind: 'replace' }>;
 
 /** Back in with the recovery code alone; then a new passphrase, or new keys for a patient. */
 export function Page() {
   const [entry, setEntry] = useState<Entry>();
   if (entry?.kind === 'in') {
     return (
-      <Outcome>
+      <FocusOnMount>
         <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
           {entry.obstacle === 'too-many-changes' ? (
             <Notice tone="halt">
               <p>{t('keys.obstacle.too-many-changes')}</p>
             </Notice>
           ) : null}
-          <FirstPassphrase onDone={() => arrive(entry)} />
+          <FirstPassphrase onDone={() => redirectAfterSignIn(entry)} />
         </Frame>
-      </Outcome>
+      </FocusOnMount>
     );
   }
   return (
@@ -49,20 +49,20 @@ export function Page() {
 function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entry?: Entry) => void }) {
   const [code, setCode] = useState('');
   const [person, setPerson] = useState('');
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const unlock = useAction('account.enter-by-code');
   const submit = async (): Promise<void> => {
-    const number = numberIn(person);
+    const number = parseAccountNumber(person);
     const found = [
-      ...problemIf(code.trim() === '', 'recovery-code', t('public.recover.code.missing')),
-      ...problemIf(person.trim() !== '' && number === '', 'number', t('public.recover.number.wrong')),
+      ...fieldErrorIf(code.trim() === '', 'recovery-code', t('public.recover.code.missing')),
+      ...fieldErrorIf(person.trim() !== '' && number === '', 'number', t('public.recover.number.wrong')),
     ];
     setProblems(found);
     if (found.length > 0) return;
     const opened = await unlock.run({ code, person: number });
-    if (opened?.kind === 'replace') beginReplacement({ ...opened.replacement, isByCode: true });
+    if (opened?.kind === 'replace') openReplaceKeysPage({ ...opened.replacement, isByCode: true });
     // No passphrase for an applicant: it would let her go on with the keys of this code after the approval.
-    else if (opened?.obstacle === 'not-active') arrive(opened);
+    else if (opened?.obstacle === 'not-active') redirectAfterSignIn(opened);
     else onEntry(opened);
   };
   return (
@@ -90,7 +90,7 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
         />
       )}
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
-      <Failure error={unlock.error} />
+      <ErrorMessage error={unlock.error} />
       {entry === undefined || entry.kind === 'in' ? null : (
         <Notice tone="halt" title={t('public.recover.unknown')}>
           <p>{t(entry.kind === 'closed' ? 'public.recover.closed.text' : 'public.recover.unknown.text')}</p>

@@ -1,22 +1,22 @@
 import { emptyProfile } from '#client/sdk';
 import type { Profile } from '#client/sdk';
-import { Data, DateField, problemIf, RadiosField, TextArea, TextField } from '../../design/index.ts';
-import type { Step } from '../../design/index.ts';
+import { Literal, DateField, fieldErrorIf, RadiosField, TextArea, TextField } from '../../design/index.ts';
+import type { WizardStep } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { newAccountProblems, PassphraseFields } from './passphrase-fields.tsx';
-import type { NewAccount } from './passphrase-fields.tsx';
-import type { Kind } from './register.tsx';
+import type { NewAccountValues } from './passphrase-fields.tsx';
+import type { RegistrationKind } from './register.tsx';
 
 const SEXES = ['female', 'male', 'other', 'unknown'] as const;
 const ROLES = ['doctor', 'researcher'] as const;
 
 /** Everything that the form asks for. */
-export interface Application extends Profile, NewAccount {
+export interface RegistrationValues extends Profile, NewAccountValues {
   role: '' | (typeof ROLES)[number];
 }
 
-export const emptyApplication: Application = {
+export const emptyRegistration: RegistrationValues = {
   ...emptyProfile,
   role: '',
   name: '',
@@ -24,25 +24,28 @@ export const emptyApplication: Application = {
   again: '',
 };
 
-export function profileOf(values: Application): Profile {
+export function registrationProfile(values: RegistrationValues): Profile {
   const { family, given, birthDate, sex, number, speciality, contact, message } = values;
   return { family, given, birthDate, sex, number, speciality, contact, message };
 }
 
-export const roleOf = (kind: Kind, { role }: Application): 'patient' | 'doctor' | 'researcher' =>
+export const registrationRole = (
+  kind: RegistrationKind,
+  { role }: RegistrationValues,
+): 'patient' | 'doctor' | 'researcher' =>
   kind === 'patient' ? 'patient' : role === 'researcher' ? 'researcher' : 'doctor';
 
 /** What a patient says of herself, to whichever institution. */
-export const patientSteps = (): Step<Application>[] => [nameStep(), birthStep(), contactStep()];
+export const patientSteps = (): WizardStep<RegistrationValues>[] => [nameStep(), birthStep(), contactStep()];
 
-export const stepsFor = (kind: Kind): Step<Application>[] =>
+export const registrationSteps = (kind: RegistrationKind): WizardStep<RegistrationValues>[] =>
   kind === 'patient'
     ? [...patientSteps(), accountStep()]
     : [roleStep(), nameStep(), workStep(), contactStep(), accountStep()];
 
-const given = (text: string) => (text === '' ? t('public.register.not-given') : <Data>{text}</Data>);
+const given = (text: string) => (text === '' ? t('public.register.not-given') : <Literal>{text}</Literal>);
 
-const roleStep = (): Step<Application> => ({
+const roleStep = (): WizardStep<RegistrationValues> => ({
   id: 'role',
   title: t('public.register.role'),
   fields: ({ role }, set, problems) => (
@@ -59,13 +62,13 @@ const roleStep = (): Step<Application> => ({
       problems={problems}
     />
   ),
-  check: ({ role }) => problemIf(role === '', 'role', t('public.register.role.missing')),
+  check: ({ role }) => fieldErrorIf(role === '', 'role', t('public.register.role.missing')),
   answers: ({ role }) => [
     { label: t('public.register.role'), value: role === '' ? '' : t(`shell.role.${role}`) },
   ],
 });
 
-const nameStep = (): Step<Application> => ({
+const nameStep = (): WizardStep<RegistrationValues> => ({
   id: 'name',
   title: t('public.register.name'),
   fields: (values, set, problems) => (
@@ -91,8 +94,8 @@ const nameStep = (): Step<Application> => ({
     </>
   ),
   check: (values) => [
-    ...problemIf(values.family.trim() === '', 'family', t('public.register.family.missing')),
-    ...problemIf(values.given.trim() === '', 'given', t('public.register.given.missing')),
+    ...fieldErrorIf(values.family.trim() === '', 'family', t('public.register.family.missing')),
+    ...fieldErrorIf(values.given.trim() === '', 'given', t('public.register.given.missing')),
   ],
   answers: (values) => [
     { label: t('public.register.family'), value: given(values.family) },
@@ -105,7 +108,7 @@ const today = (): string => new Date().toISOString().slice(0, 10);
 const isBirthDate = (day: string): boolean =>
   /^\d{4}-\d{2}-\d{2}$/.test(day) && day >= '1880' && day <= today();
 
-const birthStep = (): Step<Application> => ({
+const birthStep = (): WizardStep<RegistrationValues> => ({
   id: 'birth',
   title: t('public.register.birth'),
   fields: (values, set, problems) => (
@@ -130,24 +133,24 @@ const birthStep = (): Step<Application> => ({
     </>
   ),
   check: ({ birthDate, sex }) => [
-    ...problemIf(birthDate === '', 'birth-date', t('public.register.birth-date.missing')),
-    ...problemIf(
+    ...fieldErrorIf(birthDate === '', 'birth-date', t('public.register.birth-date.missing')),
+    ...fieldErrorIf(
       birthDate !== '' && !isBirthDate(birthDate),
       'birth-date',
       t('public.register.birth-date.wrong'),
     ),
-    ...problemIf(sex === '', 'sex', t('public.register.sex.missing')),
+    ...fieldErrorIf(sex === '', 'sex', t('public.register.sex.missing')),
   ],
   answers: ({ birthDate, sex }) => [
     {
       label: t('public.register.birth-date'),
-      value: <Data>{birthDate === '' ? '' : dateText(Date.parse(birthDate), 'UTC')}</Data>,
+      value: <Literal>{birthDate === '' ? '' : dateText(Date.parse(birthDate), 'UTC')}</Literal>,
     },
     { label: t('public.register.sex'), value: sex === '' ? '' : t(`public.register.sex.${sex}`) },
   ],
 });
 
-const workStep = (): Step<Application> => ({
+const workStep = (): WizardStep<RegistrationValues> => ({
   id: 'work',
   title: t('public.register.work'),
   fields: (values, set, problems) => (
@@ -172,8 +175,8 @@ const workStep = (): Step<Application> => ({
     </>
   ),
   check: ({ speciality, number }) => [
-    ...problemIf(speciality.trim() === '', 'speciality', t('public.register.speciality.missing')),
-    ...problemIf(number.trim() === '', 'number', t('public.register.licence.missing')),
+    ...fieldErrorIf(speciality.trim() === '', 'speciality', t('public.register.speciality.missing')),
+    ...fieldErrorIf(number.trim() === '', 'number', t('public.register.licence.missing')),
   ],
   answers: ({ speciality, number }) => [
     { label: t('public.register.speciality'), value: given(speciality) },
@@ -181,7 +184,7 @@ const workStep = (): Step<Application> => ({
   ],
 });
 
-const contactStep = (): Step<Application> => ({
+const contactStep = (): WizardStep<RegistrationValues> => ({
   id: 'contact',
   title: t('public.register.contact'),
   fields: (values, set, problems) => (
@@ -214,7 +217,7 @@ const contactStep = (): Step<Application> => ({
   ],
 });
 
-const accountStep = (): Step<Application> => ({
+const accountStep = (): WizardStep<RegistrationValues> => ({
   id: 'account',
   title: t('public.register.account'),
   fields: (values, set, problems) => (

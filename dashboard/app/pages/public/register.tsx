@@ -1,14 +1,14 @@
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import {
-  Data,
-  Failure,
+  Literal,
+  ErrorMessage,
   Loading,
   Notice,
-  Outcome,
+  FocusOnMount,
   Page as Frame,
-  Progress,
-  Steps,
+  ProgressBar,
+  FormWizard,
 } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { session } from '../../state/session.ts';
@@ -16,69 +16,87 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { dropAnswers, keepAnswers, keptAnswers } from './registration-draft.ts';
-import type { Beginning } from './registration-draft.ts';
-import { emptyApplication, profileOf, roleOf, stepsFor } from './register-steps.tsx';
-import type { Application } from './register-steps.tsx';
+import {
+  clearRegistrationDraft,
+  saveRegistrationDraft,
+  loadRegistrationDraft,
+} from './registration-draft.ts';
+import type { RegistrationStart } from './registration-draft.ts';
+import {
+  emptyRegistration,
+  registrationProfile,
+  registrationRole,
+  registrationSteps,
+} from './register-steps.tsx';
+import type { RegistrationValues } from './register-steps.tsx';
 import { Registered } from './registered.tsx';
 
-export type Kind = 'patient' | 'professional';
+export type RegistrationKind = 'patient' | 'professional';
 type Place = OutputOf<'account.place'>;
 
 const follow = (): void => navigate('/account/application', 'replace');
 
 /** Applies for an account. Keys are made in this browser; the institution decides about the application. */
-export function RegisterPage({ kind }: { kind: Kind }) {
+export function RegisterPage({ kind }: { kind: RegistrationKind }) {
   const place = useCall('account.place', undefined);
-  const beginning = useBeginning(kind);
-  if (place.kind === 'failed') return <Failure error={place.error} onRetry={place.reload} />;
+  const beginning = useRegistrationStart(kind);
+  if (place.kind === 'failed') return <ErrorMessage error={place.error} onRetry={place.reload} />;
   if (place.kind === 'loading' || beginning === undefined) return <Loading />;
   return <Questions kind={kind} place={place.value} beginning={beginning} />;
 }
 
 /** Undefined while it is looked whether this tab has answers of before. */
-function useBeginning(kind: Kind): Beginning | undefined {
-  const anew = { initial: emptyApplication, startAt: 0 };
+function useRegistrationStart(kind: RegistrationKind): RegistrationStart | undefined {
+  const anew = { initial: emptyRegistration, startAt: 0 };
   const [beginning, setBeginning] = useState(sessionStorage.length === 0 ? anew : undefined);
   useEffect(() => {
     const now = session.peek();
     // Loaded anew, or gone back to, after the application was sent.
     if (now.kind === 'signed-in' && now.person.state === 'pending') follow();
-    else if (beginning === undefined) void keptAnswers(kind).then(setBeginning, () => setBeginning(anew));
+    else if (beginning === undefined)
+      void loadRegistrationDraft(kind).then(setBeginning, () => setBeginning(anew));
   }, []);
   return beginning;
 }
 
-function Questions({ kind, place, beginning }: { kind: Kind; place: Place; beginning: Beginning }) {
+function Questions({
+  kind,
+  place,
+  beginning,
+}: {
+  kind: RegistrationKind;
+  place: Place;
+  beginning: RegistrationStart;
+}) {
   const register = useAction('account.register');
   const [done, setDone] = useState<ComponentChild>();
-  const submit = async (values: Application): Promise<void> => {
+  const submit = async (values: RegistrationValues): Promise<void> => {
     const { name, passphrase } = values;
-    const profile = profileOf(values);
+    const profile = registrationProfile(values);
     const made = await register.run({
-      role: roleOf(kind, values),
+      role: registrationRole(kind, values),
       home: place.node,
       profile,
       name,
       passphrase,
     });
     if (made === undefined) return;
-    dropAnswers();
+    clearRegistrationDraft();
     setDone(<Registered made={made} />);
   };
   if (done !== undefined) return done;
   return (
-    <Outcome>
+    <FocusOnMount>
       <Frame title={t(`public.register.${kind}.title`)} lead={t(`public.register.${kind}.lead`)}>
-        <Steps
-          steps={stepsFor(kind)}
+        <FormWizard
+          steps={registrationSteps(kind)}
           {...beginning}
-          onChange={(values) => keepAnswers(kind, values)}
+          onChange={(values) => saveRegistrationDraft(kind, values)}
           submitLabel={t('public.register.action')}
           isBusy={register.isRunning}
           onSubmit={(values) => void submit(values)}
           onCancel={() => {
-            dropAnswers();
+            clearRegistrationDraft();
             navigate('/');
           }}
           beforeSubmit={() => (
@@ -89,16 +107,16 @@ function Questions({ kind, place, beginning }: { kind: Kind; place: Place; begin
           outcome={
             <>
               {register.isRunning ? (
-                <Progress step={register.step} label={t('public.register.working')} />
+                <ProgressBar step={register.step} label={t('public.register.working')} />
               ) : null}
-              <Failure error={register.error} />
+              <ErrorMessage error={register.error} />
             </>
           }
         />
         <p class="soft">
-          {t('public.register.at')} <Data>{place.name}</Data>
+          {t('public.register.at')} <Literal>{place.name}</Literal>
         </p>
       </Frame>
-    </Outcome>
+    </FocusOnMount>
   );
 }

@@ -1,4 +1,4 @@
-import { Outcome, Page as Frame } from '../../design/index.ts';
+import { FocusOnMount, Page as Frame } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
@@ -7,7 +7,7 @@ import { RecoverySheet } from '../account/recovery-sheet.tsx';
 /** Who has applied keeps the recovery code, before anything else. */
 export function Registered({ made }: { made: OutputOf<'account.register'> }) {
   return (
-    <Outcome>
+    <FocusOnMount>
       <Frame title={t('public.registered.title')} lead={t('public.registered.lead')}>
         <RecoverySheet
           code={made.recoveryCode}
@@ -15,6 +15,6 @@ export function Registered({ made }: { made: OutputOf<'account.register'> }) {
           onDone={() => navigate('/account/application', 'replace')}
         />
       </Frame>
-    </Outcome>
+    </FocusOnMount>
   );
 }

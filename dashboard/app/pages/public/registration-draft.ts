@@ -1,6 +1,6 @@
-import { emptyApplication, stepsFor } from './register-steps.tsx';
-import type { Application } from './register-steps.tsx';
-import type { Kind } from './register.tsx';
+import { emptyRegistration, registrationSteps } from './register-steps.tsx';
+import type { RegistrationValues } from './register-steps.tsx';
+import type { RegistrationKind } from './register.tsx';
 
 /** The answers of this tab, locked. */
 const BOX = 'phr-application';
@@ -11,30 +11,30 @@ const AGE_MAX_MS = 15 * 60_000;
 const IV_BYTES = 12;
 
 /** Where the form begins. */
-export interface Beginning {
-  initial: Application;
+export interface RegistrationStart {
+  initial: RegistrationValues;
   startAt: number;
 }
 
-interface Kept {
-  kind: Kind;
-  answers: Partial<Application>;
+interface StoredDraft {
+  kind: RegistrationKind;
+  answers: Partial<RegistrationValues>;
   savedAtMs: number;
 }
 
 let last: Promise<unknown> = Promise.resolve();
 /** One after the other, or an older answer could overwrite a newer one, or come back after the end. */
-function inTurn(work: () => unknown): void {
+function serialized(work: () => unknown): void {
   last = last.then(work).catch(() => undefined);
 }
 
 /** Keeps the answers for a reload of this tab; the account name and the passphrase never leave the page. */
-export function keepAnswers(kind: Kind, application: Application): void {
+export function saveRegistrationDraft(kind: RegistrationKind, application: RegistrationValues): void {
   const { name: _, passphrase: __, again: ___, ...answers } = application;
   // By its step a page knows after a reload that it stands in the middle of the form.
   if (history.state === null) history.replaceState({ step: 0 }, '');
-  const kept: Kept = { kind, answers, savedAtMs: Date.now() };
-  inTurn(async () => {
+  const kept: StoredDraft = { kind, answers, savedAtMs: Date.now() };
+  serialized(async () => {
     const iv = crypto.getRandomValues(new Uint8Array(IV_BYTES));
     const text = new TextEncoder().encode(JSON.stringify(kept));
     const key = await keyFrom(keyText() ?? newKeyText());
@@ -44,36 +44,36 @@ export function keepAnswers(kind: Kind, application: Application): void {
 }
 
 /** The application was sent, or is not to be. */
-export function dropAnswers(): void {
-  inTurn(() => {
+export function clearRegistrationDraft(): void {
+  serialized(() => {
     sessionStorage.removeItem(BOX);
     setKeyText('', ' Max-Age=0;');
   });
 }
 
 /** What was answered before a reload or on the way back into the form, at the first question that is still open. */
-export async function keptAnswers(kind: Kind): Promise<Beginning> {
+export async function loadRegistrationDraft(kind: RegistrationKind): Promise<RegistrationStart> {
   const { step } = (history.state as { step?: number } | null) ?? {};
   const kept = step === undefined ? undefined : await openBox().catch(() => undefined);
   if (step === undefined || kept?.kind !== kind || Date.now() - kept.savedAtMs >= AGE_MAX_MS) {
     sessionStorage.removeItem(BOX);
-    return { initial: emptyApplication, startAt: 0 };
+    return { initial: emptyRegistration, startAt: 0 };
   }
-  const initial = { ...emptyApplication, ...kept.answers };
-  const steps = stepsFor(kind);
+  const initial = { ...emptyRegistration, ...kept.answers };
+  const steps = registrationSteps(kind);
   let startAt = 0;
   // The passphrase is asked for again, so that nobody gets past its question.
   while (startAt < step && (await steps[startAt]?.check(initial))?.length === 0) startAt += 1;
   return { initial, startAt };
 }
 
-async function openBox(): Promise<Kept | undefined> {
+async function openBox(): Promise<StoredDraft | undefined> {
   const [box, secret] = [sessionStorage.getItem(BOX), keyText()];
   if (box === null || secret === undefined) return undefined;
   const [bytes, key] = [bytesOf(box), await keyFrom(secret)];
   const iv = bytes.subarray(0, IV_BYTES);
   const text = await crypto.subtle.decrypt({ name: 'AES-GCM', iv }, key, bytes.subarray(IV_BYTES));
-  return JSON.parse(new TextDecoder().decode(text)) as Kept;
+  return JSON.parse(new TextDecoder().decode(text)) as StoredDraft;
 }
 
 const textOf = (bytes: Uint8Array): string => btoa(String.fromCharCode(...bytes));

@@ -1,6 +1,6 @@
-import type { Route } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
 
-export const publicRoutes: Route[] = [
+export const publicRoutes: PageRoute[] = [
   {
     path: '/',
     role: 'public',

@@ -1,8 +1,8 @@
 import { Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
-import { homeOf, session } from '../../state/session.ts';
+import { homePath, session } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
-import { arrive } from './after-sign-in.ts';
-import { Doors } from '../common/link-cards.tsx';
+import { redirectAfterSignIn } from './after-sign-in.ts';
+import { LinkCards } from '../common/link-cards.tsx';
 import { UnlockForm } from './unlock-form.tsx';
 
 const DOORS = [
@@ -22,15 +22,15 @@ export function Page() {
       {now.kind === 'signed-in' ? (
         <Notice tone="good" title={t('public.start.inside', { name: now.person.name })}>
           <p>
-            <Link to={homeOf(now.person)}>{t('public.start.go')}</Link>
+            <Link to={homePath(now.person)}>{t('public.start.go')}</Link>
           </p>
         </Notice>
       ) : (
         <Panel title={t('public.sign-in.title')}>
-          <UnlockForm onEntry={arrive} />
+          <UnlockForm onEntry={redirectAfterSignIn} />
         </Panel>
       )}
-      <Doors
+      <LinkCards
         doors={DOORS.map(([to, name]) => ({
           to,
           label: t(`public.start.${name}`),

@@ -1,23 +1,31 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, ErrorSummary, Failure, Loading, Notice, problemIf, TextField } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
+import {
+  Button,
+  ErrorSummary,
+  ErrorMessage,
+  Loading,
+  Notice,
+  fieldErrorIf,
+  TextField,
+} from '../../design/index.ts';
+import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { hasPasskeys } from '../account/webauthn.ts';
+import { supportsPasskeys } from '../account/webauthn.ts';
 import { usePasskey } from '../account/use-passkey.ts';
 
-export type Entry = OutputOf<'account.unlock'>;
+export type UnlockFormResult = OutputOf<'account.unlock'>;
 
 /** The way in of the form: what was typed, and what came of it. */
-function useUnlock(name: string, onEntry: (entry: Entry) => void) {
+function useUnlock(name: string, onEntry: (entry: UnlockFormResult) => void) {
   const [passphrase, setPassphrase] = useState('');
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const [entry, setEntry] = useState<Entry>();
+  const [problems, setProblems] = useState<readonly FieldError[]>([]);
+  const [entry, setEntry] = useState<UnlockFormResult>();
   const passkey = usePasskey();
   const unlock = useAction('account.unlock');
-  const done = (next: Entry | undefined): void => {
+  const done = (next: UnlockFormResult | undefined): void => {
     setPassphrase('');
     setEntry(next);
     if (next !== undefined) onEntry(next);
@@ -25,8 +33,8 @@ function useUnlock(name: string, onEntry: (entry: Entry) => void) {
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const found = [
-      ...problemIf(name.trim() === '', 'account-name', t('public.sign-in.name.missing')),
-      ...problemIf(passphrase === '', 'passphrase', t('public.sign-in.passphrase.missing')),
+      ...fieldErrorIf(name.trim() === '', 'account-name', t('public.sign-in.name.missing')),
+      ...fieldErrorIf(passphrase === '', 'passphrase', t('public.sign-in.passphrase.missing')),
     ];
     setProblems(found);
     passkey.forget();
@@ -42,7 +50,7 @@ function useUnlock(name: string, onEntry: (entry: Entry) => void) {
 }
 
 /** Account name and passphrase, or a passkey. */
-export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel?: string }) {
+export function UnlockForm(props: { onEntry: (entry: UnlockFormResult) => void; submitLabel?: string }) {
   const [name, setName] = useState('');
   const { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, byPasskey } =
     useUnlock(name, props.onEntry);
@@ -71,7 +79,7 @@ export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel
         lengthMax={256}
       />
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
-      <Failure error={error} />
+      <ErrorMessage error={error} />
       {entry === undefined ? null : <Closed entry={entry} />}
       {passkeyTrouble === undefined ? null : (
         <Notice tone="wait">
@@ -82,7 +90,7 @@ export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel
         <Button type="submit" isBusy={unlock.isRunning}>
           {props.submitLabel ?? t('public.sign-in.action')}
         </Button>
-        {hasPasskeys() ? (
+        {supportsPasskeys() ? (
           <Button kind="secondary" isBusy={unlock.isRunning} onClick={() => void byPasskey()}>
             {t('public.sign-in.passkey')}
           </Button>
@@ -93,7 +101,7 @@ export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel
 }
 
 /** The keys are right, and the account is closed. */
-function Closed({ entry }: { entry: Entry }) {
+function Closed({ entry }: { entry: UnlockFormResult }) {
   if (entry.kind === 'in') return null;
   const state = entry.kind === 'closed' ? entry.state : 'unknown';
   const known = (['refused', 'revoked', 'unknown'] as const).find((each) => each === state);

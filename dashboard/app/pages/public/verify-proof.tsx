@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks';
 import {
-  Data,
-  Failure,
+  Literal,
+  ErrorMessage,
   FileField,
   Loading,
   Notice,
   Page as Frame,
-  Summary,
+  SummaryList,
   Time,
 } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
@@ -39,13 +39,13 @@ export function Page() {
       {verify.error === undefined ? null : (
         <>
           <Notice tone="halt" title={t('public.verify.not')} />
-          <Failure error={verify.error} />
+          <ErrorMessage error={verify.error} />
         </>
       )}
       {proven === undefined ? null : (
         <Notice tone="good" title={t('public.verify.holds', { name: proven.name })}>
           <p>{t(`public.verify.${proven.proven.kind}`)}</p>
-          <Summary rows={rowsOf(proven.proven)} />
+          <SummaryList rows={rowsOf(proven.proven)} />
         </Notice>
       )}
       <p class="soft">{t('public.verify.trust')}</p>
@@ -54,7 +54,7 @@ export function Page() {
 }
 
 function rowsOf(proven: Proven): SummaryRow[] {
-  const code = (text: string) => <Data isCode>{text}</Data>;
+  const code = (text: string) => <Literal isCode>{text}</Literal>;
   const block = { label: t('public.verify.block'), value: proven.height };
   switch (proven.kind) {
     case 'receipt':
@@ -65,7 +65,7 @@ function rowsOf(proven: Proven): SummaryRow[] {
         { label: t('public.verify.delegate'), value: code(proven.delegate) },
         { label: t('public.verify.patient'), value: code(proven.patient) },
         { label: t('public.verify.records'), value: proven.records.length },
-        { label: t('public.verify.nodes'), value: <Data>{listText(proven.nodes)}</Data> },
+        { label: t('public.verify.nodes'), value: <Literal>{listText(proven.nodes)}</Literal> },
         { label: t('public.verify.access'), value: code(proven.access) },
       ];
     case 'audit':
@@ -78,13 +78,13 @@ function rowsOf(proven: Proven): SummaryRow[] {
     case 'false-conversion':
       return [
         block,
-        { label: t('public.verify.node'), value: <Data>{proven.node}</Data> },
+        { label: t('public.verify.node'), value: <Literal>{proven.node}</Literal> },
         { label: t('public.verify.access'), value: code(proven.access) },
       ];
     case 'two-certificates':
       return [
         block,
-        { label: t('public.verify.nodes'), value: <Data>{listText(proven.nodes)}</Data> },
+        { label: t('public.verify.nodes'), value: <Literal>{listText(proven.nodes)}</Literal> },
         { label: t('public.verify.blocks'), value: code(proven.blocks.join(' ')) },
       ];
   }

@@ -1,31 +1,31 @@
 import type { ComponentChildren } from 'preact';
-import { Empty, Failure, Link, Notice } from '../../design/index.ts';
+import { EmptyState, ErrorMessage, Link, Notice } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 import { t } from '../../i18n/translate.ts';
-import type { Place } from './chart-location.ts';
-import { Ready } from '../common/call-result.tsx';
+import type { ChartLocation } from './chart-location.ts';
+import { CallResult } from '../common/call-result.tsx';
 
 /** As `Ready`; who may not read this record is told which ways there are, the one for an emergency among them. */
-export function RecordReady<T>(props: {
+export function RecordAccessGuard<T>(props: {
   state: CallState<T>;
-  place: Place;
+  place: ChartLocation;
   children: (value: T) => ComponentChildren;
 }) {
   const { state, place, children } = props;
   if (state.kind === 'failed' && state.error.code === 'no-access') {
     if (place.reader === 'doctor') return <NotInCharge error={state.error} patient={place.whose.patient} />;
     if (place.reader === 'guardian') return <NotTheGuardian />;
-    if (place.reader === 'colleague') return <ShareOver />;
+    if (place.reader === 'colleague') return <ShareEndedNotice />;
   }
-  return <Ready state={state}>{children}</Ready>;
+  return <CallResult state={state}>{children}</CallResult>;
 }
 
-export function ShareOver() {
+export function ShareEndedNotice() {
   return (
-    <Empty title={t('doctor.granted.over')}>
+    <EmptyState title={t('doctor.granted.over')}>
       <p>{t('doctor.granted.over.text')}</p>
-    </Empty>
+    </EmptyState>
   );
 }
 
@@ -42,7 +42,7 @@ function NotTheGuardian() {
 function NotInCharge({ error, patient }: { error: CallError; patient: string }) {
   return (
     <>
-      <Failure error={error} />
+      <ErrorMessage error={error} />
       <Notice title={t('doctor.no-access.ways')}>
         <p>{t('doctor.no-access.text')}</p>
         <div class="actions">

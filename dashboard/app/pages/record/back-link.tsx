@@ -1,10 +1,10 @@
 import { Link } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import type { Place } from './chart-location.ts';
+import type { ChartLocation } from './chart-location.ts';
 import { ShareReceipts } from './receipts.tsx';
 
 /** To the record of which this is a part; one's own is in the menu. Under a share, what proves the opening stands before it. */
-export function BackLink({ place: { reader, whose, base } }: { place: Place }) {
+export function BackLink({ place: { reader, whose, base } }: { place: ChartLocation }) {
   if (reader === 'patient') return null;
   return (
     <>

@@ -1,5 +1,5 @@
 import { SelectField } from '../../design/index.ts';
-import { words as clinical } from '../../i18n/en/clinical.ts';
+import { clinicalEn as clinical } from '../../i18n/en/clinical.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 

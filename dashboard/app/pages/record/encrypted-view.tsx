@@ -1,24 +1,24 @@
 import './document.css';
-import { Data, Link, Page as Frame, Panel, ProofLine, Summary } from '../../design/index.ts';
+import { Literal, Link, Page as Frame, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { NodeView } from '../../worker/record/record-view.ts';
+import type { EncryptedView } from '../../worker/record/record-view.ts';
 import { numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { placeOf } from './chart-location.ts';
-import { RecordReady } from './access-guard.tsx';
+import { chartLocation } from './chart-location.ts';
+import { RecordAccessGuard } from './access-guard.tsx';
 
 /** The encrypted medical record: what lies at the institutions, beside what people read. */
 export function Page({ parameters }: PageProps) {
-  const place = placeOf(parameters);
+  const place = chartLocation(parameters);
   const id = parameters['id'] ?? '';
   const state = useCall('record.node-view', { ...place.whose, record: id });
   return (
     <Frame title={t('record.node.title')} lead={t('record.node.lead')} isWide>
-      <RecordReady state={state} place={place}>
+      <RecordAccessGuard state={state} place={place}>
         {(view) => <Sealed view={view} />}
-      </RecordReady>
+      </RecordAccessGuard>
       <p>
         <Link to={`${place.base}/records/${id}`}>{t('design.back')}</Link>
       </p>
@@ -26,12 +26,12 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function Sealed({ view }: { view: NodeView }) {
-  const code = (text: string) => <Data isCode>{text}</Data>;
+function Sealed({ view }: { view: EncryptedView }) {
+  const code = (text: string) => <Literal isCode>{text}</Literal>;
   return (
     <>
       <Panel title={t('record.node.stored')}>
-        <Summary
+        <SummaryList
           rows={[
             { label: t('record.node.header'), value: code(view.header) },
             { label: t('record.node.body'), value: code(view.body) },
@@ -48,18 +48,18 @@ function Sealed({ view }: { view: NodeView }) {
         </pre>
       </Panel>
       <Panel title={t('record.node.ledger')}>
-        <Summary
+        <SummaryList
           rows={[
             { label: t('record.node.account'), value: code(view.patient) },
             { label: t('record.node.writer'), value: code(view.writer) },
-            { label: t('record.node.sequence'), value: <Data>{view.sequence}</Data> },
-            { label: t('record.node.block'), value: <Data>{view.anchoredHeight}</Data> },
+            { label: t('record.node.sequence'), value: <Literal>{view.sequence}</Literal> },
+            { label: t('record.node.block'), value: <Literal>{view.anchoredHeight}</Literal> },
             { label: t('record.node.hash'), value: code(view.blockHash) },
             { label: t('record.node.root'), value: code(view.stateRoot) },
-            { label: t('record.node.signers'), value: <Data>{listText(view.signers)}</Data> },
+            { label: t('record.node.signers'), value: <Literal>{listText(view.signers)}</Literal> },
           ]}
         />
-        <ProofLine {...view.proof} />
+        <ProofStatus {...view.proof} />
       </Panel>
       <Panel title={t('record.node.hidden')}>
         <p>{t('record.node.hidden.text')}</p>

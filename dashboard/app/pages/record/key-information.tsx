@@ -1,8 +1,8 @@
 import './key-information.css';
 import { useState } from 'preact/hooks';
 import { Button, Link, Panel } from '../../design/index.ts';
-import type { Gap, HoldingView } from '../../worker/record/key-information.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import type { MissingReason, KeyInformationSectionView } from '../../worker/record/key-information.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
@@ -16,21 +16,21 @@ const FORMS: Readonly<Record<string, string>> = {
 /** What may harm at the next contact. */
 const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts'];
 
-interface Held {
-  sections: readonly HoldingView[];
+interface KeyInformationProps {
+  sections: readonly KeyInformationSectionView[];
   /** Why there may be more. */
-  gap?: Gap | null;
+  gap?: MissingReason | null;
   /** Where the pages of the record are. */
   base?: string;
   isReadOnly?: boolean;
 }
 
 /** The key information, whatever its date, under the name of its section. */
-export function Holds({ sections, gap = null, ...place }: Held) {
+export function KeyInformationSections({ sections, gap = null, ...place }: KeyInformationProps) {
   // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
-  const names = listText(unshared.map(({ section }) => said({ word: `section.${section}` })));
+  const names = listText(unshared.map(({ section }) => formatPhrase({ word: `section.${section}` })));
   return (
     <div class="holds">
       {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}
@@ -46,11 +46,11 @@ function Section({
   holding,
   base,
   isReadOnly,
-}: Pick<Held, 'base' | 'isReadOnly'> & { holding: HoldingView }) {
+}: Pick<KeyInformationProps, 'base' | 'isReadOnly'> & { holding: KeyInformationSectionView }) {
   const { section, lines, gap } = holding;
   const [shown, setShown] = useState(SHOWN_FIRST);
   const left = lines.length - shown;
-  const title = said({ word: `section.${section}` });
+  const title = formatPhrase({ word: `section.${section}` });
   const form = FORMS[section];
   const add =
     base === undefined || form === undefined || isReadOnly === true ? null : (
@@ -65,9 +65,9 @@ function Section({
           {lines.slice(0, shown).map(({ text, record, isItem }, i) => (
             <li key={i} class={isItem ? undefined : 'is-word'}>
               {record === '' || base === undefined ? (
-                said(text)
+                formatPhrase(text)
               ) : (
-                <a href={`${base}/records/${record}`}>{said(text)}</a>
+                <a href={`${base}/records/${record}`}>{formatPhrase(text)}</a>
               )}
             </li>
           ))}

@@ -3,15 +3,17 @@ import { Notice } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { InputOf } from '../../worker/calls.ts';
-import type { Step } from '../../worker/rpc/protocol.ts';
+import type { ProgressStep } from '../../worker/rpc/protocol.ts';
 import { t } from '../../i18n/translate.ts';
-import { Days } from './records-by-day.tsx';
+import { RecordsByDay } from './records-by-day.tsx';
 
 /** Of fewer records that are left to read the whole list is there as soon. */
 const LONG = 200;
 
 /** Whether a long log is being read for what a page waits for, until that is there. */
-export function useLongReading(state: Pick<CallState<unknown>, 'kind'> & { step?: Step }): boolean {
+export function useIsReadingLongLog(
+  state: Pick<CallState<unknown>, 'kind'> & { step?: ProgressStep },
+): boolean {
   const { kind, step } = state;
   const isLong = useRef(false);
   if (kind !== 'loading') isLong.current = false;
@@ -20,7 +22,7 @@ export function useLongReading(state: Pick<CallState<unknown>, 'kind'> & { step?
 }
 
 /** The newest lines, for as long as the rest is being read. What fails here fails there too, and is said there. */
-export function Newest({ input, base }: { input: InputOf<'record.newest'>; base: string }) {
+export function NewestRecords({ input, base }: { input: InputOf<'record.newest'>; base: string }) {
   const state = useCall('record.newest', input);
   if (state.kind !== 'ready' || state.value.length === 0) return null;
   return (
@@ -28,7 +30,7 @@ export function Newest({ input, base }: { input: InputOf<'record.newest'>; base:
       <Notice>
         <p>{t('record.list.newest')}</p>
       </Notice>
-      <Days lines={state.value} base={base} />
+      <RecordsByDay lines={state.value} base={base} />
     </>
   );
 }

@@ -1,14 +1,14 @@
-import { Button, CommitLine, Data, DownloadButton, Notice, Time } from '../../design/index.ts';
+import { Button, CommitStatus, Literal, DownloadButton, Notice, Time } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Openings, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
+import type { OpeningReceipts, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { personText } from '../common/name-text.ts';
+import { personNameText } from '../common/name-text.ts';
 
 /** Who gave a share: a doctor, or the patient, whose name stands in it. */
 export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant): string =>
-  personText(issuer === patient ? person.name : issuerName, issuer);
+  personNameText(issuer === patient ? person.name : issuerName, issuer);
 
 /** Below every page of a share: what was opened of it so far; on paper also under whose share, by whom and when. */
 export function ShareReceipts({ grant }: { grant: string }) {
@@ -21,37 +21,38 @@ export function ShareReceipts({ grant }: { grant: string }) {
     <>
       <div class="print-only">
         <p>
-          {t('doctor.granted.sheet')} <Data>{listText([issuerText(share.value), home])}</Data> ·{' '}
-          {t('doctor.granted.sheet.reader')} <Data>{personText(reader?.name ?? '', reader?.id ?? '')}</Data> ·{' '}
+          {t('doctor.granted.sheet')} <Literal>{listText([issuerText(share.value), home])}</Literal> ·{' '}
+          {t('doctor.granted.sheet.reader')}{' '}
+          <Literal>{personNameText(reader?.name ?? '', reader?.id ?? '')}</Literal> ·{' '}
           {t('doctor.granted.sheet.printed')} <Time atMs={Date.now()} />. {t('doctor.granted.sheet.limit')}
         </p>
         <p>{t('doctor.opened.block', { height: opened.value.height })}</p>
       </div>
-      <Receipts opened={opened.value} text={t('doctor.opened.line', { threshold })} />
+      <ReceiptsPanel opened={opened.value} text={t('doctor.opened.line', { threshold })} />
     </>
   );
 }
 
 /** How much was opened through the institutions, and what proves it. `text`: what the patient learns. */
-export function Receipts({ opened, text }: { opened: Openings; text: string }) {
+export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text: string }) {
   const { count, receipts, liars, refusals, height } = opened;
   return (
     <Notice tone={count === 0 ? 'wait' : 'plain'} title={t('doctor.opened.title', { count })}>
       <p>{count === 0 ? t('doctor.opened.nothing') : text}</p>
       {refusals.length === 0 ? null : (
         <p>
-          {t('doctor.opened.refusals')} <Data>{listText(refusals)}</Data>
+          {t('doctor.opened.refusals')} <Literal>{listText(refusals)}</Literal>
         </p>
       )}
       {liars.length === 0 ? null : (
         <p>
-          {t('doctor.opened.liars')} <Data>{listText(liars)}</Data>
+          {t('doctor.opened.liars')} <Literal>{listText(liars)}</Literal>
         </p>
       )}
       {receipts.length === 0 ? null : (
         <details class="no-print">
           <summary>{t('doctor.opened.details')}</summary>
-          <CommitLine isSaved={false} height={height} />
+          <CommitStatus isSaved={false} height={height} />
           <div class="actions">
             {receipts.map(({ name, bytes }, i) => (
               <DownloadButton

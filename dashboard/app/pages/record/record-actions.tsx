@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
-import { Agreed, Button, Link } from '../../design/index.ts';
+import { CommitNotice, Button, Link } from '../../design/index.ts';
 import type { InputOf } from '../../worker/calls.ts';
-import type { ReadView } from '../../worker/record/resource-view.ts';
+import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { t } from '../../i18n/translate.ts';
-import type { Place } from './chart-location.ts';
-import { Question } from '../common/confirm-dialog.tsx';
+import type { ChartLocation } from './chart-location.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 /** Types that a form can correct. */
 const FORMS: Readonly<Record<string, string>> = {
@@ -22,14 +22,14 @@ const STRUCK = new Set(
 );
 
 /** What whoever may write here can do about one record: correct it, call it off, or strike it out. */
-export function RecordActs(props: { place: Place; record: string; read: ReadView }) {
+export function RecordActions(props: { place: ChartLocation; record: string; read: ResourceDisplayView }) {
   const { record, read } = props;
   const { reader, whose, base } = props.place;
   const [height, setHeight] = useState<number>();
   const { type, isOff } = read;
   const form = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
   if (reader === 'colleague' || !STRUCK.has(type)) return null;
-  if (height !== undefined) return <Agreed height={height} />;
+  if (height !== undefined) return <CommitNotice height={height} />;
   const place = { ...whose, record };
   return (
     <div class="actions no-print">
@@ -39,15 +39,20 @@ export function RecordActs(props: { place: Place; record: string; read: ReadView
         </Link>
       )}
       {type !== 'Appointment' || isOff ? null : (
-        <Act call="entry.cancel-appointment" words="entry.call-off" place={place} onDone={setHeight} />
+        <RecordAction
+          call="entry.cancel-appointment"
+          words="entry.call-off"
+          place={place}
+          onDone={setHeight}
+        />
       )}
-      <Act call="entry.strike" words="entry.strike" place={place} onDone={setHeight} />
+      <RecordAction call="entry.strike" words="entry.strike" place={place} onDone={setHeight} />
     </div>
   );
 }
 
 /** Done after a question: what everybody reads changes with it. */
-function Act(props: {
+function RecordAction(props: {
   call: 'entry.strike' | 'entry.cancel-appointment';
   words: 'entry.strike' | 'entry.call-off';
   place: InputOf<'entry.strike'>;
@@ -61,7 +66,7 @@ function Act(props: {
         {t(words)}
       </Button>
       {isAsked ? (
-        <Question
+        <ConfirmDialog
           title={t(`${words}.title`)}
           call={call}
           input={place}
@@ -74,7 +79,7 @@ function Act(props: {
           }}
         >
           <p>{t(`${words}.text`)}</p>
-        </Question>
+        </ConfirmDialog>
       ) : null}
     </>
   );

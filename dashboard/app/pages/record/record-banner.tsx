@@ -1,23 +1,23 @@
 import { PatientBanner } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { placeOf } from './chart-location.ts';
-import { RecordReady } from './access-guard.tsx';
+import { chartLocation } from './chart-location.ts';
+import { RecordAccessGuard } from './access-guard.tsx';
 
 /** Above what a doctor searches or writes: nobody advises somebody without her name and allergies before the eyes. */
 export function RecordBanner({ patient }: { patient: string }) {
   const state = useCall('record.holds', { patient });
   return (
     <>
-      {state.kind === 'loading' ? <ComingBanner patient={patient} /> : null}
-      <RecordReady state={state} place={placeOf({ patient })}>
+      {state.kind === 'loading' ? <LoadingBanner patient={patient} /> : null}
+      <RecordAccessGuard state={state} place={chartLocation({ patient })}>
         {({ banner }) => <PatientBanner banner={banner} />}
-      </RecordReady>
+      </RecordAccessGuard>
     </>
   );
 }
 
 /** Who she is stands at once, however long her record is. What fails here fails there too, and is said there. */
-function ComingBanner({ patient }: { patient: string }) {
+function LoadingBanner({ patient }: { patient: string }) {
   const state = useCall('doctor.whose', { patient });
   return state.kind === 'ready' ? <PatientBanner banner={state.value} /> : null;
 }

@@ -3,65 +3,65 @@ import './document.css';
 import './key-information.css';
 import { useEffect, useState } from 'preact/hooks';
 import {
-  CommitLine,
-  Data,
+  CommitStatus,
+  Literal,
   DownloadButton,
   Link,
   Notice,
   Page as Frame,
   Panel,
   PatientBanner,
-  ProofLine,
-  Summary,
+  ProofStatus,
+  SummaryList,
   Tag,
   Time,
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
-import type { ReadView } from '../../worker/record/resource-view.ts';
+import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { numberText } from '../../i18n/format.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { Course } from './measurements/trend.tsx';
-import { headText, Marks } from './resource-row.tsx';
-import { RecordActs } from './record-actions.tsx';
-import { personText } from '../common/name-text.ts';
+import { Trend } from './measurements/trend.tsx';
+import { resourceTitleText, ResourceTags } from './resource-row.tsx';
+import { RecordActions } from './record-actions.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { BackLink } from './back-link.tsx';
-import { placeOf } from './chart-location.ts';
-import type { Place } from './chart-location.ts';
-import { RecordReady } from './access-guard.tsx';
-import { StoredFile } from './stored-file.tsx';
-import { usualRangeOf } from './measurements/reference-range.ts';
-import { SummarySheet } from './patient-summary.tsx';
+import { chartLocation } from './chart-location.ts';
+import type { ChartLocation } from './chart-location.ts';
+import { RecordAccessGuard } from './access-guard.tsx';
+import { StoredFileDownload } from './stored-file.tsx';
+import { referenceRangeText } from './measurements/reference-range.ts';
+import { PatientSummarySheet } from './patient-summary.tsx';
 
 /** One record in full, to whoever may read it. */
 export function Page({ parameters }: PageProps) {
-  const place = placeOf(parameters);
+  const place = chartLocation(parameters);
   const state = useCall('record.open', { ...place.whose, record: parameters['id'] ?? '' });
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
     <Frame title={title === '' ? t('record.title') : title} isWide>
-      <RecordReady state={state} place={place}>
+      <RecordAccessGuard state={state} place={place}>
         {(record) => <Opened record={record} place={place} />}
-      </RecordReady>
+      </RecordAccessGuard>
       <BackLink place={place} />
     </Frame>
   );
 }
 
 /** What it is, with all that may turn it around; empty when it does not say. */
-const titleOf = ({ read }: RecordView): string => (read === null ? '' : headText(read));
+const titleOf = ({ read }: RecordView): string => (read === null ? '' : resourceTitleText(read));
 
-function Opened({ record, place }: { record: RecordView; place: Place }) {
+function Opened({ record, place }: { record: RecordView; place: ChartLocation }) {
   const { read } = record;
   const { base } = place;
   return (
     <>
       <PatientBanner banner={record.banner} />
       {read?.struck == null ? null : (
-        <Notice tone="halt" title={said(read.struck)}>
+        <Notice tone="halt" title={formatPhrase(read.struck)}>
           <p>{t('record.struck')}</p>
           {record.amendedBy === '' ? null : (
             <Link to={`${base}/records/${record.amendedBy}`}>{t('record.newer.open')}</Link>
@@ -70,8 +70,8 @@ function Opened({ record, place }: { record: RecordView; place: Place }) {
       )}
       <Panel>
         {read === null ? null : <Finding read={read} />}
-        <Summary rows={rowsOf(record)} />
-        <ProofLine {...record.proof} />
+        <SummaryList rows={rowsOf(record)} />
+        <ProofStatus {...record.proof} />
         {place.reader === 'colleague' ? null : (
           <p class="no-print">
             <Link to={`${base}/records/${record.id}/node`}>{t('record.node')}</Link>
@@ -79,15 +79,15 @@ function Opened({ record, place }: { record: RecordView; place: Place }) {
         )}
       </Panel>
       {read?.type === 'Observation' && read.struck === null ? (
-        <Course place={place} record={record.id} />
+        <Trend place={place} record={record.id} />
       ) : null}
-      {record.summary === null ? null : <SummarySheet summary={record.summary} isAlone={false} />}
+      {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
       {record.attachments.map((attachment, i) => (
         <Attachment key={i} attachment={attachment} />
       ))}
-      {record.file === null ? null : <StoredFile file={record.file} />}
+      {record.file === null ? null : <StoredFileDownload file={record.file} />}
       {read === null || read.struck !== null ? null : (
-        <RecordActs place={place} record={record.id} read={read} />
+        <RecordActions place={place} record={record.id} read={read} />
       )}
       <Technical record={record} />
     </>
@@ -100,23 +100,23 @@ const HAS_FINDING = /^(Observation|AllergyIntolerance|Medication)/;
 const GLANCE_LENGTH_MAX = 80;
 
 /** What was found, large enough for who has a second. */
-function Finding({ read }: { read: ReadView }) {
-  const value = said(read.value);
+function Finding({ read }: { read: ResourceDisplayView }) {
+  const value = formatPhrase(read.value);
   return (
     <div class={read.struck === null ? 'finding' : 'finding is-struck'}>
       {value === '' ? null : (
         <p class={HAS_FINDING.test(read.type) && value.length <= GLANCE_LENGTH_MAX ? 'vital-value' : 'prose'}>
-          <Data>{value}</Data>
+          <Literal>{value}</Literal>
         </p>
       )}
       {read.parts.length === 0 ? null : (
         <ul class="held">
           {read.parts.map(({ name, value: found, flags }, i) => (
             <li key={i}>
-              {said(name)}: <strong>{said(found)}</strong>{' '}
+              {formatPhrase(name)}: <strong>{formatPhrase(found)}</strong>{' '}
               {flags.map((flag) => (
                 <Tag key={flag} tone="halt">
-                  {said({ word: flag })}
+                  {formatPhrase({ word: flag })}
                 </Tag>
               ))}
             </li>
@@ -125,7 +125,7 @@ function Finding({ read }: { read: ReadView }) {
       )}
       {read.flags.length === 0 ? null : (
         <p>
-          <Marks read={read} />
+          <ResourceTags read={read} />
         </p>
       )}
     </div>
@@ -135,21 +135,26 @@ function Finding({ read }: { read: ReadView }) {
 function writerText({ isOwn, writer, writerName, writerRole }: RecordView): string {
   if (isOwn) return t('clinical.you');
   if (writerName === '' && writerRole === 'device') return t('record.written.device');
-  return personText(writerName, writer);
+  return personNameText(writerName, writer);
 }
 
 function rowsOf(record: RecordView) {
   const { read, category, anchoredMs, json } = record;
-  const usual = read?.type === 'Observation' ? usualRangeOf(json) : '';
+  const usual = read?.type === 'Observation' ? referenceRangeText(json) : '';
   return [
-    ...(usual === '' ? [] : [{ label: t('record.results.usual'), value: <Data>{usual}</Data> }]),
+    ...(usual === '' ? [] : [{ label: t('record.results.usual'), value: <Literal>{usual}</Literal> }]),
     {
       label: t('record.when'),
-      value: read === null || said(read.time) === '' ? t('design.unknown') : <Data>{said(read.time)}</Data>,
+      value:
+        read === null || formatPhrase(read.time) === '' ? (
+          t('design.unknown')
+        ) : (
+          <Literal>{formatPhrase(read.time)}</Literal>
+        ),
     },
-    ...(read === null || said(read.by) === ''
+    ...(read === null || formatPhrase(read.by) === ''
       ? []
-      : [{ label: t('record.by'), value: <Data>{said(read.by)}</Data> }]),
+      : [{ label: t('record.by'), value: <Literal>{formatPhrase(read.by)}</Literal> }]),
     {
       label: t('record.written'),
       value: (
@@ -174,20 +179,20 @@ function Technical({ record }: { record: RecordView }) {
       {json === null && attachments.length === 0 ? <p>{t('record.unshown')}</p> : null}
       <details class="panel">
         <summary>{t('record.technical')}</summary>
-        <Summary
+        <SummaryList
           rows={[
             {
               label: t('record.month'),
-              value: period === 'all' ? t('clinical.period.all') : <Data>{period}</Data>,
+              value: period === 'all' ? t('clinical.period.all') : <Literal>{period}</Literal>,
             },
-            { label: t('record.kind'), value: <Data>{read?.type ?? mediaType}</Data> },
+            { label: t('record.kind'), value: <Literal>{read?.type ?? mediaType}</Literal> },
             {
               label: t('record.size'),
               value: t('record.bytes', { count: numberText(size) }),
             },
           ]}
         />
-        <CommitLine isSaved={false} height={height} />
+        <CommitStatus isSaved={false} height={height} />
         {json === null ? null : (
           <>
             <p class="soft small">{t('record.source.note')}</p>

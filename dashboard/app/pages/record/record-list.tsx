@@ -1,32 +1,32 @@
 import './list.css';
 import { useState } from 'preact/hooks';
-import { Button, Data, Empty, ProofLine, TextField } from '../../design/index.ts';
-import { withYear } from '#client/clinical';
-import { query } from '../../router/location.ts';
+import { Button, Literal, EmptyState, ProofStatus, TextField } from '../../design/index.ts';
+import { completeQueryYear } from '#client/clinical';
+import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Chart } from '../../worker/record/record-list.ts';
+import type { RecordListView } from '../../worker/record/record-list.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { CategoryField } from './category-field.tsx';
-import { Newest, useLongReading } from './newest-records.tsx';
-import { Lines, LISTED } from './record-rows.tsx';
-import type { Place } from './chart-location.ts';
-import { RecordReady } from './access-guard.tsx';
+import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
+import { RecordRows, RECORDS_PER_PAGE } from './record-rows.tsx';
+import type { ChartLocation } from './chart-location.ts';
+import { RecordAccessGuard } from './access-guard.tsx';
 
 /** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
 export function RecordList(props: {
-  place: Place;
+  place: ChartLocation;
   categories?: readonly string[] | undefined;
   isSearch?: boolean;
 }) {
   const { place, categories, isSearch = false } = props;
   const [category, setCategory] = useState('');
   // A page that counted something leads here to see it.
-  const [words, setWords] = useState(new URLSearchParams(query.value).get('words') ?? '');
+  const [words, setWords] = useState(new URLSearchParams(currentQuery.value).get('words') ?? '');
   const [typed, setTyped] = useState(words);
   const search = (event: SubmitEvent): void => {
     event.preventDefault();
-    const whole = withYear(typed.trim(), new Date());
+    const whole = completeQueryYear(typed.trim(), new Date());
     setTyped(whole);
     setWords(whole);
   };
@@ -56,34 +56,34 @@ export function RecordList(props: {
         </details>
       ) : null}
       {isSearch && words + category === '' ? null : (
-        <Listed key={`${category} ${words}`} place={place} category={category} words={words} />
+        <FilteredRecords key={`${category} ${words}`} place={place} category={category} words={words} />
       )}
     </div>
   );
 }
 
 /** `category`: empty for all. */
-export function Listed(props: { place: Place; category: string; words?: string }) {
+export function FilteredRecords(props: { place: ChartLocation; category: string; words?: string }) {
   const { place, category, words = '' } = props;
-  const [count, setCount] = useState(LISTED);
+  const [count, setCount] = useState(RECORDS_PER_PAGE);
   const input = {
     ...place.whose,
     categories: category === '' ? [] : [category],
     keywords: words === '' ? [] : [words],
   };
   const state = useCall('record.list', { ...input, count });
-  const isLong = useLongReading(state);
+  const isLong = useIsReadingLongLog(state);
   return (
     <div class="stack">
-      <RecordReady state={state} place={place}>
+      <RecordAccessGuard state={state} place={place}>
         {(chart) => (
           <>
-            {words === '' ? null : <Found chart={chart} words={words} />}
+            {words === '' ? null : <SearchResults chart={chart} words={words} />}
             {chart.lines.length + chart.coming + chart.left > 0 ? (
-              <Lines
+              <RecordRows
                 chart={category + words === '' ? withoutCopies(chart) : chart}
                 base={place.base}
-                onEarlier={() => setCount(Math.max(count, chart.lines.length) + LISTED)}
+                onEarlier={() => setCount(Math.max(count, chart.lines.length) + RECORDS_PER_PAGE)}
               />
             ) : (
               <NothingFound chart={chart} place={place} isSearch={words !== ''} />
@@ -91,28 +91,36 @@ export function Listed(props: { place: Place; category: string; words?: string }
             {chart.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
           </>
         )}
-      </RecordReady>
-      {isLong ? <Newest input={{ ...input, count: LISTED }} base={place.base} /> : null}
+      </RecordAccessGuard>
+      {isLong ? <NewestRecords input={{ ...input, count: RECORDS_PER_PAGE }} base={place.base} /> : null}
     </div>
   );
 }
 
 /** An empty list. It says that there is nothing only when nothing can have been missed. */
-function NothingFound({ chart, place, isSearch }: { chart: Chart; place: Place; isSearch: boolean }) {
-  if (!chart.isComplete) return <Empty title={t('record.list.unknown')} />;
+function NothingFound({
+  chart,
+  place,
+  isSearch,
+}: {
+  chart: RecordListView;
+  place: ChartLocation;
+  isSearch: boolean;
+}) {
+  if (!chart.isComplete) return <EmptyState title={t('record.list.unknown')} />;
   const none = isSearch ? 'record.list.no-words' : 'record.list.empty';
   return (
     <>
-      <Empty title={t(place.reader === 'colleague' ? 'record.list.unshared' : none)}>
+      <EmptyState title={t(place.reader === 'colleague' ? 'record.list.unshared' : none)}>
         {isSearch ? <p>{t('record.list.no-words.text')}</p> : null}
-      </Empty>
-      <ProofLine {...chart.proof} />
+      </EmptyState>
+      <ProofStatus {...chart.proof} />
     </>
   );
 }
 
 /** Copies of shares and summaries for emergencies are written by the pages, not by people: they stand under their kinds. */
-function withoutCopies(chart: Chart): Chart {
+function withoutCopies(chart: RecordListView): RecordListView {
   const lines = chart.lines.filter(
     ({ category, read }) =>
       !(category === 'administrative' && read?.type === 'Consent') &&
@@ -122,7 +130,13 @@ function withoutCopies(chart: Chart): Chart {
 }
 
 /** How many there are, and by which words they were found where these are not those that were typed. */
-function Found({ chart: { lines, coming, left, similar }, words }: { chart: Chart; words: string }) {
+function SearchResults({
+  chart: { lines, coming, left, similar },
+  words,
+}: {
+  chart: RecordListView;
+  words: string;
+}) {
   const count = lines.filter(({ read }) => read?.type !== 'Binary').length + left;
   const instead = listText(similar?.words ?? []);
   if (coming > 0) return null;
@@ -133,7 +147,7 @@ function Found({ chart: { lines, coming, left, similar }, words }: { chart: Char
         <p>
           {t('record.search.instead')}{' '}
           <strong>
-            <Data>{instead}</Data>
+            <Literal>{instead}</Literal>
           </strong>
         </p>
       )}

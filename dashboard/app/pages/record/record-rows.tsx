@@ -1,20 +1,28 @@
 import './record.css';
-import { Button, Loading, ProofLine } from '../../design/index.ts';
-import type { Chart } from '../../worker/record/record-list.ts';
+import { Button, Loading, ProofStatus } from '../../design/index.ts';
+import type { RecordListView } from '../../worker/record/record-list.ts';
 import { t } from '../../i18n/translate.ts';
-import { Days } from './records-by-day.tsx';
-import { Results } from './measurements/lab-results.tsx';
+import { RecordsByDay } from './records-by-day.tsx';
+import { LabResults } from './measurements/lab-results.tsx';
 
 /** Records of a list that are opened at first, and with each look further back. */
-export const LISTED = 60;
+export const RECORDS_PER_PAGE = 60;
 
 /** `base`: where the pages of this record are. */
-export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; onEarlier: () => void }) {
+export function RecordRows({
+  chart,
+  base,
+  onEarlier,
+}: {
+  chart: RecordListView;
+  base: string;
+  onEarlier: () => void;
+}) {
   const { lines, results, coming, left, proof, isComplete } = chart;
   return (
     <>
-      <Results results={results} base={base} />
-      <Days lines={lines} base={base}>
+      <LabResults results={results} base={base} />
+      <RecordsByDay lines={lines} base={base}>
         {coming > 0 ? (
           <Loading what={t('record.list.coming', { count: coming })} />
         ) : left === 0 ? null : (
@@ -22,8 +30,8 @@ export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; 
             {t('record.list.earlier', { count: left })}
           </Button>
         )}
-      </Days>
-      {coming > 0 ? null : isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
+      </RecordsByDay>
+      {coming > 0 ? null : isComplete ? <ProofStatus {...proof} /> : <p>{t('record.list.incomplete')}</p>}
     </>
   );
 }

@@ -1,18 +1,22 @@
 import './list.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
-import { Data } from '../../design/index.ts';
-import type { RecordLine } from '../../worker/record/record-list.ts';
-import type { ReadView } from '../../worker/record/resource-view.ts';
-import { writtenDayText } from '../../i18n/format.ts';
-import { categoryName, signName } from '../../i18n/clinical-names.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import { Literal } from '../../design/index.ts';
+import type { RecordListRow } from '../../worker/record/record-list.ts';
+import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
+import { partialDateText } from '../../i18n/format.ts';
+import { categoryName, measurementName } from '../../i18n/clinical-names.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { Marks, ReadLine } from './resource-row.tsx';
+import { ResourceTags, ResourceRow } from './resource-row.tsx';
 
 /** Lines by their days; `children` come behind the oldest of them. */
-export function Days(props: { lines: readonly RecordLine[]; base: string; children?: ComponentChildren }) {
+export function RecordsByDay(props: {
+  lines: readonly RecordListRow[];
+  base: string;
+  children?: ComponentChildren;
+}) {
   const { lines, base, children } = props;
   // A file lies beside the document that names it.
   const listed = lines.filter(({ read }) => read?.type !== 'Binary');
@@ -20,9 +24,9 @@ export function Days(props: { lines: readonly RecordLine[]; base: string; childr
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
     <section class="panel" aria-label={t('record.list.list')}>
-      {stretchesOf(days.filter(([day]) => day !== '')).map(({ first, last, lines: some }) => {
-        const title = listText([...new Set([first, last])].map(writtenDayText), ' – ');
-        return <Group key={last} title={<Data>{title}</Data>} lines={some} base={base} />;
+      {groupIntoRuns(days.filter(([day]) => day !== '')).map(({ first, last, lines: some }) => {
+        const title = listText([...new Set([first, last])].map(partialDateText), ' – ');
+        return <Group key={last} title={<Literal>{title}</Literal>} lines={some} base={base} />;
       })}
       {children}
       {undated.length === 0 ? null : <Group title={t('record.list.undated')} lines={undated} base={base} />}
@@ -31,19 +35,19 @@ export function Days(props: { lines: readonly RecordLine[]; base: string; childr
 }
 
 /** As it was written, in the zone of the place of care: nothing moves to another day. */
-const dayOf = (read: ReadView | null): string => read?.written.slice(0, 10) ?? '';
+const dayOf = (read: ResourceDisplayView | null): string => read?.written.slice(0, 10) ?? '';
 
-interface Stretch {
+interface RowRun {
   first: string;
   last: string;
-  lines: RecordLine[];
+  lines: RecordListRow[];
 }
 
-const isMeasured = (lines: readonly RecordLine[]): boolean => lines.every(({ row }) => row !== null);
+const isMeasured = (lines: readonly RecordListRow[]): boolean => lines.every(({ row }) => row !== null);
 
 /** Days that have nothing but what devices measured stand together. @param days the newest first */
-function stretchesOf(days: readonly [string, RecordLine[]][]): Stretch[] {
-  const stretches: Stretch[] = [];
+function groupIntoRuns(days: readonly [string, RecordListRow[]][]): RowRun[] {
+  const stretches: RowRun[] = [];
   for (const [day, lines] of days) {
     const later = stretches.at(-1);
     if (later !== undefined && isMeasured(later.lines) && isMeasured(lines))
@@ -54,7 +58,7 @@ function stretchesOf(days: readonly [string, RecordLine[]][]): Stretch[] {
 }
 
 /** What a device measured in a day is one line: the numbers are on the page of the sign. */
-function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; base: string }) {
+function Group(props: { title: ComponentChildren; lines: readonly RecordListRow[]; base: string }) {
   const { title, lines, base } = props;
   const rows = lines.flatMap(({ row }) => row ?? []);
   const codes = [...new Set(rows.map(({ code }) => code))];
@@ -75,7 +79,7 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
             <span class="line-facts">
               {codes.map((code) => (
                 <a key={code} href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
-                  {signName(code)}
+                  {measurementName(code)}
                 </a>
               ))}
             </span>
@@ -87,14 +91,14 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
 }
 
 /** The laboratory or doctor that it names; else who put it into the record. */
-function sourceText({ read, isOwn, isByPatient, writerName }: RecordLine): string {
-  const name = said(read?.by ?? '') || (isOwn ? '' : writerName);
+function sourceText({ read, isOwn, isByPatient, writerName }: RecordListRow): string {
+  const name = formatPhrase(read?.by ?? '') || (isOwn ? '' : writerName);
   if (name !== '') return t('record.list.by', { name });
   if (isOwn) return t('record.list.by.me');
   return isByPatient ? t('record.list.by.patient') : '';
 }
 
-function Line({ line, base }: { line: RecordLine; base: string }) {
+function Line({ line, base }: { line: RecordListRow; base: string }) {
   const { id, read, category } = line;
   const href = `${base}/records/${id}`;
   const source = sourceText(line);
@@ -105,12 +109,12 @@ function Line({ line, base }: { line: RecordLine; base: string }) {
           {t('clinical.untitled')}
         </a>
       ) : (
-        <ReadLine read={read} href={href} />
+        <ResourceRow read={read} href={href} />
       )}
       <span class="line-facts">
         <span>{categoryName(category)}</span>
         {source === '' ? null : <span>{source}</span>}
-        {read === null ? null : <Marks read={read} />}
+        {read === null ? null : <ResourceTags read={read} />}
       </span>
     </li>
   );

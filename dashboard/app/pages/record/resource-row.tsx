@@ -1,6 +1,6 @@
 import { Tag } from '../../design/index.ts';
-import type { ReadView } from '../../worker/record/resource-view.ts';
-import { said } from '../../i18n/format-phrase.ts';
+import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
@@ -9,8 +9,8 @@ const LINE_LENGTH_MAX = 200;
 const LETTERS: ReadonlySet<string> = new Set(['Communication', 'DocumentReference']);
 
 /** A resource in a list: what it is, what was found, and whether it counts. `href`: its page. */
-export function ReadLine({ read, href }: { read: ReadView; href?: string }) {
-  const whole = foundText(read);
+export function ResourceRow({ read, href }: { read: ResourceDisplayView; href?: string }) {
+  const whole = resourceValueText(read);
   const isLetter = href !== undefined && LETTERS.has(read.type) && whole.length > LINE_LENGTH_MAX;
   const found = isLetter ? `${whole.slice(0, LINE_LENGTH_MAX)}…` : whole;
   return (
@@ -24,24 +24,24 @@ export function ReadLine({ read, href }: { read: ReadView; href?: string }) {
 }
 
 /** What it is. `[Mass/volume]` in a name of LOINC says what the unit of the value says better. */
-export const headText = ({ head, type }: ReadView): string =>
-  type === 'Observation' ? said(head).replace(/ \[[^\]]+\](?= in )/, '') : said(head);
+export const resourceTitleText = ({ head, type }: ResourceDisplayView): string =>
+  type === 'Observation' ? formatPhrase(head).replace(/ \[[^\]]+\](?= in )/, '') : formatPhrase(head);
 
 /** What it is; struck through when it counts for nothing. */
-function Title({ read }: { read: ReadView }) {
+function Title({ read }: { read: ResourceDisplayView }) {
   const { type, struck } = read;
-  const text = headText(read) || type || t('clinical.untitled');
+  const text = resourceTitleText(read) || type || t('clinical.untitled');
   return struck === null ? <>{text}</> : <s>{text}</s>;
 }
 
 /** Why it counts for nothing, or what is outside the usual. */
-export function Marks({ read: { struck, flags } }: { read: ReadView }) {
+export function ResourceTags({ read: { struck, flags } }: { read: ResourceDisplayView }) {
   return (
     <>
-      {struck === null ? null : <Tag>{said(struck)}</Tag>}
+      {struck === null ? null : <Tag>{formatPhrase(struck)}</Tag>}
       {flags.map((flag) => (
         <Tag key={flag} tone="halt">
-          {said({ word: flag })}
+          {formatPhrase({ word: flag })}
         </Tag>
       ))}
     </>
@@ -49,7 +49,9 @@ export function Marks({ read: { struck, flags } }: { read: ReadView }) {
 }
 
 /** Value and parts in one line. */
-export function foundText({ value, parts }: ReadView): string {
-  const named = parts.map((part) => listText([said(part.name), said(part.value)].filter(Boolean), ': '));
-  return listText([said(value), ...named].filter(Boolean), '; ');
+export function resourceValueText({ value, parts }: ResourceDisplayView): string {
+  const named = parts.map((part) =>
+    listText([formatPhrase(part.name), formatPhrase(part.value)].filter(Boolean), ': '),
+  );
+  return listText([formatPhrase(value), ...named].filter(Boolean), '; ');
 }

@@ -1,14 +1,14 @@
-import { pagesOf } from '../../router/route.ts';
-import type { Route } from '../../router/route.ts';
+import { routeFactory } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
 
 /** What anybody opens of a record that she may read. */
-export const record = () => import('./record-detail.tsx');
-export const nodeView = () => import('./encrypted-view.tsx');
-export const series = () => import('./measurements/series.tsx');
+export const loadRecordPage = () => import('./record-detail.tsx');
+export const loadEncryptedViewPage = () => import('./encrypted-view.tsx');
+export const loadSeriesPage = () => import('./measurements/series.tsx');
 
 /** Messages are the same pages for both who write them. */
-export const messages = () => import('../messaging/messages.tsx');
+export const loadMessagesPage = () => import('../messaging/messages.tsx');
 
 /** A form for an allergy, a condition or a medicine. */
-export const entryForm = (path: string, role: 'patient' | 'doctor'): Route =>
-  pagesOf(role)(`${path}/entries/:kind`, 'entry.title', () => import('../entry/entry-page.tsx'));
+export const entryFormRoute = (path: string, role: 'patient' | 'doctor'): PageRoute =>
+  routeFactory(role)(`${path}/entries/:kind`, 'entry.title', () => import('../entry/entry-page.tsx'));

@@ -1,14 +1,14 @@
-import { Button, Panel, Progress, saveFile, Summary } from '../../design/index.ts';
+import { Button, Panel, ProgressBar, saveFile, SummaryList } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { FileView } from '../../worker/record/stored-file.ts';
-import { sizeText } from '../../i18n/file-size.ts';
+import { fileSizeText } from '../../i18n/file-size.ts';
 import { t } from '../../i18n/translate.ts';
-import { Outcome } from '../common/action-status.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 
 /** A file that is too large to be shown: what it is, and a way to save it. */
-export function StoredFile({ file }: { file: FileView }) {
+export function StoredFileDownload({ file }: { file: FileView }) {
   const save = useAction('record.save-file');
   const name = nameOf(file);
   const start = async (): Promise<void> => {
@@ -26,18 +26,18 @@ export function StoredFile({ file }: { file: FileView }) {
   const label =
     step === undefined
       ? t('record.file.opening')
-      : t('record.file.bytes', { done: sizeText(step.done), total: sizeText(step.total) });
+      : t('record.file.bytes', { done: fileSizeText(step.done), total: fileSizeText(step.total) });
   return (
     <Panel title={t('record.file.title')}>
-      <Summary
+      <SummaryList
         rows={[
-          { label: t('record.size'), value: sizeText(file.bytes) },
+          { label: t('record.size'), value: fileSizeText(file.bytes) },
           { label: t('record.kind'), value: file.mediaType },
         ]}
       />
       <p class="soft">{t('record.file.note')}</p>
-      {save.isRunning ? <Progress step={step} label={label} /> : null}
-      <Outcome of={save} />
+      {save.isRunning ? <ProgressBar step={step} label={label} /> : null}
+      <ActionStatus of={save} />
       <div class="actions">
         <Button isBusy={save.isRunning} onClick={() => void start()}>
           {t('record.file.save')}

@@ -1,23 +1,23 @@
 import { useState } from 'preact/hooks';
-import { Data, Empty, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
+import { Literal, EmptyState, Page as Frame, ProofStatus, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { More, STEP } from '../common/show-more.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
 
 /** What the patients see of this researcher. */
 export function Page() {
-  const [limit, setLimit] = useState(STEP);
+  const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const accesses = useCall('researcher.accesses', { limit });
   return (
     <Frame isWide title={t('researcher.accesses.title')} lead={t('researcher.accesses.lead')}>
-      <Ready state={accesses} what={t('researcher.reading')}>
+      <CallResult state={accesses} what={t('researcher.reading')}>
         {({ lines, older, height, signers, total }) =>
           lines.length + older === 0 ? (
-            <Empty title={t('researcher.accesses.empty')}>
+            <EmptyState title={t('researcher.accesses.empty')}>
               <p>{t('researcher.accesses.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <>
               <Table
@@ -49,16 +49,16 @@ export function Page() {
                     id: 'study',
                     label: t('researcher.study.protocol'),
                     cell: ({ protocol }) =>
-                      protocol === '' ? t('design.unknown') : <Data isCode>{protocol}</Data>,
+                      protocol === '' ? t('design.unknown') : <Literal isCode>{protocol}</Literal>,
                   },
                 ]}
               />
-              <More older={older} onMore={() => setLimit(2 * limit)} />
-              {older === 0 ? <ProofLine height={height} signers={signers} total={total} /> : null}
+              <ShowMore older={older} onMore={() => setLimit(2 * limit)} />
+              {older === 0 ? <ProofStatus height={height} signers={signers} total={total} /> : null}
             </>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }

@@ -1,9 +1,9 @@
-import { Data, Table } from '../../design/index.ts';
-import type { Column } from '../../design/index.ts';
+import { Literal, Table } from '../../design/index.ts';
+import type { DataTableColumn } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { signName } from '../../i18n/clinical-names.ts';
+import { measurementName } from '../../i18n/clinical-names.ts';
 import { numberText } from '../../i18n/format.ts';
-import { manner } from '../../i18n/locale.ts';
+import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 
@@ -25,13 +25,13 @@ export function Cohort({ rows }: { rows: readonly Row[] }) {
   );
 }
 
-const columns = (): Column<Row>[] => [
+const columns = (): DataTableColumn<Row>[] => [
   {
     id: 'person',
     label: t('researcher.cohort.person'),
     isHead: true,
     sort: ({ person }) => person,
-    cell: ({ person }) => <Data isCode>{shortId(person)}</Data>,
+    cell: ({ person }) => <Literal isCode>{shortId(person)}</Literal>,
   },
   {
     id: 'sex',
@@ -45,7 +45,7 @@ const columns = (): Column<Row>[] => [
     id: 'born',
     label: t('researcher.cohort.born'),
     sort: ({ born }) => born,
-    cell: ({ born }) => (born === '' ? t('design.unknown') : <Data>{born}</Data>),
+    cell: ({ born }) => (born === '' ? t('design.unknown') : <Literal>{born}</Literal>),
   },
   {
     id: 'measure',
@@ -53,15 +53,16 @@ const columns = (): Column<Row>[] => [
     sort: ({ code }) => code,
     cell: ({ code, unit }) => (
       <>
-        <Data>{signName(code)}</Data> {unit === '' ? null : <Data>{`(${manner().unit(unit)})`}</Data>}
+        <Literal>{measurementName(code)}</Literal>{' '}
+        {unit === '' ? null : <Literal>{`(${currentLocale().unit(unit)})`}</Literal>}
       </>
     ),
   },
-  ...FIGURES.map((figure): Column<Row> => ({
+  ...FIGURES.map((figure): DataTableColumn<Row> => ({
     id: figure,
     label: t(`researcher.cohort.${figure}`),
     isNumber: true,
     sort: (row) => row[figure],
-    cell: (row) => <Data>{numberText(row[figure])}</Data>,
+    cell: (row) => <Literal>{numberText(row[figure])}</Literal>,
   })),
 ];

@@ -1,27 +1,27 @@
 import { useState } from 'preact/hooks';
 import {
-  Data,
-  Outcome,
+  Literal,
+  FocusOnMount,
   Page as Frame,
-  problemIf,
+  fieldErrorIf,
   RadiosField,
-  Steps,
+  FormWizard,
   TextArea,
   TextField,
 } from '../../design/index.ts';
-import type { Step } from '../../design/index.ts';
+import type { WizardStep } from '../../design/index.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import { SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { PersonName, shortId } from '../common/person-name.tsx';
-import { Ready } from '../common/call-result.tsx';
-import { query } from '../../router/location.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { currentQuery } from '../../router/location.ts';
 import type { InputOf } from '../../worker/calls.ts';
-import { CARDS_MAX, cardsIn } from './patient-cards.ts';
-import { Sending } from './send-requests.tsx';
+import { CARDS_MAX, parseScannedCards } from './patient-cards.ts';
+import { SendRequests } from './send-requests.tsx';
 
-interface Ask {
+interface RequestValues {
   protocol: string;
   title: string;
   /** As scanned or pasted, one a line. */
@@ -31,9 +31,9 @@ interface Ask {
   message: string;
 }
 
-type Study = Pick<Ask, 'protocol' | 'title'>;
+type Study = Pick<RequestValues, 'protocol' | 'title'>;
 
-const EMPTY: Ask = { protocol: '', title: '', cards: '', doctor: undefined, message: '' };
+const EMPTY: RequestValues = { protocol: '', title: '', cards: '', doctor: undefined, message: '' };
 const LINES_NAMED_MAX = 10;
 /** As `isProtocol` of the records' room: letters, digits and `-./`, at least one digit. */
 const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
@@ -42,21 +42,21 @@ const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
 export function Page() {
   const studies = useCall('researcher.studies', undefined);
   const [requests, setRequests] = useState<InputOf<'researcher.ask'>[]>();
-  const send = ({ protocol, title, cards, doctor, message }: Ask): void => {
+  const send = ({ protocol, title, cards, doctor, message }: RequestValues): void => {
     const same = { protocol: protocol.trim(), title: title.trim(), to: doctor?.id ?? '', message };
-    setRequests(cardsIn(cards).patients.map((patient) => ({ ...same, patient })));
+    setRequests(parseScannedCards(cards).patients.map((patient) => ({ ...same, patient })));
   };
   return (
     <Frame title={t('researcher.ask.title')} lead={t('researcher.ask.lead')}>
       {requests === undefined ? (
-        <Ready state={studies} what={t('researcher.reading')}>
+        <CallResult state={studies} what={t('researcher.reading')}>
           {(all) => {
             const known = all.filter(({ protocol }) => protocol !== '');
             const linked = known.find(
-              ({ protocol }) => protocol === new URLSearchParams(query.value).get('study'),
+              ({ protocol }) => protocol === new URLSearchParams(currentQuery.value).get('study'),
             );
             return (
-              <Steps
+              <FormWizard
                 steps={[studyStep(known), whoStep(), whyStep()]}
                 initial={{ ...EMPTY, protocol: linked?.protocol ?? '', title: linked?.title ?? '' }}
                 submitLabel={t('researcher.ask.submit')}
@@ -65,19 +65,19 @@ export function Page() {
               />
             );
           }}
-        </Ready>
+        </CallResult>
       ) : (
-        <Outcome>
-          <Sending requests={requests} onMore={() => setRequests(undefined)} />
-        </Outcome>
+        <FocusOnMount>
+          <SendRequests requests={requests} onMore={() => setRequests(undefined)} />
+        </FocusOnMount>
       )}
     </Frame>
   );
 }
 
-const said = (text: string) => (text.trim() === '' ? t('design.unknown') : <Data>{text.trim()}</Data>);
+const said = (text: string) => (text.trim() === '' ? t('design.unknown') : <Literal>{text.trim()}</Literal>);
 
-const studyStep = (known: readonly Study[]): Step<Ask> => ({
+const studyStep = (known: readonly Study[]): WizardStep<RequestValues> => ({
   id: 'study',
   title: t('researcher.ask.study'),
   fields: ({ protocol, title }, set, problems) => (
@@ -104,8 +104,8 @@ const studyStep = (known: readonly Study[]): Step<Ask> => ({
     </>
   ),
   check: ({ protocol, title }) => [
-    ...problemIf(!PROTOCOL.test(protocol.trim()), 'protocol', t('researcher.ask.protocol.wrong')),
-    ...problemIf(title.trim() === '', 'title', t('researcher.ask.title.missing')),
+    ...fieldErrorIf(!PROTOCOL.test(protocol.trim()), 'protocol', t('researcher.ask.protocol.wrong')),
+    ...fieldErrorIf(title.trim() === '', 'title', t('researcher.ask.title.missing')),
   ],
   answers: ({ protocol, title }) => [
     { label: t('researcher.study.protocol'), value: said(protocol) },
@@ -135,11 +135,11 @@ function KnownStudy(props: { known: readonly Study[]; study: Study; onChoose: (s
   );
 }
 
-const whoStep = (): Step<Ask> => ({
+const whoStep = (): WizardStep<RequestValues> => ({
   id: 'who',
   title: t('researcher.ask.who'),
   fields: ({ cards, doctor }, set, problems) => {
-    const { patients } = cardsIn(cards);
+    const { patients } = parseScannedCards(cards);
     return (
       <>
         <TextArea
@@ -154,18 +154,22 @@ const whoStep = (): Step<Ask> => ({
         />
         <p role="status">{t('researcher.study.patients.text', { count: patients.length })}</p>
         {patients.length === 1 ? (
-          <Whom patient={patients[0] ?? ''} doctor={doctor} onChange={(next) => set({ doctor: next })} />
+          <RecipientFields
+            patient={patients[0] ?? ''}
+            doctor={doctor}
+            onChange={(next) => set({ doctor: next })}
+          />
         ) : null}
       </>
     );
   },
   check: ({ cards }) => {
-    const { patients, wrongLines } = cardsIn(cards);
+    const { patients, wrongLines } = parseScannedCards(cards);
     const lines = listText(wrongLines.slice(0, LINES_NAMED_MAX).map(String));
     return [
-      ...problemIf(cards.trim() === '', 'cards', t('researcher.ask.cards.missing')),
-      ...problemIf(lines !== '', 'cards', t('researcher.ask.cards.wrong', { lines })),
-      ...problemIf(
+      ...fieldErrorIf(cards.trim() === '', 'cards', t('researcher.ask.cards.missing')),
+      ...fieldErrorIf(lines !== '', 'cards', t('researcher.ask.cards.wrong', { lines })),
+      ...fieldErrorIf(
         patients.length > CARDS_MAX,
         'cards',
         t('researcher.ask.cards.many', { count: CARDS_MAX }),
@@ -175,7 +179,7 @@ const whoStep = (): Step<Ask> => ({
   answers: ({ cards, doctor }) => [
     {
       label: t('researcher.ask.cards'),
-      value: t('researcher.study.patients.text', { count: cardsIn(cards).patients.length }),
+      value: t('researcher.study.patients.text', { count: parseScannedCards(cards).patients.length }),
     },
     {
       label: t('researcher.ask.whom'),
@@ -185,11 +189,15 @@ const whoStep = (): Step<Ask> => ({
 });
 
 /** The patient, or one of her doctors by name. */
-function Whom(props: { patient: string; doctor: Ask['doctor']; onChange: (doctor: Ask['doctor']) => void }) {
+function RecipientFields(props: {
+  patient: string;
+  doctor: RequestValues['doctor'];
+  onChange: (doctor: RequestValues['doctor']) => void;
+}) {
   const { patient, doctor, onChange } = props;
   const state = useCall('doctor.who-to-ask', { patient });
   return (
-    <Ready state={state}>
+    <CallResult state={state}>
       {(people) => (
         <RadiosField
           name="whom"
@@ -205,11 +213,11 @@ function Whom(props: { patient: string; doctor: Ask['doctor']; onChange: (doctor
           }))}
         />
       )}
-    </Ready>
+    </CallResult>
   );
 }
 
-const whyStep = (): Step<Ask> => ({
+const whyStep = (): WizardStep<RequestValues> => ({
   id: 'why',
   title: t('researcher.ask.message'),
   fields: ({ message }, set, problems) => (
@@ -223,6 +231,6 @@ const whyStep = (): Step<Ask> => ({
       lengthMax={2000}
     />
   ),
-  check: ({ message }) => problemIf(message.trim() === '', 'message', t('researcher.ask.message.missing')),
+  check: ({ message }) => fieldErrorIf(message.trim() === '', 'message', t('researcher.ask.message.missing')),
   answers: ({ message }) => [{ label: t('researcher.ask.message'), value: said(message) }],
 });

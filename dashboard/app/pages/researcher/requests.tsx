@@ -1,8 +1,8 @@
-import { Data, Empty, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
+import { Literal, EmptyState, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { PersonName } from '../common/person-name.tsx';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
 
 const TONES = { open: 'wait', granted: 'good', refused: 'halt' } as const;
@@ -24,12 +24,12 @@ export function Page() {
         </Link>
       }
     >
-      <Ready state={requests} what={t('researcher.reading')}>
+      <CallResult state={requests} what={t('researcher.reading')}>
         {(lines) =>
           lines.length === 0 ? (
-            <Empty title={t('researcher.requests.empty')}>
+            <EmptyState title={t('researcher.requests.empty')}>
               <p>{t('researcher.requests.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <Table
               caption={t('researcher.requests.title')}
@@ -65,13 +65,13 @@ export function Page() {
                   id: 'why',
                   label: t('researcher.requests.answer'),
                   cell: ({ refusal }) =>
-                    refusal === '' ? <span class="soft">–</span> : <Data>{refusal}</Data>,
+                    refusal === '' ? <span class="soft">–</span> : <Literal>{refusal}</Literal>,
                 },
               ]}
             />
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }

@@ -1,9 +1,9 @@
-import { pagesOf } from '../../router/route.ts';
-import type { Route } from '../../router/route.ts';
+import { routeFactory } from '../../router/route.ts';
+import type { PageRoute } from '../../router/route.ts';
 
-const page = pagesOf('researcher');
+const page = routeFactory('researcher');
 
-export const researcherRoutes: Route[] = [
+export const researcherRoutes: PageRoute[] = [
   page('', 'researcher.studies.title', () => import('./studies.tsx'), 10),
   page('/studies/:protocol', 'researcher.study.title', () => import('./study.tsx')),
   page('/ask', 'researcher.ask.title', () => import('./new-request.tsx'), 20),

@@ -1,5 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, CommitLine, Failure, Link, Notice, Progress, Table, Tag } from '../../design/index.ts';
+import {
+  Button,
+  CommitStatus,
+  ErrorMessage,
+  Link,
+  Notice,
+  ProgressBar,
+  Table,
+  Tag,
+} from '../../design/index.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 import type { InputOf } from '../../worker/calls.ts';
@@ -30,7 +39,7 @@ const isOfThePatient = ({ code, refusal }: CallError): boolean =>
   code === 'not-found' || (refusal !== undefined && !refusal.startsWith('sender-'));
 
 /** Requests on their way, and what became of each. */
-export function Sending({ requests, onMore }: { requests: readonly Request[]; onMore: () => void }) {
+export function SendRequests({ requests, onMore }: { requests: readonly Request[]; onMore: () => void }) {
   const { results, stopped, isRunning, goOn } = useSending(requests);
   const heights = results.filter((result) => typeof result === 'number');
   const [sent, total] = [heights.length, requests.length];
@@ -39,7 +48,7 @@ export function Sending({ requests, onMore }: { requests: readonly Request[]; on
       <div role="status">
         {isRunning ? null : (
           <Notice tone={sent === total ? 'good' : 'wait'} title={t('researcher.ask.done', { sent, total })}>
-            {sent === 0 ? null : <CommitLine height={heights.at(-1)} />}
+            {sent === 0 ? null : <CommitStatus height={heights.at(-1)} />}
             <p>
               {t('researcher.ask.done.text')}{' '}
               <Link to="/researcher/requests">{t('researcher.requests.title')}</Link>
@@ -51,9 +60,12 @@ export function Sending({ requests, onMore }: { requests: readonly Request[]; on
         )}
       </div>
       {isRunning ? (
-        <Progress step={{ what: 'asked', done: results.length, total }} label={t('researcher.ask.sending')} />
+        <ProgressBar
+          step={{ what: 'asked', done: results.length, total }}
+          label={t('researcher.ask.sending')}
+        />
       ) : null}
-      <Failure error={stopped} onRetry={goOn} />
+      <ErrorMessage error={stopped} onRetry={goOn} />
       <Table
         caption={t('researcher.ask.results')}
         pageSize={total}
@@ -69,7 +81,7 @@ export function Sending({ requests, onMore }: { requests: readonly Request[]; on
           {
             id: 'result',
             label: t('researcher.shared.state'),
-            cell: ({ result }) => <Said result={result} />,
+            cell: ({ result }) => <SendStatusTag result={result} />,
           },
         ]}
       />
@@ -77,7 +89,7 @@ export function Sending({ requests, onMore }: { requests: readonly Request[]; on
   );
 }
 
-function Said({ result }: { result: Result | undefined }) {
+function SendStatusTag({ result }: { result: Result | undefined }) {
   if (result === undefined) return <Tag>{t('researcher.ask.unsent')}</Tag>;
   if (typeof result === 'number') return <Tag tone="good">{t('researcher.ask.sent')}</Tag>;
   return (

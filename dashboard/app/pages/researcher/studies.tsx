@@ -1,8 +1,8 @@
-import { Data, Empty, Link, Page as Frame, Panel, Summary } from '../../design/index.ts';
+import { Literal, EmptyState, Link, Page as Frame, Panel, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
+import { CallResult } from '../common/call-result.tsx';
 
 type Study = OutputOf<'researcher.studies'>[number];
 
@@ -20,26 +20,26 @@ export function Page() {
         </Link>
       }
     >
-      <Ready state={studies} what={t('researcher.reading')}>
+      <CallResult state={studies} what={t('researcher.reading')}>
         {(all) =>
           all.length === 0 ? (
-            <Empty title={t('researcher.studies.empty')}>
+            <EmptyState title={t('researcher.studies.empty')}>
               <p>{t('researcher.studies.empty.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
             <div class="grid">
               {all.map((study) => (
-                <One key={`${study.code}/${study.protocol}`} study={study} />
+                <StudyItem key={`${study.code}/${study.protocol}`} study={study} />
               ))}
             </div>
           )
         }
-      </Ready>
+      </CallResult>
     </Frame>
   );
 }
 
-function One({ study }: { study: Study }) {
+function StudyItem({ study }: { study: Study }) {
   const { protocol, title, code, shared } = study;
   const live = shared.filter(({ state }) => state === 'live');
   const patients = new Set(live.map(({ patient }) => patient)).size;
@@ -50,22 +50,22 @@ function One({ study }: { study: Study }) {
           t('researcher.study.without')
         ) : (
           <Link to={`/researcher/studies/${encodeURIComponent(protocol)}`}>
-            {title === '' ? <Data>{protocol}</Data> : <Data>{title}</Data>}
+            {title === '' ? <Literal>{protocol}</Literal> : <Literal>{title}</Literal>}
           </Link>
         )}
       </h2>
-      <Summary
+      <SummaryList
         rows={[
           {
             label: t('researcher.study.protocol'),
-            value: protocol === '' ? t('design.unknown') : <Data isCode>{protocol}</Data>,
+            value: protocol === '' ? t('design.unknown') : <Literal isCode>{protocol}</Literal>,
           },
           { label: t('researcher.study.purpose'), value: purposeText(code) },
           {
             label: t('researcher.study.patients'),
             value: t('researcher.study.patients.text', { count: patients }),
           },
-          { label: t('researcher.study.over'), value: <Data>{shared.length - live.length}</Data> },
+          { label: t('researcher.study.over'), value: <Literal>{shared.length - live.length}</Literal> },
         ]}
       />
     </Panel>
@@ -75,5 +75,5 @@ function One({ study }: { study: Study }) {
 /** v3-ActReason in words. */
 export function purposeText(code: string) {
   if (code === 'HRESCH') return t('researcher.purpose.HRESCH');
-  return code === '' ? t('design.unknown') : <Data isCode>{code}</Data>;
+  return code === '' ? t('design.unknown') : <Literal isCode>{code}</Literal>;
 }

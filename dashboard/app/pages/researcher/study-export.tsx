@@ -2,13 +2,13 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   DownloadButton,
-  Failure,
+  ErrorMessage,
   Notice,
-  Outcome,
+  FocusOnMount,
   Panel,
-  Progress,
+  ProgressBar,
   RadiosField,
-  Summary,
+  SummaryList,
 } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -24,7 +24,7 @@ type Shared = OutputOf<'researcher.studies'>[number]['shared'][number];
 const DATES = ['years', 'moved'] as const;
 
 /** Opens what is shared through the institutions, takes away what Safe Harbor names, and counts k. */
-export function StudyExport({ protocol, live }: { protocol: string; live: readonly Shared[] }) {
+export function StudyExportPanel({ protocol, live }: { protocol: string; live: readonly Shared[] }) {
   const run = useAction('researcher.export');
   const [made, setMade] = useState<Exported>();
   const [dates, setDates] = useState<(typeof DATES)[number]>('years');
@@ -62,18 +62,18 @@ export function StudyExport({ protocol, live }: { protocol: string; live: readon
           </div>
         </>
       )}
-      {run.isRunning ? <Progress step={run.step} label={t('researcher.export.running')} /> : null}
-      <Failure error={run.error} onRetry={start} />
+      {run.isRunning ? <ProgressBar step={run.step} label={t('researcher.export.running')} /> : null}
+      <ErrorMessage error={run.error} onRetry={start} />
       {made === undefined ? null : (
-        <Outcome>
-          <Made made={made} />
-        </Outcome>
+        <FocusOnMount>
+          <ExportResult made={made} />
+        </FocusOnMount>
       )}
     </Panel>
   );
 }
 
-function Made({ made }: { made: Exported }) {
+function ExportResult({ made }: { made: Exported }) {
   const { k, persons } = made;
   const judgement = persons === 0 ? 'none' : k < 2 ? 'alone' : 'group';
   return (
@@ -107,7 +107,7 @@ function Made({ made }: { made: Exported }) {
         </DownloadButton>
       </div>
       <Cohort rows={made.rows} />
-      <Summary rows={rowsOf(made)} />
+      <SummaryList rows={rowsOf(made)} />
     </div>
   );
 }

@@ -1,13 +1,23 @@
-import { Data, Empty, Link, Page as Frame, Panel, Summary, Table, Tag, Time } from '../../design/index.ts';
-import type { Column, Tone } from '../../design/index.ts';
+import {
+  Literal,
+  EmptyState,
+  Link,
+  Page as Frame,
+  Panel,
+  SummaryList,
+  Table,
+  Tag,
+  Time,
+} from '../../design/index.ts';
+import type { DataTableColumn, Tone } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { Ready } from '../common/call-result.tsx';
-import { categoryText, monthsText } from './share-scope-text.ts';
-import { StudyExport } from './study-export.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { exportCategoryText, exportMonthsText } from './share-scope-text.ts';
+import { StudyExportPanel } from './study-export.tsx';
 import { purposeText } from './studies.tsx';
 import { participantText } from './participant.ts';
 
@@ -37,17 +47,17 @@ export function Page({ parameters }: PageProps) {
         </Link>
       }
     >
-      <Ready state={studies} what={t('researcher.reading')}>
+      <CallResult state={studies} what={t('researcher.reading')}>
         {() =>
           study === undefined ? (
-            <Empty title={t('researcher.study.none')}>
+            <EmptyState title={t('researcher.study.none')}>
               <p>{t('researcher.study.none.text')}</p>
-            </Empty>
+            </EmptyState>
           ) : (
-            <Whole study={study} />
+            <StudyDetails study={study} />
           )
         }
-      </Ready>
+      </CallResult>
       <p>
         <Link to="/researcher">{t('researcher.study.back')}</Link>
       </p>
@@ -55,14 +65,14 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function Whole({ study }: { study: Study }) {
+function StudyDetails({ study }: { study: Study }) {
   const { protocol, code, shared } = study;
   const live = shared.filter(({ state }) => state === 'live');
   return (
     <>
-      <Summary
+      <SummaryList
         rows={[
-          { label: t('researcher.study.protocol'), value: <Data isCode>{protocol}</Data> },
+          { label: t('researcher.study.protocol'), value: <Literal isCode>{protocol}</Literal> },
           { label: t('researcher.study.purpose'), value: purposeText(code) },
         ]}
       />
@@ -76,12 +86,12 @@ function Whole({ study }: { study: Study }) {
           columns={columns()}
         />
       </Panel>
-      <StudyExport protocol={protocol} live={live} />
+      <StudyExportPanel protocol={protocol} live={live} />
     </>
   );
 }
 
-const columns = (): Column<Shared>[] => [
+const columns = (): DataTableColumn<Shared>[] => [
   {
     id: 'patient',
     label: t('researcher.shared.patient'),
@@ -92,9 +102,11 @@ const columns = (): Column<Shared>[] => [
     id: 'what',
     label: t('researcher.shared.what'),
     cell: ({ categories, state }) =>
-      state === 'unreadable' ? t('researcher.shared.unreadable') : listText(categories.map(categoryText)),
+      state === 'unreadable'
+        ? t('researcher.shared.unreadable')
+        : listText(categories.map(exportCategoryText)),
   },
-  { id: 'when', label: t('researcher.shared.when'), cell: ({ months }) => monthsText(months) },
+  { id: 'when', label: t('researcher.shared.when'), cell: ({ months }) => exportMonthsText(months) },
   {
     id: 'since',
     label: t('researcher.shared.since'),

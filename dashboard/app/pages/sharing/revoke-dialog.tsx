@@ -1,16 +1,16 @@
-import type { Asking } from '../../state/use-confirmation.ts';
+import type { ConfirmationState } from '../../state/use-confirmation.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import type { GivenShare } from '../../worker/sharing/given-shares.ts';
 import { t } from '../../i18n/translate.ts';
-import { Question } from '../common/confirm-dialog.tsx';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 /** Ends a share, for the patient or her doctor. `name`: of who has it. */
-export function TakeBack<N extends 'patient.revoke' | 'doctor.revoke'>({
+export function RevokeDialog<N extends 'patient.revoke' | 'doctor.revoke'>({
   name,
   ...question
-}: Pick<Asking<never>, 'onClose' | 'onDone'> & { name: string; call: N; input: InputOf<N> }) {
+}: Pick<ConfirmationState<never>, 'onClose' | 'onDone'> & { name: string; call: N; input: InputOf<N> }) {
   return (
-    <Question<'patient.revoke' | 'doctor.revoke'>
+    <ConfirmDialog<'patient.revoke' | 'doctor.revoke'>
       title={t('sharing.revoke.title', { name })}
       action={t('sharing.revoke')}
       {...question}
@@ -19,12 +19,15 @@ export function TakeBack<N extends 'patient.revoke' | 'doctor.revoke'>({
       <p>
         <strong>{t('sharing.revoke.not')}</strong>
       </p>
-    </Question>
+    </ConfirmDialog>
   );
 }
 
 /** Those that run and those that do not; `ended`: taken back on this page, which the list may not say yet. */
-export function runningAndPast<T extends GivenShare>(shares: readonly T[], ended: readonly T[]): [T[], T[]] {
+export function splitActiveAndPast<T extends GivenShare>(
+  shares: readonly T[],
+  ended: readonly T[],
+): [T[], T[]] {
   const all = shares.map((one) =>
     ended.some(({ id }) => id === one.id) ? { ...one, state: 'revoked' } : one,
   );

@@ -1,5 +1,5 @@
 import { categoryNames } from '../../i18n/clinical-names.ts';
-import { writtenDayText } from '../../i18n/format.ts';
+import { partialDateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
@@ -7,9 +7,9 @@ import { t } from '../../i18n/translate.ts';
 const WHOLE: ReadonlySet<string> = new Set(['allergy', 'condition', 'medication', 'immunization']);
 
 /** `Nov-2026 to Dec-2026`, of months as the ledger has them; empty when there is none. */
-export function monthsText(months: readonly string[]): string {
+export function monthRangeText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
-  const [first = '', last = ''] = [dated[0], dated.at(-1)].map((month) => writtenDayText(month ?? ''));
+  const [first = '', last = ''] = [dated[0], dated.at(-1)].map((month) => partialDateText(month ?? ''));
   return first === last ? first : t('sharing.months', { first, last });
 }
 
@@ -20,11 +20,11 @@ export function exactMonthsText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
   const runs = Map.groupBy(dated, (month, i) => numberOf(month) - i);
   const undated = months.includes('all') ? [t('clinical.period.all')] : [];
-  return listText([...[...runs.values()].map(monthsText), ...undated]);
+  return listText([...[...runs.values()].map(monthRangeText), ...undated]);
 }
 
 /** From when a share is, with what goes along from before. */
-export function periodText(share: {
+export function sharePeriodText(share: {
   months: readonly string[];
   categories: readonly string[];
   purpose: string;
@@ -32,7 +32,7 @@ export function periodText(share: {
   const { months, categories, purpose } = share;
   const whole = purpose === 'HRESCH' ? [] : categories.filter((category) => WHOLE.has(category));
   const parts = [
-    monthsText(months),
+    monthRangeText(months),
     ...(months.includes('all') ? [t('clinical.period.all')] : []),
     ...(whole.length === 0 ? [] : [t('sharing.new.whole', { names: categoryNames(whole) })]),
   ];

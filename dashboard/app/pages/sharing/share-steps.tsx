@@ -1,19 +1,19 @@
 import { CheckboxesField, DateField, RadiosField, SelectField, TextArea } from '../../design/index.ts';
-import type { Problem, Step } from '../../design/index.ts';
-import type { Recipient } from '../../worker/sharing/recipients.ts';
-import { dateText, writtenDayText } from '../../i18n/format.ts';
+import type { FieldError, WizardStep } from '../../design/index.ts';
+import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
+import { dateText, partialDateText } from '../../i18n/format.ts';
 import { categoryName, categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { listText, manner } from '../../i18n/locale.ts';
+import { listText, currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { personText } from '../common/name-text.ts';
-import { periodText } from './share-period.ts';
+import { personNameText } from '../common/name-text.ts';
+import { sharePeriodText } from './share-period.ts';
 import {
-  compartmentsIn,
-  monthsIn,
-  reachesNow,
-  recentMonthsOf,
-  sharedFor,
-  sharedWith,
+  countShareCompartments,
+  shareMonths,
+  includesCurrentMonth,
+  recentMonthOptions,
+  withPurpose,
+  withRecipient,
 } from './share-values.ts';
 import type { ShareValues } from './share-values.ts';
 
@@ -43,22 +43,22 @@ const MONTHS_OFFERED = 120;
 const MESSAGE_LENGTH_MAX = 700;
 const DAY_MS = 86_400_000;
 
-const problem = (field: string, text: string): Problem[] => [{ field, text }];
+const problem = (field: string, text: string): FieldError[] => [{ field, text }];
 
-export function shareSteps(recipients: readonly Recipient[], nowMs: number): Step<ShareValues>[] {
+export function shareSteps(recipients: readonly ShareRecipient[], nowMs: number): WizardStep<ShareValues>[] {
   return [whoStep(recipients), whatStep(nowMs), whyStep(nowMs)];
 }
 
-export function recipientText({ name, id, speciality, home, role }: Recipient): string {
+export function recipientText({ name, id, speciality, home, role }: ShareRecipient): string {
   // A researcher may have a doctor's speciality.
   const what =
     role === 'researcher'
       ? t('shell.role.researcher')
-      : manner().speciality(speciality) || t('shell.role.doctor');
-  return listText([personText(name, id), `(${listText([what, home])})`], ' ');
+      : currentLocale().speciality(speciality) || t('shell.role.doctor');
+  return listText([personNameText(name, id), `(${listText([what, home])})`], ' ');
 }
 
-function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {
+function whoStep(recipients: readonly ShareRecipient[]): WizardStep<ShareValues> {
   return {
     id: 'who',
     title: t('sharing.new.who'),
@@ -70,7 +70,7 @@ function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {
         hint={t('sharing.new.who.hint')}
         problems={problems}
         value={values.delegate}
-        onChange={(delegate) => set(sharedWith(recipients, delegate))}
+        onChange={(delegate) => set(withRecipient(recipients, delegate))}
         options={[
           { value: '', label: t('sharing.new.who.choose') },
           ...recipients.map((each) => ({ value: each.id, label: recipientText(each) })),
@@ -84,10 +84,10 @@ function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {
   };
 }
 
-function whatStep(nowMs: number): Step<ShareValues> {
-  const months = recentMonthsOf(nowMs, MONTHS_OFFERED).map((value) => ({
+function whatStep(nowMs: number): WizardStep<ShareValues> {
+  const months = recentMonthOptions(nowMs, MONTHS_OFFERED).map((value) => ({
     value,
-    label: writtenDayText(value),
+    label: partialDateText(value),
   }));
   return {
     id: 'what',
@@ -95,7 +95,7 @@ function whatStep(nowMs: number): Step<ShareValues> {
     check: (values) => {
       if (values.categories.length === 0) return problem('categories', t('sharing.new.what.wrong'));
       if (values.from > values.to) return problem('from', t('sharing.new.months.wrong'));
-      return compartmentsIn(values) > COMPARTMENTS_MAX
+      return countShareCompartments(values) > COMPARTMENTS_MAX
         ? problem('categories', t('sharing.new.what.many'))
         : [];
     },
@@ -140,13 +140,13 @@ function whatStep(nowMs: number): Step<ShareValues> {
       { label: t('sharing.new.what.label'), value: categoryNames(values.categories) },
       {
         label: t('sharing.new.months'),
-        value: periodText({ ...values, months: monthsIn(values) }),
+        value: sharePeriodText({ ...values, months: shareMonths(values) }),
       },
     ],
   };
 }
 
-function whyStep(nowMs: number): Step<ShareValues> {
+function whyStep(nowMs: number): WizardStep<ShareValues> {
   const day = (days: number): string => new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);
   return {
     id: 'why',
@@ -159,7 +159,7 @@ function whyStep(nowMs: number): Step<ShareValues> {
           name="purpose"
           label={t('sharing.new.purpose')}
           value={values.purpose}
-          onChange={(purpose) => set(sharedFor(purpose))}
+          onChange={(purpose) => set(withPurpose(purpose))}
           choices={PURPOSES.map((value) => ({ value: value as string, label: purposeName(value) }))}
         />
         <DateField
@@ -172,7 +172,7 @@ function whyStep(nowMs: number): Step<ShareValues> {
           max={day(366)}
           onInput={(until) => set({ until })}
         />
-        {reachesNow(values, nowMs) ? (
+        {includesCurrentMonth(values, nowMs) ? (
           <CheckboxesField
             name="includeNew"
             label={t('sharing.new.later.label')}
@@ -195,7 +195,7 @@ function whyStep(nowMs: number): Step<ShareValues> {
     ),
     answers: (values) => {
       const { purpose, until, includeNew, message } = values;
-      const isIncluded = includeNew && reachesNow(values, nowMs);
+      const isIncluded = includeNew && includesCurrentMonth(values, nowMs);
       return [
         { label: t('sharing.new.purpose'), value: purposeName(purpose) },
         { label: t('sharing.new.until'), value: dateText(Date.parse(`${until}T00:00:00Z`), 'UTC') },
@@ -210,13 +210,13 @@ function whyStep(nowMs: number): Step<ShareValues> {
 }
 
 /** What the call takes. It ends with the last minute of the day, where the person is. */
-export function shareInputOf(values: ShareValues, request: string | undefined, nowMs: number) {
+export function toShareInput(values: ShareValues, request: string | undefined, nowMs: number) {
   return {
     delegate: values.delegate,
     categories: values.categories,
-    months: monthsIn(values),
+    months: shareMonths(values),
     purpose: values.purpose,
-    includeNew: values.includeNew && reachesNow(values, nowMs),
+    includeNew: values.includeNew && includesCurrentMonth(values, nowMs),
     message: values.message,
     expiresAtMs: new Date(`${values.until}T23:59:00`).getTime(),
     ...(request === undefined ? {} : { request }),

@@ -11,7 +11,7 @@ export interface ShareValues {
   purpose: string;
   /** `2026-12-22`. */
   until: string;
-  /** Also what is written from now until then. It counts only where `reachesNow`. */
+  /** Also what is written from now until then. It counts only where `includesCurrentMonth`. */
   includeNew: boolean;
   /** To the person who gets it. */
   message: string;
@@ -25,7 +25,7 @@ const DEFAULT_DAYS = 30;
  * who ticks allergies and shares none would do harm.
  */
 export function defaultShare(nowMs: number): ShareValues {
-  const [to = '', from = ''] = recentMonthsOf(nowMs, 2);
+  const [to = '', from = ''] = recentMonthOptions(nowMs, 2);
   const until = new Date(nowMs + DEFAULT_DAYS * DAY_MS).toISOString().slice(0, 10);
   return {
     delegate: '',
@@ -41,26 +41,26 @@ export function defaultShare(nowMs: number): ShareValues {
 }
 
 /** A share with this person, and what it is most likely for: a researcher treats nobody. */
-export const sharedWith = (
+export const withRecipient = (
   recipients: readonly { id: string; role: string }[],
   delegate: string,
 ): Pick<ShareValues, 'delegate' | 'purpose' | 'includeNew'> => ({
   delegate,
-  ...sharedFor(recipients.find(({ id }) => id === delegate)?.role === 'researcher' ? 'HRESCH' : 'TREAT'),
+  ...withPurpose(recipients.find(({ id }) => id === delegate)?.role === 'researcher' ? 'HRESCH' : 'TREAT'),
 });
 
 /** Treatment includes new records unless the person says otherwise; other purposes only if she asks for it. */
-export const sharedFor = (purpose: string): Pick<ShareValues, 'purpose' | 'includeNew'> => ({
+export const withPurpose = (purpose: string): Pick<ShareValues, 'purpose' | 'includeNew'> => ({
   purpose,
   includeNew: purpose === 'TREAT',
 });
 
 /** Whether the months go up to the present one. A share of an earlier period has no new records to include. */
-export const reachesNow = ({ to }: ShareValues, nowMs: number): boolean =>
+export const includesCurrentMonth = ({ to }: ShareValues, nowMs: number): boolean =>
   to >= new Date(nowMs).toISOString().slice(0, 7);
 
 /** The last months, newest first. */
-export function recentMonthsOf(nowMs: number, count: number): string[] {
+export function recentMonthOptions(nowMs: number, count: number): string[] {
   const now = new Date(nowMs);
   return Array.from({ length: count }, (_, back) =>
     new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - back, 1)).toISOString().slice(0, 7),
@@ -68,7 +68,7 @@ export function recentMonthsOf(nowMs: number, count: number): string[] {
 }
 
 /** Months of the range, oldest first, with `all` for what has none. */
-export function monthsIn({ from, to, withUndated }: ShareValues): string[] {
+export function shareMonths({ from, to, withUndated }: ShareValues): string[] {
   const months: string[] = [];
   const [year = 0, month = 1] = from.split('-').map(Number);
   for (let i = 0; i < 600; i += 1) {
@@ -80,5 +80,5 @@ export function monthsIn({ from, to, withUndated }: ShareValues): string[] {
 }
 
 /** How many compartments a share needs, each category and month being one. */
-export const compartmentsIn = (values: ShareValues): number =>
-  values.categories.length * monthsIn(values).length;
+export const countShareCompartments = (values: ShareValues): number =>
+  values.categories.length * shareMonths(values).length;

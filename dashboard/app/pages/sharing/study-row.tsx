@@ -1,5 +1,5 @@
 import type { Study } from '#client/clinical';
-import { Data } from '../../design/index.ts';
+import { Literal } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -11,6 +11,6 @@ export const studyRow = (study: Study | null): SummaryRow[] =>
     : [
         {
           label: t('sharing.study'),
-          value: <Data>{listText([study.title, `(${study.protocol})`], ' ').trim()}</Data>,
+          value: <Literal>{listText([study.title, `(${study.protocol})`], ' ').trim()}</Literal>,
         },
       ];

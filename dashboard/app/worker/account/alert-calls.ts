@@ -1,11 +1,11 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { ClientError, writeOwnerOnce } from '#client/sdk';
 import type { Submitted } from '#client/sdk';
-import { optionsOf } from '../rpc/call-options.ts';
+import { callOptions } from '../rpc/call-options.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { idOf } from '../directory.ts';
-import { wardOf } from '../record/doctor-access.ts';
-import { personOrNothing } from '../record/patient-identity.ts';
+import { parseHexId } from '../directory.ts';
+import { patientChartAccess } from '../record/doctor-access.ts';
+import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { alertsOf, countAlerts } from './alerts.ts';
 import type { Alert } from './alerts.ts';
 
@@ -32,18 +32,18 @@ export const alertCalls = {
 /** Names by id, as far as the user may know them. A suspended account can read none. */
 async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promise<Record<string, string>> {
   const { client, person: user } = context.signedIn();
-  const options = optionsOf(context);
+  const options = callOptions(context);
   const names: Record<string, string> = { [user.id]: user.name };
   if (user.state === 'suspended') return names;
   for (const person of new Set(alerts.map((alert) => alert.person))) {
     if (user.role === 'doctor' && person !== user.id) {
-      const ward = wardOf(context, person);
+      const ward = patientChartAccess(context, person);
       names[person] = (
-        await personOrNothing({ ...ward, options: { ...ward.options, reports: 'openings' } })
+        await tryLoadPatientIdentity({ ...ward, options: { ...ward.options, reports: 'openings' } })
       ).name;
       continue;
     }
-    for (const one of await client.guardians.of(idOf(person), options)) {
+    for (const one of await client.guardians.of(parseHexId(person), options)) {
       const guardian = toHex(one.guardian);
       if (person !== user.id && guardian !== user.id) continue;
       // The administrators store this name, and must not be able to hide an alert by withholding it.
@@ -57,7 +57,7 @@ async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promis
 
 async function decide(context: WorkerContext, decision: Decision): Promise<Submitted> {
   const { client } = context.signedIn();
-  const [person, options] = [idOf(decision.person), optionsOf(context)];
+  const [person, options] = [parseHexId(decision.person), callOptions(context)];
   switch (decision.act) {
     case 'stop-recovery':
     case 'hold-recovery':
@@ -71,11 +71,11 @@ async function decide(context: WorkerContext, decision: Decision): Promise<Submi
     case 'accept-guardian':
       // The guardian's pages take the patient's name from the record.
       await writeOwnerOnce(client, client.keys.id, options);
-      return await client.guardians.accept(idOf(decision.guardian), options);
+      return await client.guardians.accept(parseHexId(decision.guardian), options);
     case 'vouch-guardian':
-      return await client.guardians.vouch(person, idOf(decision.guardian), options);
+      return await client.guardians.vouch(person, parseHexId(decision.guardian), options);
     case 'end-guardian':
-      return await client.guardians.end(person, idOf(decision.guardian), options);
+      return await client.guardians.end(person, parseHexId(decision.guardian), options);
     case 'request-erasure':
       return await client.erasure.request(person, 'person', options);
     case 'cancel-erasure':
@@ -83,6 +83,6 @@ async function decide(context: WorkerContext, decision: Decision): Promise<Submi
     case 'complete-erasure':
       return decision.records === null
         ? await client.erasure.erasePerson(person, options)
-        : await client.erasure.erase(person, decision.records.map(idOf), options);
+        : await client.erasure.erase(person, decision.records.map(parseHexId), options);
   }
 }

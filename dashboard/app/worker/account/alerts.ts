@@ -21,8 +21,8 @@ import {
   wasGivenKeys,
 } from '#consensus/ledger';
 import type { Get } from '#consensus/ledger';
-import { fingerprintOf } from '../administrator/fingerprint.ts';
-import { timesAt } from '../block-times.ts';
+import { recoveryKeyFingerprint } from '../administrator/fingerprint.ts';
+import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** Ids and keys are hex. `person` is whom the alert is about. */
@@ -81,7 +81,7 @@ export async function alertsOf(context: WorkerContext): Promise<Alert[]> {
     ...suspensionAlert(subject),
   ]);
   const heights = alerts.flatMap((alert) => (alert.kind === 'suspension' ? alert.height : []));
-  const timeOf = await timesAt(context.signedIn().client, heights, { signal: context.signal });
+  const timeOf = await blockTimesAt(context.signedIn().client, heights, { signal: context.signal });
   // A suspension can last for years; it is urgent only while it is new.
   return alerts.filter(
     (alert) => alert.kind !== 'suspension' || Date.now() < timeOf(alert.height) + OBJECTION_WINDOW_MS,
@@ -171,7 +171,7 @@ function recoveryAlert({ get, nowMs, id, me, amActive, amTrustedDoctor, hasObjec
       kind: 'recovery',
       person: toHex(id),
       key: toHex(recovery.keys.sign),
-      fingerprint: fingerprintOf(personIdOf(recovery.keys)),
+      fingerprint: recoveryKeyFingerprint(personIdOf(recovery.keys)),
       fromMs: recovery.finishFromMs,
       state,
       objection: amActive && !amDismissed ? 'stop' : mayHold ? 'hold' : 'none',

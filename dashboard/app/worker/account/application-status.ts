@@ -1,13 +1,13 @@
 import { toHex } from '#crypto';
 import { approvalsNeeded } from '#consensus/ledger';
 import type { WorkerContext } from '../rpc/context.ts';
-import { everyInstitution } from '../institutions.ts';
-import type { PersonView } from '../rpc/protocol.ts';
+import { allInstitutions } from '../institutions.ts';
+import type { SessionPerson } from '../rpc/protocol.ts';
 
 /** Where an application stands. */
-export interface Application {
+export interface ApplicationStatusView {
   state: string;
-  role: PersonView['role'];
+  role: SessionPerson['role'];
   home: string;
   registeredHeight: number;
   approvals: number;
@@ -16,10 +16,13 @@ export interface Application {
 }
 
 /** One's own, read from the proven state. */
-export async function application({ signedIn, signal }: WorkerContext): Promise<Application> {
+export async function getApplicationStatus({
+  signedIn,
+  signal,
+}: WorkerContext): Promise<ApplicationStatusView> {
   const { client, person } = signedIn();
   const self = await client.people.myself({ signal });
-  const home = everyInstitution(client).find(({ id }) => toHex(id) === toHex(self?.home ?? id));
+  const home = allInstitutions(client).find(({ id }) => toHex(id) === toHex(self?.home ?? id));
   return {
     state: self?.status ?? 'unknown',
     role: person.role,

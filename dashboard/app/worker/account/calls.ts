@@ -1,24 +1,24 @@
 import { LABEL_LENGTH_MAX } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { unsentDraftsOf } from '../browser-store/drafts.ts';
-import { enter, keysOf } from './sign-in.ts';
+import { findUnsentDrafts } from '../browser-store/drafts.ts';
+import { activateAccount, unlockKeys } from './sign-in.ts';
 import type { UnlockInput } from './sign-in.ts';
 import {
-  accessView,
+  getAccessReview,
   beginReplacement,
-  enterByCode,
-  replaceKeys,
+  unlockWithRecoveryCode,
+  replaceKeysAndSignIn,
   replacementStatus,
 } from './key-replacement.ts';
-import { statusOf } from './node-status.ts';
-import { register } from './registration.ts';
-import { placeOf } from './serving-node.ts';
-import { saltOf } from './passkey-salt.ts';
-import { comeBack, keep } from './resume-session.ts';
-import { application } from './application-status.ts';
+import { cachedNodeStatus } from './node-status.ts';
+import { submitRegistration } from './registration.ts';
+import { getServingNode } from './serving-node.ts';
+import { nodePasskeySalt } from './passkey-salt.ts';
+import { restoreSession, wrapSession } from './resume-session.ts';
+import { getApplicationStatus } from './application-status.ts';
 import { alertCalls } from './alert-calls.ts';
 import { requestRecovery } from './recovery-request.ts';
-import { verifyProof } from './verify-proof.ts';
+import { checkUploadedProof } from './verify-proof.ts';
 
 export const accountCalls = {
   /** Who is signed in. */
@@ -26,7 +26,7 @@ export const accountCalls = {
 
   /** The network as the node describes it, for forms and the page about the node. */
   'account.place': async ({ signal }: WorkerContext) => {
-    const status = await statusOf(signal);
+    const status = await cachedNodeStatus(signal);
     return {
       node: status.node,
       name: status.name,
@@ -42,33 +42,38 @@ export const accountCalls = {
 
   /** What the institutions agreed on for good, from the genesis. */
   'account.agreed': async ({ signal }: WorkerContext) => {
-    const { genesis } = await placeOf(signal);
+    const { genesis } = await getServingNode(signal);
     return { grantThresholdMin: genesis.parameters.grantThresholdMin };
   },
 
   /** What a passkey's PRF is asked with. */
-  'account.passkey-salt': async ({ signal }: WorkerContext) => saltOf(signal),
+  'account.passkey-salt': async ({ signal }: WorkerContext) => nodePasskeySalt(signal),
 
   /** Signs in with one way into an account. @throws CryptoError `open-failed` */
   'account.unlock': async (context: WorkerContext, input: UnlockInput) => {
-    return enter(context, await keysOf(context, input), input.kind === 'passphrase' ? input.name.trim() : '');
+    return activateAccount(
+      context,
+      await unlockKeys(context, input),
+      input.kind === 'passphrase' ? input.name.trim() : '',
+    );
   },
 
   /** The account, wrapped for the next page of this browser: opens nothing without the node, and the running session. */
-  'account.keep': keep,
+  'account.keep': wrapSession,
 
   /** Goes on with what another page of this browser kept. */
-  'account.come-back': async (context: WorkerContext, { box }: { box: string }) => comeBack(context, box),
+  'account.come-back': async (context: WorkerContext, { box }: { box: string }) =>
+    restoreSession(context, box),
 
-  'account.register': register,
+  'account.register': submitRegistration,
 
   /** Where one's own application stands, read from the proven state. */
-  'account.application': application,
+  'account.application': getApplicationStatus,
 
   /** Takes up what the ledger says of the account now: an application that was approved opens everything. */
   'account.refresh': async (context: WorkerContext) => {
     const { client, person } = context.signedIn();
-    return enter(context, client.keys, person.name);
+    return activateAccount(context, client.keys, person.name);
   },
 
   /** Wipes the keys from the worker at once. The page ends the session at the node. */
@@ -83,7 +88,7 @@ export const accountCalls = {
   /** Wipes the keys at once, and then reports the drafts that stay in this browser. The page ends the session at the node. */
   'account.sign-out': async ({ account }: WorkerContext) => {
     const drafts =
-      account.view.kind === 'signed-in' ? unsentDraftsOf(account.signedIn.client.keys) : undefined;
+      account.view.kind === 'signed-in' ? findUnsentDrafts(account.signedIn.client.keys) : undefined;
     account.leave();
     return await drafts;
   },
@@ -105,7 +110,7 @@ export const accountCalls = {
 
   /** Whether a way in leads to the account that is open: asked before anything that changes how it is opened. */
   'account.confirm': async (context: WorkerContext, input: UnlockInput): Promise<boolean> =>
-    context.account.isSelf(await keysOf(context, input)),
+    context.account.isSelf(await unlockKeys(context, input)),
 
   'account.change-passphrase': async (
     { signedIn, signal }: WorkerContext,
@@ -124,7 +129,7 @@ export const accountCalls = {
   /** Opens the account once more with the code alone, as if everything else were lost. */
   'account.practise': async (context: WorkerContext, { code }: { code: string }): Promise<boolean> => {
     if (!context.signedIn().client.account.isRecoveryCode(code)) return false;
-    return context.account.isSelf(await keysOf(context, { kind: 'recovery-code', code }));
+    return context.account.isSelf(await unlockKeys(context, { kind: 'recovery-code', code }));
   },
 
   'account.sessions': async ({ signedIn, signal }: WorkerContext) =>
@@ -142,13 +147,13 @@ export const accountCalls = {
 
   ...alertCalls,
 
-  'account.enter-by-code': enterByCode,
+  'account.enter-by-code': unlockWithRecoveryCode,
   'account.replacement-status': replacementStatus,
   'account.begin-replacement': beginReplacement,
-  'account.replace-keys': replaceKeys,
-  'account.access': accessView,
+  'account.replace-keys': replaceKeysAndSignIn,
+  'account.access': getAccessReview,
 
   'account.request-recovery': requestRecovery,
 
-  'account.verify-proof': verifyProof,
+  'account.verify-proof': checkUploadedProof,
 };

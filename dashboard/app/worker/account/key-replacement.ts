@@ -2,16 +2,16 @@ import { derivePersonKeys, fromHex, rootFromRecoveryCode, toHex } from '#crypto'
 import { keysUnderId, newRecoveryCode, reviewAccess } from '#client/sdk';
 import type { PhrClient, ReplacementObstacle } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { institutionName, whoAre } from '../directory.ts';
-import type { Who } from '../directory.ts';
-import { dropKeyrings } from '../cache/keyring-cache.ts';
-import { clientOf, enter, keysOf, signIn } from './sign-in.ts';
-import type { Entry } from './sign-in.ts';
-import { placeOf } from './serving-node.ts';
+import { institutionDisplayName, lookUpPeople } from '../directory.ts';
+import type { DirectoryPerson } from '../directory.ts';
+import { clearKeyringCache } from '../cache/keyring-cache.ts';
+import { createWorkerClient, activateAccount, unlockKeys, openAccountSession } from './sign-in.ts';
+import type { UnlockResult } from './sign-in.ts';
+import { getServingNode } from './serving-node.ts';
 import { wipeKeys } from './state.ts';
 
 /** A replacement that is about to happen. Nobody is signed in meanwhile, because it ends every session of the old keys. */
-export interface Replacement {
+export interface PreparedReplacement {
   /** Account number, hex. */
   person: string;
   /** The present account name; empty when there is none. */
@@ -20,41 +20,44 @@ export interface Replacement {
   newCode: string;
 }
 
-export type CodeEntry =
-  | { kind: 'replace'; replacement: Replacement }
+export type RecoveryCodeResult =
+  | { kind: 'replace'; replacement: PreparedReplacement }
   /** `obstacle`: why a patient keeps the keys of this code. */
-  | (Entry & { obstacle?: ReplacementObstacle });
+  | (UnlockResult & { obstacle?: ReplacementObstacle });
 
 /**
  * Opens an account with its recovery code. A patient's code may come from a registrar, and nothing proves that it does
  * not: the registrar can have replaced the keys itself. So a patient always gets new keys before she is let in.
  */
-export async function enterByCode(
+export async function unlockWithRecoveryCode(
   context: WorkerContext,
   input: { code: string; person: string },
-): Promise<CodeEntry> {
+): Promise<RecoveryCodeResult> {
   const { signal } = context;
-  const client = await clientOf(context, await keysOf(context, { kind: 'recovery-code', ...input }));
-  const refusal = await signIn(client, signal);
+  const client = await createWorkerClient(
+    context,
+    await unlockKeys(context, { kind: 'recovery-code', ...input }),
+  );
+  const refusal = await openAccountSession(client, signal);
   if (refusal !== undefined) return refusal;
   const self = await client.people.myself({ signal });
-  if (self?.role !== 'patient') return await enter(context, client.keys, '', 'running session');
+  if (self?.role !== 'patient') return await activateAccount(context, client.keys, '', 'running session');
   const obstacle = await client.rotation.obstacle({ signal });
   if (obstacle !== undefined)
-    return { ...(await enter(context, client.keys, '', 'running session')), obstacle };
+    return { ...(await activateAccount(context, client.keys, '', 'running session')), obstacle };
   const replacement = await replacementOf(client, signal);
   await client.signOut({ signal });
   wipeKeys(client.keys);
   return { kind: 'replace', replacement };
 }
 
-export const beginReplacement = ({ signedIn, signal }: WorkerContext): Promise<Replacement> =>
+export const beginReplacement = ({ signedIn, signal }: WorkerContext): Promise<PreparedReplacement> =>
   replacementOf(signedIn().client, signal);
 
 async function replacementOf(
   { account, backend, keys }: PhrClient,
   signal: AbortSignal,
-): Promise<Replacement> {
+): Promise<PreparedReplacement> {
   const wraps = await account.wraps({ signal });
   return {
     person: toHex(keys.id),
@@ -65,20 +68,20 @@ async function replacementOf(
 }
 
 /** Replaces the keys and signs in with the new ones. After a failure, the same input resumes it. */
-export async function replaceKeys(
+export async function replaceKeysAndSignIn(
   context: WorkerContext,
-  { person, name, oldCode, newCode, passphrase }: Replacement & { passphrase: string },
-): Promise<{ entry: Entry; isDepositWithdrawn: boolean; pending: number }> {
+  { person, name, oldCode, newCode, passphrase }: PreparedReplacement & { passphrase: string },
+): Promise<{ entry: UnlockResult; isDepositWithdrawn: boolean; pending: number }> {
   const { signal } = context;
-  const { backend } = await placeOf(signal);
+  const { backend } = await getServingNode(signal);
   const old = keysUnderId(derivePersonKeys(backend, rootFromRecoveryCode(oldCode)), fromHex(person));
-  const { rotation } = await clientOf(context, old);
+  const { rotation } = await createWorkerClient(context, old);
   const { client, isDepositWithdrawn, pending } = await rotation.replaceKeys(
     { recoveryCode: newCode, credential: { name, passphrase } },
     { signal, onProgress: ({ done, total }) => context.progress({ what: 'patients', done, total }) },
   );
-  await dropKeyrings(old);
-  const entry = await enter(context, client.keys, name.trim(), 'running session');
+  await clearKeyringCache(old);
+  const entry = await activateAccount(context, client.keys, name.trim(), 'running session');
   return { entry, isDepositWithdrawn, pending: pending.length };
 }
 
@@ -101,27 +104,27 @@ export async function replacementStatus({
 }
 
 /** `AccessReview` with names. */
-export interface AccessView {
-  doctors: Who[];
-  guardians: Who[];
-  shares: Who[];
+export interface AccessReviewView {
+  doctors: DirectoryPerson[];
+  guardians: DirectoryPerson[];
+  shares: DirectoryPerson[];
   devices: number;
   hasEmergencyAccess: boolean;
   movingTo: string | null;
   mailAddress: string | null;
 }
 
-export async function accessView({ signedIn, signal }: WorkerContext): Promise<AccessView> {
+export async function getAccessReview({ signedIn, signal }: WorkerContext): Promise<AccessReviewView> {
   const { client } = signedIn();
   const { doctors, guardians, shares, devices, movingTo, ...rest } = await reviewAccess(client, { signal });
-  const who = await whoAre(client, [...doctors, ...guardians, ...shares].map(toHex), { signal });
-  const named = (ids: readonly Uint8Array[]): Who[] => [...new Set(ids.map(toHex))].map(who);
+  const who = await lookUpPeople(client, [...doctors, ...guardians, ...shares].map(toHex), { signal });
+  const named = (ids: readonly Uint8Array[]): DirectoryPerson[] => [...new Set(ids.map(toHex))].map(who);
   return {
     ...rest,
     doctors: named(doctors),
     guardians: named(guardians),
     shares: named(shares),
     devices: devices.length,
-    movingTo: movingTo && institutionName(client, movingTo),
+    movingTo: movingTo && institutionDisplayName(client, movingTo),
   };
 }

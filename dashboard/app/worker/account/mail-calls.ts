@@ -1,9 +1,9 @@
-import type { MailChoice, MailLanguage, MailTopic } from '#client/sdk';
+import type { MailPreferences, MailLanguage, MailTopic } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** What the institution tells the person by e-mail. */
 export const mailCalls = {
-  'mail.find': async ({ signedIn, signal }: WorkerContext, _input: void): Promise<MailChoice> =>
+  'mail.find': async ({ signedIn, signal }: WorkerContext, _input: void): Promise<MailPreferences> =>
     signedIn().client.mail.find({ signal }),
 
   /** Gives whether it counts at once; else a code was mailed. */

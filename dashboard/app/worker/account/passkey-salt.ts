@@ -1,8 +1,8 @@
 import { fromHex, passkeySalt } from '#crypto';
-import { statusOf } from './node-status.ts';
+import { cachedNodeStatus } from './node-status.ts';
 
 /** What a passkey of this node is asked with, 32 bytes. */
-export async function saltOf(signal: AbortSignal): Promise<Uint8Array> {
-  const { chainId, node } = await statusOf(signal);
+export async function nodePasskeySalt(signal: AbortSignal): Promise<Uint8Array> {
+  const { chainId, node } = await cachedNodeStatus(signal);
   return passkeySalt({ chainId: fromHex(chainId), nodeId: fromHex(node) });
 }

@@ -1,10 +1,10 @@
 import { derivePersonKeys, fromHex, recoveryCodeOf, toBase64Url, toHex } from '#crypto';
 import { signKeyChange } from '#consensus/ledger';
 import type { WorkerContext } from '../rpc/context.ts';
-import { placeOf } from './serving-node.ts';
+import { getServingNode } from './serving-node.ts';
 
 /** A file for the institution: new keys for somebody who lost the old ones, and that whoever has them wants this. */
-export interface RecoveryRequest {
+export interface RecoveryRequestFile {
   format: 'phr-mesh-recovery-request';
   version: 1;
   person: string;
@@ -12,8 +12,8 @@ export interface RecoveryRequest {
   signature: string;
 }
 
-export interface NewKeys {
-  request: RecoveryRequest;
+export interface PreparedRecovery {
+  request: RecoveryRequestFile;
   /** The new keys, written down: there is no other copy until the recovery is finished. */
   recoveryCode: string;
   /** First letters of the new keys' own id, to be compared with what the office sees. */
@@ -24,8 +24,8 @@ export interface NewKeys {
 export async function requestRecovery(
   { signal }: WorkerContext,
   { person }: { person: string },
-): Promise<NewKeys> {
-  const { backend, chainId } = await placeOf(signal);
+): Promise<PreparedRecovery> {
+  const { backend, chainId } = await getServingNode(signal);
   const keys = derivePersonKeys(backend, backend.random(32));
   const { sign, seal, delegate, possession } = keys.publicKeys;
   const signature = signKeyChange(backend, chainId, fromHex(person), keys.publicKeys, keys.sign.secretKey);

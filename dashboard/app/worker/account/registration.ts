@@ -3,9 +3,9 @@ import type { PersonRole } from '#consensus/ledger';
 import { isLedgerRefusal } from '#client/sdk';
 import type { Profile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { clientOf, enter } from './sign-in.ts';
-import type { Entry } from './sign-in.ts';
-import { placeOf } from './serving-node.ts';
+import { createWorkerClient, activateAccount } from './sign-in.ts';
+import type { UnlockResult } from './sign-in.ts';
+import { getServingNode } from './serving-node.ts';
 
 export interface RegistrationInput {
   role: Exclude<PersonRole, 'administrator' | 'auditor'>;
@@ -17,8 +17,8 @@ export interface RegistrationInput {
   passphrase: string;
 }
 
-export interface Registration {
-  entry: Entry;
+export interface RegistrationResult {
+  entry: UnlockResult;
   recoveryCode: string;
   /** Number of the new account, hex. */
   person: string;
@@ -28,12 +28,15 @@ export interface Registration {
  * Makes keys, applies, and keeps the wrapped root at the node. When something fails on the way, the keys stay, and a
  * second try goes on where the first one stopped.
  */
-export async function register(context: WorkerContext, input: RegistrationInput): Promise<Registration> {
+export async function submitRegistration(
+  context: WorkerContext,
+  input: RegistrationInput,
+): Promise<RegistrationResult> {
   const { account, signal } = context;
-  const { backend } = await placeOf(signal);
+  const { backend } = await getServingNode(signal);
   account.draft ??= { keys: derivePersonKeys(backend, backend.random(32)), isRegistered: false };
   const { draft } = account;
-  const client = await clientOf(context, draft.keys);
+  const client = await createWorkerClient(context, draft.keys);
   const step = (done: number) => context.progress({ what: 'anchored', done, total: 3 });
   step(0);
   if (!draft.isRegistered) {
@@ -51,7 +54,7 @@ export async function register(context: WorkerContext, input: RegistrationInput)
   step(2);
   await client.account.addRecoveryCode({ signal });
   const recoveryCode = client.account.recoveryCode();
-  const entry = await enter(context, draft.keys, `${input.profile.given} ${input.profile.family}`);
+  const entry = await activateAccount(context, draft.keys, `${input.profile.given} ${input.profile.family}`);
   step(3);
   return { entry, recoveryCode, person: toHex(client.keys.id) };
 }

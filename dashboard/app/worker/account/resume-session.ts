@@ -10,23 +10,23 @@ import {
 import type { AccountSecrets } from '#crypto';
 import { ClientError, keysUnderId, wrappingKeySchema } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { enter } from './sign-in.ts';
-import type { Entry } from './sign-in.ts';
-import { askNode } from './node-status.ts';
-import { placeOf } from './serving-node.ts';
+import { activateAccount } from './sign-in.ts';
+import type { UnlockResult } from './sign-in.ts';
+import { fetchFromNode } from './node-status.ts';
+import { getServingNode } from './serving-node.ts';
 
 /**
  * What opens the account that this browser kept: the node has it, for the session whose cookie no script can read. A key
  * of the browser's own would lie on the same disk as what it locks.
  */
 async function secretsOf(signal: AbortSignal): Promise<AccountSecrets> {
-  const answer = wrappingKeySchema.safeParseAnswer(await askNode('/session/wrapping-key', signal));
+  const answer = wrappingKeySchema.safeParseAnswer(await fetchFromNode('/session/wrapping-key', signal));
   if (!answer.success) throw new ClientError('no-keys');
   return { lookup: fromHex(answer.data.person), key: fromBase64Url(answer.data.key) };
 }
 
 /** The account of who is signed in, wrapped for the next page. @throws ClientError `no-keys` */
-export async function keep({ signedIn, signal }: WorkerContext): Promise<string> {
+export async function wrapSession({ signedIn, signal }: WorkerContext): Promise<string> {
   const secrets = await secretsOf(signal);
   const { keys } = signedIn().client;
   // Somebody else may have signed in meanwhile, in another tab.
@@ -37,12 +37,12 @@ export async function keep({ signedIn, signal }: WorkerContext): Promise<string>
 }
 
 /** Goes on with the session of another page. @throws CryptoError `open-failed`, ClientError `no-keys` */
-export async function comeBack(context: WorkerContext, box: string): Promise<Entry> {
+export async function restoreSession(context: WorkerContext, box: string): Promise<UnlockResult> {
   const secrets = await secretsOf(context.signal);
   const { root, person } = unwrapAccount(secrets, fromBase64Url(box));
   wipe(secrets.key);
-  const { backend } = await placeOf(context.signal);
+  const { backend } = await getServingNode(context.signal);
   const keys = keysUnderId(derivePersonKeys(backend, root), person);
   wipe(root);
-  return enter(context, keys, '', 'running session');
+  return activateAccount(context, keys, '', 'running session');
 }

@@ -3,25 +3,27 @@ import { decodeGenesis } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
 import { genesisSchema, TRUST_NODE } from '#client/sdk';
 import type { AccountNode } from '#client/sdk';
-import { askNode, statusOf } from './node-status.ts';
+import { fetchFromNode, cachedNodeStatus } from './node-status.ts';
 
 /** The node that serves this page, and the network that it belongs to. */
-export interface Place extends AccountNode {
+export interface ServingNode extends AccountNode {
   readonly genesisBytes: Uint8Array;
   readonly genesis: Genesis;
 }
 
-let known: Place | undefined;
+let known: ServingNode | undefined;
 
 /**
  * Asked once for the life of the worker. The genesis comes from the node that also serves this code: whoever wants
  * to check that node itself compares its chain id with a genesis file from elsewhere. For the same reason the
  * pages accept that node's certified member changes without asking for a fingerprint.
  */
-export async function placeOf(signal: AbortSignal): Promise<Place> {
+export async function getServingNode(signal: AbortSignal): Promise<ServingNode> {
   if (known !== undefined) return known;
-  const status = await statusOf(signal);
-  const genesisBytes = fromBase64Url(genesisSchema.parseAnswer(await askNode('/genesis', signal)).genesis);
+  const status = await cachedNodeStatus(signal);
+  const genesisBytes = fromBase64Url(
+    genesisSchema.parseAnswer(await fetchFromNode('/genesis', signal)).genesis,
+  );
   known = {
     baseUrl: globalThis.location.origin,
     backend: nobleBackend,

@@ -3,18 +3,18 @@ import { fromHex, toHex } from '#crypto';
 import type { Person } from '#consensus/ledger';
 import { ClientError, createClient, unlockAccount, withFormerKeys } from '#client/sdk';
 import type { PhrClient, Unlock } from '#client/sdk';
-import { learnInstitutions } from '../institutions.ts';
+import { loadInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import type { PersonView } from '../rpc/protocol.ts';
-import { keptVault } from '../browser-store/verified-heights.ts';
-import { placeOf } from './serving-node.ts';
+import type { SessionPerson } from '../rpc/protocol.ts';
+import { loadVault } from '../browser-store/verified-heights.ts';
+import { getServingNode } from './serving-node.ts';
 import { renewKeysLater } from './key-renewal.ts';
-import { keptKeyrings } from '../cache/keyring-cache.ts';
-import { reportStore } from '../browser-store/audit-outbox.ts';
+import { browserKeyringCache } from '../cache/keyring-cache.ts';
+import { browserReportStore } from '../browser-store/audit-outbox.ts';
 
 /** What unlocking led to: in, or an account that is closed by a decision of the institution. */
-export type Entry =
-  | { kind: 'in'; person: PersonView }
+export type UnlockResult =
+  | { kind: 'in'; person: SessionPerson }
   | { kind: 'closed'; state: string }
   /** The keys are good, and the ledger knows nobody with them. */
   | { kind: 'unknown' };
@@ -23,20 +23,23 @@ export type Entry =
 export type UnlockInput = Unlock & { readonly person?: string };
 
 /** The keys of an account out of one way into it. @throws CryptoError, ClientError */
-export async function keysOf(
+export async function unlockKeys(
   { signal }: Pick<WorkerContext, 'signal'>,
   unlock: UnlockInput,
 ): Promise<PersonKeys> {
-  const place = await placeOf(signal);
-  const vault = await keptVault(toHex(place.chainId));
+  const place = await getServingNode(signal);
+  const vault = await loadVault(toHex(place.chainId));
   const keys = await unlockAccount({ ...place, vault }, unlock, { signal });
   if (unlock.kind === 'passkey') unlock.prf.fill(0);
   return unlock.person === undefined || unlock.person === '' ? keys : { ...keys, id: fromHex(unlock.person) };
 }
 
 /** A client that refuses an older state, or another history of members, than this browser has verified in any visit. */
-export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: PersonKeys): Promise<PhrClient> {
-  const place = await placeOf(context.signal);
+export async function createWorkerClient(
+  context: Pick<WorkerContext, 'signal'>,
+  keys: PersonKeys,
+): Promise<PhrClient> {
+  const place = await getServingNode(context.signal);
   return createClient({
     baseUrl: place.baseUrl,
     genesis: place.genesisBytes,
@@ -44,9 +47,9 @@ export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: Per
     backend: place.backend,
     keys: await withFormerKeys(place, keys, { signal: context.signal }),
     members: place.members,
-    vault: await keptVault(toHex(place.chainId)),
-    keptKeyrings: async () => keptKeyrings(keys),
-    reportStore,
+    vault: await loadVault(toHex(place.chainId)),
+    keptKeyrings: async () => browserKeyringCache(keys),
+    reportStore: browserReportStore,
   });
 }
 
@@ -54,20 +57,20 @@ export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: Per
  * Lets keys into the worker's state when the node lets them in.
  * @param from `running session`: the browser has the session of another page, and goes on with it
  */
-export async function enter(
+export async function activateAccount(
   context: WorkerContext,
   keys: PersonKeys,
   name: string,
   from: 'sign-in' | 'running session' = 'sign-in',
-): Promise<Entry> {
+): Promise<UnlockResult> {
   const { signal } = context;
-  const client = await clientOf(context, keys);
-  const refusal = from === 'sign-in' ? await signIn(client, signal) : undefined;
+  const client = await createWorkerClient(context, keys);
+  const refusal = from === 'sign-in' ? await openAccountSession(client, signal) : undefined;
   if (refusal !== undefined) return refusal;
   const self = await client.people.myself({ signal });
-  await learnInstitutions(client, { signal });
+  await loadInstitutions(client, { signal });
   if (self === undefined || self.role === 'device' || self.role === 'node') return { kind: 'unknown' };
-  const person: PersonView = {
+  const person: SessionPerson = {
     id: toHex(self.id),
     role: self.role,
     state: self.status,
@@ -80,7 +83,10 @@ export async function enter(
 }
 
 /** Opens a session, or says why the node gives none. New keys whose replacement was interrupted finish it first. */
-export async function signIn(client: PhrClient, signal: AbortSignal): Promise<Entry | undefined> {
+export async function openAccountSession(
+  client: PhrClient,
+  signal: AbortSignal,
+): Promise<UnlockResult | undefined> {
   try {
     await client.signIn({ signal }).catch(async (error: unknown) => {
       if (error instanceof ClientError && error.api?.facts?.['state'] === 'suspended') {

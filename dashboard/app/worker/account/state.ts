@@ -2,11 +2,11 @@ import { toHex, wipe } from '#crypto';
 import type { PersonKeys } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { SignedIn } from '../rpc/context.ts';
-import { keepHeight } from '../browser-store/verified-heights.ts';
+import { saveVerifiedHeight } from '../browser-store/verified-heights.ts';
 import type { LockReason, SessionView } from '../rpc/protocol.ts';
 
 /** Keys that were made for an application which is not complete yet: it goes on with the same ones. */
-export interface Draft {
+export interface PendingRegistration {
   readonly keys: PersonKeys;
   isRegistered: boolean;
 }
@@ -24,7 +24,7 @@ export class AccountState {
   readonly #announce: (session: SessionView) => void;
   readonly #stopWork: () => void;
   readonly #otherTabs: BroadcastChannel | undefined;
-  draft: Draft | undefined;
+  draft: PendingRegistration | undefined;
   #keptHeight = 0;
 
   /** @param stopWork ends what works with the keys, before they are overwritten under it */
@@ -74,13 +74,13 @@ export class AccountState {
   }
 
   /** Stores the newest verified height and members, so that the next visit accepts nothing that contradicts them. */
-  async keepHeight(): Promise<void> {
+  async saveHeight(): Promise<void> {
     const client = this.#signedIn?.client;
     if (client === undefined) return;
     const { newestHeight } = client.vault;
     if (newestHeight <= this.#keptHeight) return;
     this.#keptHeight = newestHeight;
-    await keepHeight(toHex(client.chainId), client.vault);
+    await saveVerifiedHeight(toHex(client.chainId), client.vault);
   }
 
   /** Whether these keys are those of the person who is signed in. */

@@ -10,13 +10,13 @@ import {
   verifyTwoCertificates,
 } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { placeOf } from './serving-node.ts';
+import { getServingNode } from './serving-node.ts';
 
 /**
  * What a file proves to who trusts the genesis of this network. Ids in hex, nodes by the names that the genesis or the
  * file itself proves; by its id who signed two certificates, joined later, and whose name the file does not prove.
  */
-export type Proven =
+export type VerifiedProofView =
   | {
       kind: 'receipt';
       height: number;
@@ -44,10 +44,13 @@ export type Proven =
 const OPENING_BRACE = 0x7b;
 
 /** Checks a file with the genesis alone: nothing is asked of anybody. @throws ClientError */
-export async function verifyProof({ signal }: WorkerContext, { file }: { file: File }): Promise<Proven> {
+export async function checkUploadedProof(
+  { signal }: WorkerContext,
+  { file }: { file: File },
+): Promise<VerifiedProofView> {
   if (file.size > AUDIT_FILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'too large' });
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const { backend, genesisBytes } = await placeOf(signal);
+  const { backend, genesisBytes } = await getServingNode(signal);
   // A proof file is JSON and begins with a brace; an audit is a CBOR map and never does.
   if (bytes[0] !== OPENING_BRACE) {
     const { patient, height, timeMs, lines } = verifyAudit(backend, genesisBytes, bytes);

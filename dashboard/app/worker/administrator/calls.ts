@@ -1,44 +1,52 @@
 import { toHex } from '#crypto';
-import { institutionsOf } from '../institutions.ts';
-import { idOf } from '../directory.ts';
-import { actOnEmergency, emergencyLines } from '../emergencies.ts';
-import { actOnGuardian, guardianships } from './guardians.ts';
-import { home } from './home.ts';
-import { lookFor, move, moves, receive } from './moves.ts';
-import { assign, decide, doctors, endAssignment, people, person, queue } from './people.ts';
-import { actOnRecovery, disputedRecovery, readRecovery, recoveries } from './recovery.ts';
+import { currentInstitutions } from '../institutions.ts';
+import { parseHexId } from '../directory.ts';
+import { applyEmergencyAction, emergencyRows } from '../emergencies.ts';
+import { actOnGuardian, listGuardianships } from './guardians.ts';
+import { getAdministratorHome } from './home.ts';
+import { findIdentityMatches, getMove, listPendingMoves, acceptMove } from './moves.ts';
+import {
+  proposeDoctor,
+  voteOnAccount,
+  listAssignableDoctors,
+  endAssignment,
+  listPeople,
+  getPerson,
+  listApplications,
+} from './people.ts';
+import { actOnRecovery, disputedRecovery, readRecoveryFile, listRecoveries } from './recovery.ts';
 import { withClient } from '../rpc/with-client.ts';
-import { countForProfessional } from '../task-counts.ts';
+import { countProfessionalTasks } from '../task-counts.ts';
 
 /** What an administrator's pages ask of the worker. */
 export const administratorCalls = {
   /** How much waits for the person, by the page where it is. */
-  'administrator.waiting': countForProfessional,
+  'administrator.waiting': countProfessionalTasks,
 
-  'administrator.home': home,
-  'administrator.queue': queue,
-  'administrator.people': people,
-  'administrator.person': person,
-  'administrator.decide': decide,
-  'administrator.doctors': doctors,
-  'administrator.assign': assign,
+  'administrator.home': getAdministratorHome,
+  'administrator.queue': listApplications,
+  'administrator.people': listPeople,
+  'administrator.person': getPerson,
+  'administrator.decide': voteOnAccount,
+  'administrator.doctors': listAssignableDoctors,
+  'administrator.assign': proposeDoctor,
   'administrator.end-assignment': endAssignment,
   'administrator.emergencies': withClient((client, options, { limit }: { limit: number }) =>
-    emergencyLines(client, { limit }, options),
+    emergencyRows(client, { limit }, options),
   ),
-  'administrator.emergency-act': actOnEmergency,
+  'administrator.emergency-act': applyEmergencyAction,
   'administrator.disputed-recovery': disputedRecovery,
-  'administrator.recoveries': recoveries,
-  'administrator.read-recovery': readRecovery,
+  'administrator.recoveries': listRecoveries,
+  'administrator.read-recovery': readRecoveryFile,
   'administrator.recovery-act': actOnRecovery,
-  'administrator.guardianships': guardianships,
+  'administrator.guardianships': listGuardianships,
   'administrator.guardian-act': actOnGuardian,
-  'administrator.moves': moves,
-  'administrator.move': move,
-  'administrator.look-for': lookFor,
-  'administrator.receive': receive,
+  'administrator.moves': listPendingMoves,
+  'administrator.move': getMove,
+  'administrator.look-for': findIdentityMatches,
+  'administrator.receive': acceptMove,
   'administrator.end-sessions': withClient(async (client, options, { id }: { id: string }) => {
-    await client.account.endSessionsOf(idOf(id), options);
+    await client.account.endSessionsOf(parseHexId(id), options);
     return true;
   }),
   /** What was backed up of the node, and which release of its pages the institution declared: hex, empty while none. */
@@ -53,7 +61,7 @@ export const administratorCalls = {
   }),
   /** What the members agreed on in the genesis. */
   'administrator.settings': withClient(async (client) => {
-    const institutions = institutionsOf(client);
+    const institutions = currentInstitutions(client);
     return {
       ...client.genesis.parameters,
       // Institutions that must sign for having a record, f + 1: one of them is honest.

@@ -2,16 +2,16 @@ import { equalBytes, toHex } from '#crypto';
 import { guardianKeys, readGuardianshipsAt } from '#consensus/ledger';
 import type { GuardianshipAt } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
-import { idOf, nameOf } from '../directory.ts';
-import { linesOf, named } from '../guardianships.ts';
-import type { GuardianshipLine } from '../guardianships.ts';
+import { parseHexId, displayName } from '../directory.ts';
+import { guardianshipRows, withGuardianshipNames } from '../guardianships.ts';
+import type { GuardianshipRow } from '../guardianships.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { concernedAt, peopleAt } from './person-rows.ts';
-import { homeOf } from './people.ts';
-import { optionsOf } from '../rpc/call-options.ts';
-import { timesAt } from '../block-times.ts';
+import { peopleWithEvent, peopleAt } from './person-rows.ts';
+import { ownInstitution } from './people.ts';
+import { callOptions } from '../rpc/call-options.ts';
+import { blockTimesAt } from '../block-times.ts';
 
-export interface OfficeLine extends GuardianshipLine {
+export interface InstitutionGuardianshipRow extends GuardianshipRow {
   changedMs: number;
   patientName: string;
   guardianName: string;
@@ -19,56 +19,64 @@ export interface OfficeLine extends GuardianshipLine {
   isProposedByMe: boolean;
 }
 
-export interface OfficeView {
-  lines: OfficeLine[];
+export interface InstitutionGuardianshipsView {
+  lines: InstitutionGuardianshipRow[];
   /** Active patients of the institution, who may be wards and guardians; of other institutions by number alone. */
   patients: { id: string; name: string }[];
 }
 
 /** Guardianships of the institution's patients: those who ever had one are looked at. */
-export async function guardianships(context: WorkerContext): Promise<OfficeView> {
+export async function listGuardianships(context: WorkerContext): Promise<InstitutionGuardianshipsView> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const [home, head] = await Promise.all([homeOf(client, options), client.head(options)]);
+  const options = callOptions(context);
+  const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const [wards, { people: ours }] = await Promise.all([
-    concernedAt(client, home.id, 'guardianship', options),
+    peopleWithEvent(client, home.id, 'guardianship', options),
     peopleAt(client, [home.id], ['patient'], options),
   ]);
   const proven = await client.read(
     wards.flatMap(({ id }) => guardianKeys(id)),
     options,
   );
-  const isMine = (all: readonly GuardianshipAt[], line: GuardianshipLine): boolean =>
+  const isMine = (all: readonly GuardianshipAt[], line: GuardianshipRow): boolean =>
     all.some((one) => toHex(one.guardian) === line.guardian && equalBytes(one.createdBy, client.keys.id));
   const lines = wards.flatMap(({ id }) => {
     const all = readGuardianshipsAt(proven.get, id, head.time);
-    return linesOf(id, all, head.time).map((line) => ({ ...line, isProposedByMe: isMine(all, line) }));
+    return guardianshipRows(id, all, head.time).map((line) => ({
+      ...line,
+      isProposedByMe: isMine(all, line),
+    }));
   });
   const active = ours.filter(({ status }) => status === 'active');
-  const timeOf = await timesAt(
+  const timeOf = await blockTimesAt(
     client,
     lines.map(({ changedHeight }) => changedHeight),
     options,
   );
   const timed = lines.map((line) => ({ ...line, changedMs: timeOf(line.changedHeight) }));
   return {
-    lines: (await named(client, timed, options)).toSorted((a, b) => b.changedHeight - a.changedHeight),
+    lines: (await withGuardianshipNames(client, timed, options)).toSorted(
+      (a, b) => b.changedHeight - a.changedHeight,
+    ),
     patients: await mapConcurrently(active, async (one) => ({
       id: toHex(one.id),
-      name: await nameOf(client, one, options),
+      name: await displayName(client, one, options),
     })),
   };
 }
 
-export type GuardianAct =
+export type GuardianshipAction =
   | { act: 'propose'; patient: string; guardian: string; untilMs: number }
   | { act: 'confirm' | 'end'; patient: string; guardian: string };
 
 /** @throws ClientError `not-found` for a guardian whom nobody knows */
-export async function actOnGuardian(context: WorkerContext, input: GuardianAct): Promise<{ height: number }> {
+export async function actOnGuardian(
+  context: WorkerContext,
+  input: GuardianshipAction,
+): Promise<{ height: number }> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const [patient, guardian] = [idOf(input.patient), idOf(input.guardian)];
+  const options = callOptions(context);
+  const [patient, guardian] = [parseHexId(input.patient), parseHexId(input.guardian)];
   switch (input.act) {
     case 'propose': {
       // The ledger would say it of either of the two.

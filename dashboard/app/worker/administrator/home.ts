@@ -2,8 +2,8 @@ import { equalBytes } from '#crypto';
 import { PERSON_ROLES } from '#consensus/ledger';
 import type { CallOptions } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { EMERGENCIES_LOOKED_AT, emergenciesFor } from '../emergencies.ts';
-import { homeOf } from './people.ts';
+import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
+import { ownInstitution } from './people.ts';
 import { peopleAt } from './person-rows.ts';
 
 /** What waits for an administrator, in numbers. */
@@ -22,16 +22,20 @@ export interface AdministratorHome {
   suspended: number;
 }
 
-export async function home({ signedIn, signal, progress }: WorkerContext): Promise<AdministratorHome> {
+export async function getAdministratorHome({
+  signedIn,
+  signal,
+  progress,
+}: WorkerContext): Promise<AdministratorHome> {
   const { client } = signedIn();
   const options: CallOptions = { signal, onProgress: progress };
   // Once for the institution, and for no page to wait for: nobody who registered twice is found without it.
   void client.identities.ensureKey().catch(() => undefined);
-  const { id, name } = await homeOf(client, options);
+  const { id, name } = await ownInstitution(client, options);
   const [waiting, { people: ours }, emergencies] = await Promise.all([
     client.people.waiting(id, options),
     peopleAt(client, [id], PERSON_ROLES, options),
-    emergenciesFor(client, { limit: EMERGENCIES_LOOKED_AT }, options),
+    findEmergencies(client, { limit: EMERGENCY_SCAN_LIMIT }, options),
   ]);
   const isMine = (approvals: readonly Uint8Array[]): boolean =>
     approvals.some((one) => equalBytes(one, client.keys.id));

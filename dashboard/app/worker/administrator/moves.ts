@@ -3,17 +3,17 @@ import { readMove, readRecovery, stateKeys } from '#consensus/ledger';
 import type { Move } from '#consensus/ledger';
 import { ClientError } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { idOf, institutionName, namesOf, nameOf } from '../directory.ts';
-import { institutionsOf } from '../institutions.ts';
+import { parseHexId, institutionDisplayName, lookUpNames, displayName } from '../directory.ts';
+import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { applicantLine, appliedAtMs, concernedAt } from './person-rows.ts';
-import type { Applicant } from './person-rows.ts';
-import { homeOf } from './people.ts';
-import { optionsOf } from '../rpc/call-options.ts';
-import { timesAt } from '../block-times.ts';
+import { applicantRow, appliedAtMs, peopleWithEvent } from './person-rows.ts';
+import type { ApplicantRow } from './person-rows.ts';
+import { ownInstitution } from './people.ts';
+import { callOptions } from '../rpc/call-options.ts';
+import { blockTimesAt } from '../block-times.ts';
 
 /** A patient who wishes to come, or to leave. Ids are hex. */
-export interface MoveLine {
+export interface MoveRow {
   id: string;
   /** Empty when the reader can not know it. */
   name: string;
@@ -28,26 +28,26 @@ export interface MoveLine {
 }
 
 export interface MovesView {
-  coming: MoveLine[];
+  coming: MoveRow[];
   /** Patients of the institution who wish to leave it. */
-  leaving: MoveLine[];
+  leaving: MoveRow[];
 }
 
 const isMember = (client: PhrClient, id: Uint8Array): boolean =>
-  institutionsOf(client).some((one) => equalBytes(one.id, id));
+  currentInstitutions(client).some((one) => equalBytes(one.id, id));
 
-export async function moves(context: WorkerContext): Promise<MovesView> {
+export async function listPendingMoves(context: WorkerContext): Promise<MovesView> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const [home, head] = await Promise.all([homeOf(client, options), client.head(options)]);
+  const options = callOptions(context);
+  const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const line = (
     move: Move,
     from: Uint8Array,
     { name, other }: { name: string; other: Uint8Array },
-  ): Omit<MoveLine, 'askedMs'> => ({
+  ): Omit<MoveRow, 'askedMs'> => ({
     id: toHex(move.person),
     name,
-    institution: institutionName(client, other),
+    institution: institutionDisplayName(client, other),
     height: move.height,
     receiveFromMs: move.receiveFromMs,
     isDue: !isMember(client, from) || head.time >= move.receiveFromMs,
@@ -55,18 +55,18 @@ export async function moves(context: WorkerContext): Promise<MovesView> {
   const coming = await Promise.all(
     (await client.people.moving(home.id, options)).map(async (move) =>
       line(move, move.patient.home, {
-        name: await nameOf(client, move.patient, options),
+        name: await displayName(client, move.patient, options),
         other: move.patient.home,
       }),
     ),
   );
-  const ours = await concernedAt(client, home.id, 'move', options);
+  const ours = await peopleWithEvent(client, home.id, 'move', options);
   const proven = await client.read(
     ours.map(({ id }) => stateKeys.move(id)),
     options,
   );
   const wishes = ours.flatMap(({ id }) => readMove(proven.get, id) ?? []);
-  const names = await namesOf(
+  const names = await lookUpNames(
     client,
     wishes.map(({ person }) => toHex(person)),
     options,
@@ -74,18 +74,18 @@ export async function moves(context: WorkerContext): Promise<MovesView> {
   const leaving = wishes.map((move) =>
     line(move, home.id, { name: names.get(toHex(move.person)) ?? '', other: move.home }),
   );
-  const timeOf = await timesAt(
+  const timeOf = await blockTimesAt(
     client,
     [...coming, ...leaving].map(({ height }) => height),
     options,
   );
-  const timed = (lines: typeof coming): MoveLine[] =>
+  const timed = (lines: typeof coming): MoveRow[] =>
     lines.map((one) => ({ ...one, askedMs: timeOf(one.height) }));
   return { coming: timed(coming), leaving: timed(leaving) };
 }
 
 /** One who wishes to come, with what she says to this institution. */
-export interface MoveDetail extends Applicant {
+export interface MoveDetail extends ApplicantRow {
   askedHeight: number;
   receiveFromMs: number;
   isDue: boolean;
@@ -94,11 +94,11 @@ export interface MoveDetail extends Applicant {
 }
 
 /** @throws ClientError `not-found` when she does not ask this institution */
-export async function move(context: WorkerContext, { id: text }: { id: string }): Promise<MoveDetail> {
+export async function getMove(context: WorkerContext, { id: text }: { id: string }): Promise<MoveDetail> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const id = idOf(text);
-  const [home, head] = await Promise.all([homeOf(client, options), client.head(options)]);
+  const options = callOptions(context);
+  const id = parseHexId(text);
+  const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const found = (await client.people.moving(home.id, options)).find(({ person }) => equalBytes(person, id));
   if (found === undefined) throw new ClientError('not-found', { what: 'wish to move here' });
   const { patient, height: askedHeight, receiveFromMs } = found;
@@ -107,7 +107,7 @@ export async function move(context: WorkerContext, { id: text }: { id: string })
     client.read([stateKeys.recovery(id)], options),
   ]);
   return {
-    ...(await applicantLine(client, { ...patient, timeMs }, options)),
+    ...(await applicantRow(client, { ...patient, timeMs }, options)),
     askedHeight,
     receiveFromMs,
     isDue: !isMember(client, patient.home) || head.time >= receiveFromMs,
@@ -116,7 +116,7 @@ export async function move(context: WorkerContext, { id: text }: { id: string })
 }
 
 /** What every institution says of an identity that was read from a document. */
-export interface IdentityFound {
+export interface IdentityMatches {
   /** The own institution's tags: with them she is found again by all. */
   identifiers: Uint8Array[];
   matches: { id: string; institution: string }[];
@@ -125,32 +125,32 @@ export interface IdentityFound {
 }
 
 /** @throws ClientError `input-invalid` for no name or day; `no-access` when the own institution gives no tags */
-export async function lookFor(
+export async function findIdentityMatches(
   context: WorkerContext,
   input: { id: string; family: string; given: string; birthDate: string },
-): Promise<IdentityFound> {
+): Promise<IdentityMatches> {
   const { client } = context.signedIn();
   const identity = { familyName: input.family, givenNames: input.given, birthDate: input.birthDate };
   // Once for the institution, by whoever looks first.
-  await client.identities.ensureKey(optionsOf(context));
-  const checked = await client.identities.check(idOf(input.id), identity, optionsOf(context));
-  const unchecked = checked.unchecked.map(({ institution }) => institutionName(client, institution));
+  await client.identities.ensureKey(callOptions(context));
+  const checked = await client.identities.check(parseHexId(input.id), identity, callOptions(context));
+  const unchecked = checked.unchecked.map(({ institution }) => institutionDisplayName(client, institution));
   return {
     identifiers: checked.identifiers,
     matches: checked.matches.map(({ person, institution }) => ({
       id: toHex(person),
-      institution: institutionName(client, institution),
+      institution: institutionDisplayName(client, institution),
     })),
     unchecked: [...new Set(unchecked)],
   };
 }
 
 /** By one administrator, who has seen a document; without `identifiers` nobody finds her by her identity. */
-export async function receive(
+export async function acceptMove(
   context: WorkerContext,
   { id, identifiers }: { id: string; identifiers: Uint8Array[] },
 ): Promise<{ height: number }> {
   const { client } = context.signedIn();
-  const { height } = await client.people.receive(idOf(id), { ...optionsOf(context), identifiers });
+  const { height } = await client.people.receive(parseHexId(id), { ...callOptions(context), identifiers });
   return { height };
 }

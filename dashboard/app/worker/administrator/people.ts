@@ -4,25 +4,31 @@ import type { PersonRole, TransactionKind } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { CallOptions, PhrClient, Profile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { idOf, institutionName, listedName, profileOf, whoAre } from '../directory.ts';
-import type { Who } from '../directory.ts';
-import { everyInstitution } from '../institutions.ts';
-import { fingerprintOf } from './fingerprint.ts';
-import { applicantLine, appliedAtMs, peopleAt, personLine } from './person-rows.ts';
-import type { Applicant, PersonLine } from './person-rows.ts';
-import { optionsOf } from '../rpc/call-options.ts';
-import { timesAt } from '../block-times.ts';
+import {
+  parseHexId,
+  institutionDisplayName,
+  listedName,
+  readableProfile,
+  lookUpPeople,
+} from '../directory.ts';
+import type { DirectoryPerson } from '../directory.ts';
+import { allInstitutions } from '../institutions.ts';
+import { recoveryKeyFingerprint } from './fingerprint.ts';
+import { applicantRow, appliedAtMs, peopleAt, personRow } from './person-rows.ts';
+import type { ApplicantRow, PersonRow } from './person-rows.ts';
+import { callOptions } from '../rpc/call-options.ts';
+import { blockTimesAt } from '../block-times.ts';
 
-export interface Decided {
+export interface DecisionResult {
   height: number;
   /** Further administrators whose voice it takes. */
   remaining: number;
   state: string;
 }
 
-export interface CareLine {
-  patient: Who;
-  doctor: Who;
+export interface AssignmentRow {
+  patient: DirectoryPerson;
+  doctor: DirectoryPerson;
   state: string;
   /** 0 when it is out of reach. */
   createdMs: number;
@@ -35,14 +41,14 @@ export interface PastDecision {
   height: number;
   timeMs: number;
   transaction: string;
-  by: Who;
+  by: DirectoryPerson;
 }
 
-export interface PersonDetail extends Applicant {
+export interface PersonDetail extends ApplicantRow {
   isSelf: boolean;
   /** The reader's institution decides about this person. */
   isOurs: boolean;
-  care: CareLine[];
+  care: AssignmentRow[];
   devices: number;
   /** A patient who was approved without the tags of her identity: only her card finds her. */
   isUnfindable: boolean;
@@ -52,28 +58,30 @@ export interface PersonDetail extends Applicant {
 }
 
 /** The institution of whoever is signed in. */
-export async function homeOf(
+export async function ownInstitution(
   client: PhrClient,
   options: CallOptions,
 ): Promise<{ id: Uint8Array; name: string }> {
   const self = await client.people.myself(options);
   if (self === undefined) throw new ClientError('not-found', { what: 'person' });
-  return { id: self.home, name: institutionName(client, self.home) };
+  return { id: self.home, name: institutionDisplayName(client, self.home) };
 }
 
 /** One form of name for all who stand in one list. */
-const listed = <T extends PersonLine>(line: T, profile: Profile | null): T =>
+const listed = <T extends PersonRow>(line: T, profile: Profile | null): T =>
   profile === null ? line : { ...line, name: listedName(profile) };
 
 /** Applications that wait at the reader's institution, oldest first. */
-export async function queue(context: WorkerContext): Promise<{ institution: string; people: Applicant[] }> {
+export async function listApplications(
+  context: WorkerContext,
+): Promise<{ institution: string; people: ApplicantRow[] }> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const home = await homeOf(client, options);
+  const options = callOptions(context);
+  const home = await ownInstitution(client, options);
   const waiting = await client.people.waiting(home.id, options);
   const people = await mapConcurrently(waiting, async (person) => {
     const timeMs = await appliedAtMs(client, person, options);
-    const line = await applicantLine(client, { ...person, timeMs }, options);
+    const line = await applicantRow(client, { ...person, timeMs }, options);
     return listed(line, line.profile);
   });
   return {
@@ -86,31 +94,31 @@ export async function queue(context: WorkerContext): Promise<{ institution: stri
  * The newest people of the reader's institution, of one role or of all, whatever became of the application; all of them
  * without a limit, which costs a request for each name.
  */
-export async function people(
+export async function listPeople(
   context: WorkerContext,
   { role, limit }: { role: PersonRole | ''; limit: number | null },
-): Promise<{ institution: string; people: PersonLine[]; older: number }> {
+): Promise<{ institution: string; people: PersonRow[]; older: number }> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const home = await homeOf(client, options);
+  const options = callOptions(context);
+  const home = await ownInstitution(client, options);
   const roles = role === '' ? PERSON_ROLES : [role];
   const newest = limit === null ? options : { ...options, limit };
   const { people: ours, older } = await peopleAt(client, [home.id], roles, newest);
   const lines = await mapConcurrently(ours, async (one) =>
-    listed(await personLine(client, one, options), await profileOf(client, one, options)),
+    listed(await personRow(client, one, options), await readableProfile(client, one, options)),
   );
   return { institution: home.name, people: lines, older };
 }
 
 /** @throws ClientError `not-found` */
-export async function person(context: WorkerContext, { id: text }: { id: string }): Promise<PersonDetail> {
+export async function getPerson(context: WorkerContext, { id: text }: { id: string }): Promise<PersonDetail> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const id = idOf(text);
+  const options = callOptions(context);
+  const id = parseHexId(text);
   const found = await client.people.find(id, options);
   if (found === undefined || found.role === 'device') throw new ClientError('not-found', { what: 'person' });
   const [home, timeMs, { entries }] = await Promise.all([
-    homeOf(client, options),
+    ownInstitution(client, options),
     appliedAtMs(client, found, options),
     client.people.acts(id, options),
   ]);
@@ -119,9 +127,9 @@ export async function person(context: WorkerContext, { id: text }: { id: string 
     client.read([stateKeys.identifiersOf(id)], options),
   ]);
   const senders = entries.map(({ sender }) => toHex(sender));
-  const who = await whoAre(client, senders, options);
+  const who = await lookUpPeople(client, senders, options);
   return {
-    ...(await applicantLine(client, { ...found, timeMs }, options)),
+    ...(await applicantRow(client, { ...found, timeMs }, options)),
     isSelf: equalBytes(id, client.keys.id),
     isOurs: equalBytes(found.home, home.id),
     care: await careOf(client, id, found.role, options),
@@ -141,7 +149,7 @@ export async function person(context: WorkerContext, { id: text }: { id: string 
         : {
             status: recovery.status,
             finishFromMs: recovery.finishFromMs,
-            fingerprint: fingerprintOf(personIdOf(recovery.keys)),
+            fingerprint: recoveryKeyFingerprint(personIdOf(recovery.keys)),
             isStartedByMe: equalBytes(recovery.startedBy, client.keys.id),
           },
   };
@@ -153,20 +161,20 @@ async function careOf(
   id: Uint8Array,
   role: string,
   options: CallOptions,
-): Promise<CareLine[]> {
+): Promise<AssignmentRow[]> {
   const assignments =
     role === 'patient'
       ? await client.care.assignments(id, options)
       : role === 'doctor'
         ? await client.care.patients(id, options)
         : [];
-  const who = await whoAre(
+  const who = await lookUpPeople(
     client,
     assignments.flatMap(({ patient, doctor }) => [toHex(patient), toHex(doctor)]),
     options,
   );
   const heights = assignments.flatMap(({ createdHeight, changedHeight }) => [createdHeight, changedHeight]);
-  const timeOf = await timesAt(client, heights, options);
+  const timeOf = await blockTimesAt(client, heights, options);
   const newest = assignments.toSorted((a, b) => b.changedHeight - a.changedHeight);
   return newest.map(({ patient, doctor, status, createdHeight, changedHeight }) => ({
     patient: who(toHex(patient)),
@@ -177,23 +185,23 @@ async function careOf(
   }));
 }
 
-export type Decision = 'approve' | 'refuse' | 'suspend' | 'reinstate';
+export type AccountDecision = 'approve' | 'refuse' | 'suspend' | 'reinstate';
 
 /**
- * One administrator's voice; the reason is sealed to the person concerned. With the `identifiers` of `lookFor` an approved
+ * One administrator's voice; the reason is sealed to the person concerned. With the `identifiers` of `findIdentityMatches` an approved
  * patient is found when she applies again.
  */
-export async function decide(
+export async function voteOnAccount(
   { signedIn, signal }: WorkerContext,
   {
     id: text,
     decision,
     reason,
     identifiers,
-  }: { id: string; decision: Decision; reason: string; identifiers?: Uint8Array[] },
-): Promise<Decided> {
+  }: { id: string; decision: AccountDecision; reason: string; identifiers?: Uint8Array[] },
+): Promise<DecisionResult> {
   const { client } = signedIn();
-  const id = idOf(text);
+  const id = parseHexId(text);
   const said = reason.trim() === '' ? undefined : reason.trim();
   const { height } =
     decision === 'approve'
@@ -201,31 +209,33 @@ export async function decide(
       : await client.people[decision](id, said, { signal });
   const after = await client.people.find(id, { signal });
   const needsMore = after !== undefined && after.status !== 'active' && after.role !== 'device';
-  const line = needsMore ? await applicantLine(client, { ...after, timeMs: 0 }, { signal }) : undefined;
+  const line = needsMore ? await applicantRow(client, { ...after, timeMs: 0 }, { signal }) : undefined;
   const isGiving = decision === 'approve' || decision === 'reinstate';
   const remaining = isGiving && line !== undefined ? line.needed - line.approvals : 0;
   return { height, remaining, state: after?.status ?? 'unknown' };
 }
 
 /** Doctors of all institutions who may be assigned. */
-export async function doctors(context: WorkerContext): Promise<(PersonLine & { profile: Profile | null })[]> {
+export async function listAssignableDoctors(
+  context: WorkerContext,
+): Promise<(PersonRow & { profile: Profile | null })[]> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const homes = everyInstitution(client).map(({ id }) => id);
+  const options = callOptions(context);
+  const homes = allInstitutions(client).map(({ id }) => id);
   const { people: all } = await peopleAt(client, homes, ['doctor'], options);
   const active = all.filter(({ status }) => status === 'active');
   return await mapConcurrently(active, async (one) => ({
-    ...(await personLine(client, one, options)),
-    profile: await profileOf(client, one, options),
+    ...(await personRow(client, one, options)),
+    profile: await readableProfile(client, one, options),
   }));
 }
 
 /** Nothing follows until the patient accepts and seals her keys to the doctor. */
-export async function assign(
+export async function proposeDoctor(
   { signedIn, signal }: WorkerContext,
   { patient, doctor }: { patient: string; doctor: string },
 ): Promise<{ height: number }> {
-  const { height } = await signedIn().client.care.assign(idOf(patient), idOf(doctor), { signal });
+  const { height } = await signedIn().client.care.assign(parseHexId(patient), parseHexId(doctor), { signal });
   return { height };
 }
 
@@ -233,6 +243,8 @@ export async function endAssignment(
   { signedIn, signal }: WorkerContext,
   { patient, doctor }: { patient: string; doctor: string },
 ): Promise<{ height: number }> {
-  const { height } = await signedIn().client.care.endAssignment(idOf(patient), idOf(doctor), { signal });
+  const { height } = await signedIn().client.care.endAssignment(parseHexId(patient), parseHexId(doctor), {
+    signal,
+  });
   return { height };
 }

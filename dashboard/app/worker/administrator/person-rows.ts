@@ -3,14 +3,14 @@ import { approvalsNeeded, readPerson, stateKeys } from '#consensus/ledger';
 import type { Person, PersonRole } from '#consensus/ledger';
 import { mapConcurrently } from '#client/sdk';
 import type { CallOptions, PhrClient, Profile } from '#client/sdk';
-import { institutionWith } from '../institutions.ts';
-import { institutionName, nameOf, profileOf } from '../directory.ts';
+import { findInstitution } from '../institutions.ts';
+import { institutionDisplayName, displayName, readableProfile } from '../directory.ts';
 
 /** Acts that are looked at for the first one of somebody. */
 const FIRST_ACTS = 8;
 
 /** Somebody in a list. Ids are hex. */
-export interface PersonLine {
+export interface PersonRow {
   id: string;
   role: string;
   state: string;
@@ -22,7 +22,7 @@ export interface PersonLine {
 }
 
 /** Somebody who waits for a decision. */
-export interface Applicant extends PersonLine {
+export interface ApplicantRow extends PersonRow {
   profile: Profile | null;
   approvals: number;
   needed: number;
@@ -36,7 +36,7 @@ export async function appliedAtMs(
   { id, home, registeredHeight }: Person,
   options: CallOptions,
 ): Promise<number> {
-  const first = institutionWith(client, home)?.administrators ?? [];
+  const first = findInstitution(client, home)?.administrators ?? [];
   if (first.some((keys) => equalBytes(personIdOf(keys), id))) return client.genesis.timeMs;
   // An application is the first of all that is said of somebody, and few things are said of most.
   const { entries } = await client.people.acts(id, { ...options, limit: FIRST_ACTS });
@@ -45,7 +45,7 @@ export async function appliedAtMs(
 }
 
 /** Somebody, and when she applied. */
-export type Applied = Person & { timeMs: number };
+export type AppliedPerson = Person & { timeMs: number };
 
 /**
  * People of some institutions with the newest state, whatever became of their applications: newest first, and last the first
@@ -56,7 +56,7 @@ export async function peopleAt(
   homes: readonly Uint8Array[],
   roles: readonly PersonRole[],
   options: CallOptions & { readonly limit?: number },
-): Promise<{ people: Applied[]; older: number }> {
+): Promise<{ people: AppliedPerson[]; older: number }> {
   const { entries, older } = await client.people.listed(homes, roles, options);
   const isHere = ({ home }: Person): boolean => homes.some((id) => equalBytes(id, home));
   const registered = await mapConcurrently(
@@ -67,7 +67,7 @@ export async function peopleAt(
     },
   );
   const keys = roles.includes('administrator')
-    ? homes.flatMap((id) => institutionWith(client, id)?.administrators ?? [])
+    ? homes.flatMap((id) => findInstitution(client, id)?.administrators ?? [])
     : [];
   const ids = keys.map(personIdOf);
   const { get } = await client.read(ids.map(stateKeys.person), options);
@@ -77,7 +77,7 @@ export async function peopleAt(
 }
 
 /** People of an institution about whom something of this kind was ever begun: what became of it the state says. */
-export async function concernedAt(
+export async function peopleWithEvent(
   client: PhrClient,
   home: Uint8Array,
   topic: 'guardianship' | 'move' | 'recovery',
@@ -87,30 +87,30 @@ export async function concernedAt(
   return entries.map(({ person }) => person).filter((person) => equalBytes(person.home, home));
 }
 
-export async function personLine(
+export async function personRow(
   client: PhrClient,
-  person: Applied,
+  person: AppliedPerson,
   options: CallOptions,
-): Promise<PersonLine> {
+): Promise<PersonRow> {
   return {
     id: toHex(person.id),
     role: person.role,
     state: person.status,
-    home: institutionName(client, person.home),
-    name: await nameOf(client, person, options),
+    home: institutionDisplayName(client, person.home),
+    name: await displayName(client, person, options),
     registeredAtMs: person.timeMs,
     registeredHeight: person.registeredHeight,
   };
 }
 
-export async function applicantLine(
+export async function applicantRow(
   client: PhrClient,
-  person: Applied,
+  person: AppliedPerson,
   options: CallOptions,
-): Promise<Applicant> {
+): Promise<ApplicantRow> {
   return {
-    ...(await personLine(client, person, options)),
-    profile: await profileOf(client, person, options),
+    ...(await personRow(client, person, options)),
+    profile: await readableProfile(client, person, options),
     approvals: person.approvals.length,
     needed: person.role === 'device' ? 0 : approvalsNeeded(person.role),
     isDecidedByMe: person.approvals.some((id) => equalBytes(id, client.keys.id)),

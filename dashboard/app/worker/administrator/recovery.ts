@@ -9,11 +9,11 @@ import {
 import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
 import type { WorkerContext } from '../rpc/context.ts';
-import { idOf, whoAre } from '../directory.ts';
-import type { Who } from '../directory.ts';
-import { fingerprintOf } from './fingerprint.ts';
-import { concernedAt } from './person-rows.ts';
-import { homeOf } from './people.ts';
+import { parseHexId, lookUpPeople } from '../directory.ts';
+import type { DirectoryPerson } from '../directory.ts';
+import { recoveryKeyFingerprint } from './fingerprint.ts';
+import { peopleWithEvent } from './person-rows.ts';
+import { ownInstitution } from './people.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;
 const key = z.string().check(z.regex(/^[A-Za-z0-9_-]{1,4000}$/));
@@ -27,7 +27,7 @@ const requestSchema = z.strictObject({
 
 /** The file that somebody made who lost her keys. */
 export interface RecoveryFile {
-  person: Who;
+  person: DirectoryPerson;
   /** To be compared with what the person shows at the desk. */
   fingerprint: string;
 }
@@ -45,7 +45,7 @@ function readFile(text: string): { person: Uint8Array; keys: PublicKeys; signatu
   if (!parsed.success) throw new ClientError('input-invalid', { what: 'recovery request' });
   const { person, keys, signature } = parsed.data;
   return {
-    person: idOf(person),
+    person: parseHexId(person),
     keys: {
       sign: fromBase64Url(keys.sign),
       seal: fromBase64Url(keys.seal),
@@ -56,19 +56,19 @@ function readFile(text: string): { person: Uint8Array; keys: PublicKeys; signatu
   };
 }
 
-export async function readRecovery(
+export async function readRecoveryFile(
   { signedIn, signal }: WorkerContext,
   { text }: { text: string },
 ): Promise<RecoveryFile> {
   const { client } = signedIn();
   const { person, keys } = readFile(text);
   const id = toHex(person);
-  const who = await whoAre(client, [id], { signal });
-  return { person: who(id), fingerprint: fingerprintOf(personIdOf(keys)) };
+  const who = await lookUpPeople(client, [id], { signal });
+  return { person: who(id), fingerprint: recoveryKeyFingerprint(personIdOf(keys)) };
 }
 
 /** A recovery that runs at the reader's institution. */
-export interface RecoveryLine extends RecoveryFile {
+export interface RecoveryRow extends RecoveryFile {
   finishFromMs: number;
   /** Whoever started it can not finish it. */
   isStartedByMe: boolean;
@@ -76,11 +76,11 @@ export interface RecoveryLine extends RecoveryFile {
   isDisputed: boolean;
 }
 
-export async function recoveries(context: WorkerContext): Promise<RecoveryLine[]> {
+export async function listRecoveries(context: WorkerContext): Promise<RecoveryRow[]> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, onProgress: context.progress };
-  const { id: home } = await homeOf(client, options);
-  const ours = await concernedAt(client, home, 'recovery', options);
+  const { id: home } = await ownInstitution(client, options);
+  const ours = await peopleWithEvent(client, home, 'recovery', options);
   const proven = await client.read(
     ours.flatMap(({ id }) => [stateKeys.recovery(id), stateKeys.recoveryDispute(id)]),
     options,
@@ -89,14 +89,14 @@ export async function recoveries(context: WorkerContext): Promise<RecoveryLine[]
     const recovery = readRecoveryEntry(proven.get, id);
     return recovery?.status === 'open' ? [recovery] : [];
   });
-  const who = await whoAre(
+  const who = await lookUpPeople(
     client,
     open.map(({ person }) => toHex(person)),
     options,
   );
   return open.map(({ person, keys, finishFromMs, startedBy }) => ({
     person: who(toHex(person)),
-    fingerprint: fingerprintOf(personIdOf(keys)),
+    fingerprint: recoveryKeyFingerprint(personIdOf(keys)),
     finishFromMs,
     isStartedByMe: equalBytes(startedBy, client.keys.id),
     isDisputed: readRecoveryDispute(proven.get, person)?.endorsedBy === null,
@@ -109,7 +109,7 @@ export async function disputedRecovery(
   input: { person: string },
 ): Promise<(RecoveryFile & { key: string }) | null> {
   const { client } = signedIn();
-  const [id, me] = [idOf(input.person), client.keys.id];
+  const [id, me] = [parseHexId(input.person), client.keys.id];
   const { get } = await client.read(
     [stateKeys.person(id), stateKeys.person(me), stateKeys.recovery(id), stateKeys.recoveryDispute(id)],
     { signal },
@@ -118,27 +118,27 @@ export async function disputedRecovery(
   const isOutsider = person !== undefined && reader !== undefined && !equalBytes(person.home, reader.home);
   if (!isOutsider || recovery?.status !== 'open' || readRecoveryDispute(get, id)?.endorsedBy !== null)
     return null;
-  const who = await whoAre(client, [input.person], { signal });
+  const who = await lookUpPeople(client, [input.person], { signal });
   return {
     person: who(input.person),
-    fingerprint: fingerprintOf(personIdOf(recovery.keys)),
+    fingerprint: recoveryKeyFingerprint(personIdOf(recovery.keys)),
     key: toHex(recovery.keys.sign),
   };
 }
 
-export type RecoveryAct = { act: 'start'; text: string } | { act: 'finish' | 'veto'; person: string };
+export type RecoveryStepInput = { act: 'start'; text: string } | { act: 'finish' | 'veto'; person: string };
 
 export async function actOnRecovery(
   { signedIn, signal }: WorkerContext,
-  input: RecoveryAct,
+  input: RecoveryStepInput,
 ): Promise<{ height: number }> {
   const { recoveries } = signedIn().client;
   switch (input.act) {
     case 'start':
       return { height: (await recoveries.start(readFile(input.text), { signal })).height };
     case 'finish':
-      return { height: (await recoveries.finish(idOf(input.person), { signal })).height };
+      return { height: (await recoveries.finish(parseHexId(input.person), { signal })).height };
     case 'veto':
-      return { height: (await recoveries.veto(idOf(input.person), { signal })).height };
+      return { height: (await recoveries.veto(parseHexId(input.person), { signal })).height };
   }
 }

@@ -1,8 +1,8 @@
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { proofAt } from '../record/proof.ts';
+import { proofAtHeight } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
-import { linesOf } from './events.ts';
-import type { Who } from '../directory.ts';
+import { eventRows } from './events.ts';
+import type { DirectoryPerson } from '../directory.ts';
 
 /** Events that are looked through: their blocks are fetched and checked. */
 const LOOKED_AT = 1_000;
@@ -13,8 +13,8 @@ const TIMES_COMMON = 4;
 const PATIENTS_FEW = 5;
 const [NIGHT_BEGINS, NIGHT_ENDS] = [22, 6];
 
-export interface Activity {
-  person: Who;
+export interface ReaderActivity {
+  person: DirectoryPerson;
   patients: number;
   records: number;
   /** Acts at night, by the clock of this browser. */
@@ -25,7 +25,7 @@ export interface Activity {
 
 export interface ActivityView {
   /** Who read of most patients first. */
-  people: Activity[];
+  people: ReaderActivity[];
   /** From when on; null when nothing has happened yet. */
   sinceMs: number | null;
   proof: ProofView;
@@ -37,9 +37,9 @@ const isAtNight = (timeMs: number): boolean => {
 };
 
 /** Who read how much lately: where an auditor begins to look. */
-export async function activity(client: PhrClient, options: CallOptions): Promise<ActivityView> {
+export async function getReaderActivity(client: PhrClient, options: CallOptions): Promise<ActivityView> {
   const { entries } = await client.chain.events({ ...options, limit: LOOKED_AT });
-  const lines = await linesOf(
+  const lines = await eventRows(
     client,
     entries.filter(({ kind }) => SEEING.test(kind)),
     options,
@@ -61,6 +61,6 @@ export async function activity(client: PhrClient, options: CallOptions): Promise
       standsOut: one.patients > PATIENTS_FEW && one.patients >= TIMES_COMMON * common,
     })),
     sinceMs: entries.at(-1)?.timeMs ?? null,
-    proof: await proofAt(client, height, options),
+    proof: await proofAtHeight(client, height, options),
   };
 }

@@ -1,9 +1,9 @@
 import { fromHex, toHex } from '#crypto';
-import type { CallOptions, EventRange, EventStretch, LedgerLine, PhrClient } from '#client/sdk';
-import { whoAre } from '../directory.ts';
-import type { Who } from '../directory.ts';
-import { proofAt } from '../record/proof.ts';
-import { isNamed } from '../../i18n/name-match.ts';
+import type { CallOptions, EventRange, LedgerEventPage, LedgerEventSummary, PhrClient } from '#client/sdk';
+import { lookUpPeople } from '../directory.ts';
+import type { DirectoryPerson } from '../directory.ts';
+import { proofAtHeight } from '../record/proof.ts';
+import { matchesName } from '../../i18n/name-match.ts';
 
 /** Kinds that belong together, in the order of the filter. */
 export const EVENT_GROUPS = {
@@ -30,14 +30,14 @@ export interface EventFilter {
   toMs: number | null;
 }
 
-export interface EventLine {
+export interface EventRow {
   height: number;
   timeMs: number;
   kind: string;
   transaction: string;
-  sender: Who;
-  patient: Who | null;
-  subject: Who | null;
+  sender: DirectoryPerson;
+  patient: DirectoryPerson | null;
+  subject: DirectoryPerson | null;
   grant: string | null;
   emergency: string | null;
   records: number;
@@ -45,11 +45,11 @@ export interface EventLine {
 }
 
 export interface EventPage {
-  lines: EventLine[];
+  lines: EventRow[];
   /** That fit the filter, of those that were looked through. */
   found: number;
   /** Where to look on, and back to when that was done; null when nothing older can fit. */
-  next: EventStretch['next'];
+  next: LedgerEventPage['next'];
   /** A patient's own list was followed, which does not have the records that were added. */
   isWithoutRecords: boolean;
   /** Of the whole ledger. */
@@ -70,57 +70,57 @@ const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter):
   groups.length === 0 && `${concerning.trim()}${institution}` === '' && fromMs === null && toMs === null;
 
 /** Newest first. Events that fit a filter are looked for in one stretch of the ledger, which ends below the height `before`. */
-export async function eventPage(
+export async function getEventPage(
   client: PhrClient,
   options: CallOptions,
   { filter, shown, before }: { filter: EventFilter; shown: number; before?: number },
 ): Promise<EventPage> {
   const { height } = await client.head(options);
-  const { signers: signersMin, total: validators } = await proofAt(client, height, options);
+  const { signers: signersMin, total: validators } = await proofAtHeight(client, height, options);
   const proof = { height, signersMin, validators };
   if (isOpen(filter)) {
     const { entries, older } = await client.chain.events({ ...options, limit: shown });
-    const [lines, total] = [await linesOf(client, entries, options), entries.length + older];
+    const [lines, total] = [await eventRows(client, entries, options), entries.length + older];
     return { lines, found: total, total, next: null, isWithoutRecords: false, ...proof };
   }
   const range = { ...(await rangeOf(client, filter, options)), ...(before === undefined ? {} : { before }) };
   const { lines, next, total } = await stretchOf(client, range, height, options);
-  const fitting = lines.filter(fitsOf(filter, range));
+  const fitting = lines.filter(eventMatcher(filter, range));
   const isWithoutRecords = range.patient !== undefined;
   return { lines: fitting.slice(0, shown), found: fitting.length, total, next, isWithoutRecords, ...proof };
 }
 
-type Stretch = Omit<EventStretch, 'entries'> & { lines: EventLine[] };
+type EventBatch = Omit<LedgerEventPage, 'entries'> & { lines: EventRow[] };
 /** Each letter that is typed into a filter asks for the same again. */
-const lastStretches = new WeakMap<PhrClient, { key: string; stretch: Stretch }>();
+const lastStretches = new WeakMap<PhrClient, { key: string; stretch: EventBatch }>();
 
 async function stretchOf(
   client: PhrClient,
   range: EventRange,
   height: number,
   options: CallOptions,
-): Promise<Stretch> {
+): Promise<EventBatch> {
   const key = JSON.stringify([range, range.before ?? height]);
   const last = lastStretches.get(client);
   if (last?.key === key) return last.stretch;
   const { entries, ...rest } = await client.chain.eventsIn(range, options);
-  const stretch = { ...rest, lines: await linesOf(client, entries, options) };
+  const stretch = { ...rest, lines: await eventRows(client, entries, options) };
   lastStretches.set(client, { key, stretch });
   return stretch;
 }
 
 /** Every event that fits, in order of the ledger. */
-export async function allFitting(
+export async function allMatchingEvents(
   client: PhrClient,
   filter: EventFilter,
   options: CallOptions,
-): Promise<{ lines: EventLine[]; height: number }> {
+): Promise<{ lines: EventRow[]; height: number }> {
   const { height } = await client.head(options);
   const range = await rangeOf(client, filter, options);
-  const lines: EventLine[] = [];
+  const lines: EventRow[] = [];
   for (let before: number | undefined = height + 1; before !== undefined;) {
     const stretch = await stretchOf(client, { ...range, before }, height, options);
-    lines.push(...stretch.lines.filter(fitsOf(filter, range)));
+    lines.push(...stretch.lines.filter(eventMatcher(filter, range)));
     before = stretch.next?.before;
     options.onProgress?.({ what: 'read', done: height - (before ?? 0), total: height });
   }
@@ -133,19 +133,19 @@ async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOpti
   const times = { ...(fromMs === null ? {} : { fromMs }), ...(toMs === null ? {} : { toMs }) };
   const id = wantedIn(filter);
   if (!/^[0-9a-f]{64}$/.test(id) || groups.includes('records')) return times;
-  const who = await whoAre(client, [id], options);
+  const who = await lookUpPeople(client, [id], options);
   return who(id).role === 'patient' ? { ...times, patient: fromHex(id) } : times;
 }
 
 const wantedIn = ({ concerning }: EventFilter): string => concerning.trim().toLowerCase();
 
-function fitsOf(filter: EventFilter, range: EventRange): (line: EventLine) => boolean {
+function eventMatcher(filter: EventFilter, range: EventRange): (line: EventRow) => boolean {
   const { groups, institution } = filter;
   const wanted = wantedIn(filter);
   const isNumber = /^[0-9a-f]{4,64}$/.test(wanted);
-  const concerns = ({ transaction, grant, emergency, sender, patient, subject }: EventLine): boolean => {
+  const concerns = ({ transaction, grant, emergency, sender, patient, subject }: EventRow): boolean => {
     const people = filter.isSigner ? [sender] : [sender, patient, subject].filter((who) => who !== null);
-    if (!isNumber) return people.some(({ name }) => name !== '' && isNamed(name, wanted));
+    if (!isNumber) return people.some(({ name }) => name !== '' && matchesName(name, wanted));
     return [transaction, grant, emergency, ...people.map(({ id }) => id)].some((id) =>
       id?.startsWith(wanted),
     );
@@ -157,17 +157,17 @@ function fitsOf(filter: EventFilter, range: EventRange): (line: EventLine) => bo
     (wanted === '' || concerns(line));
 }
 
-export async function linesOf(
+export async function eventRows(
   client: PhrClient,
-  events: readonly LedgerLine[],
+  events: readonly LedgerEventSummary[],
   options: CallOptions,
-): Promise<EventLine[]> {
+): Promise<EventRow[]> {
   const ids = events.flatMap(({ sender, patient, subject }) => [
     sender,
     patient ?? sender,
     subject ?? sender,
   ]);
-  const who = await whoAre(client, ids.map(toHex), options);
+  const who = await lookUpPeople(client, ids.map(toHex), options);
   const textOf = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));
   return events.map(({ height, timeMs, kind, records, code, ...event }) => ({
     height,

@@ -2,10 +2,10 @@ import { encode, toHex, utf8 } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { CallOptions, PhrClient } from '#client/sdk';
 import { auditEventsOf, csvCell, encodeResource } from '#client/clinical';
-import { idOf } from '../directory.ts';
-import { everyInstitution } from '../institutions.ts';
-import { allFitting } from './events.ts';
-import type { EventFilter, EventLine } from './events.ts';
+import { parseHexId } from '../directory.ts';
+import { allInstitutions } from '../institutions.ts';
+import { allMatchingEvents } from './events.ts';
+import type { EventFilter, EventRow } from './events.ts';
 
 /** A file for the auditor to keep. */
 export interface ExportedFile {
@@ -22,13 +22,17 @@ type Wanted =
   | { format: 'proof'; patient: string }
   | { format: 'blocks' };
 
-export function exportFile(client: PhrClient, options: CallOptions, wanted: Wanted): Promise<ExportedFile> {
+export function exportAuditorFile(
+  client: PhrClient,
+  options: CallOptions,
+  wanted: Wanted,
+): Promise<ExportedFile> {
   if (wanted.format === 'blocks') return exportBlocks(client, options);
   if (wanted.format === 'proof') return exportProof(client, wanted, options);
   return (wanted.format === 'csv' ? exportCsv : exportFhir)(client, wanted.filter, options);
 }
 
-const COLUMNS: Record<string, (line: EventLine) => string | number | null | undefined> = {
+const COLUMNS: Record<string, (line: EventRow) => string | number | null | undefined> = {
   height: ({ height }) => height,
   time: ({ timeMs }) => new Date(timeMs).toISOString(),
   kind: ({ kind }) => kind,
@@ -51,7 +55,7 @@ async function exportCsv(
   filter: EventFilter,
   options: CallOptions,
 ): Promise<ExportedFile> {
-  const { lines, height } = await allFitting(client, filter, options);
+  const { lines, height } = await allMatchingEvents(client, filter, options);
   const rows = lines.map((line) => Object.values(COLUMNS).map((cellOf) => cellOf(line) ?? ''));
   const text = [Object.keys(COLUMNS), ...rows].map((cells) => `${cells.join(',')}\r\n`).join('');
   return {
@@ -69,12 +73,12 @@ async function exportFhir(
   filter: EventFilter,
   options: CallOptions,
 ): Promise<ExportedFile> {
-  const { lines, height } = await allFitting(client, filter, options);
+  const { lines, height } = await allMatchingEvents(client, filter, options);
   const wanted = new Set(lines.map(({ transaction }) => transaction));
   const chainId = toHex(client.chainId);
   const parts: Uint8Array[] = [];
   for (const patient of new Set(lines.flatMap((line) => line.patient?.id ?? []))) {
-    for await (const line of client.audit.eachLine(idOf(patient), options)) {
+    for await (const line of client.audit.eachLine(parseHexId(patient), options)) {
       if (!wanted.has(toHex(line.transaction))) continue;
       for (const event of auditEventsOf(line, { patient, chainId }))
         parts.push(encodeResource(event), utf8('\n'));
@@ -106,8 +110,8 @@ async function exportProof(
 
 /** By the whole number, or by as much of it as the events show. @throws ClientError `not-found` unless it is one patient's */
 async function patientOf(client: PhrClient, text: string, options: CallOptions): Promise<Uint8Array> {
-  if (!/^[0-9a-f]{8,63}$/.test(text)) return idOf(text);
-  const homes = everyInstitution(client).map(({ id }) => id);
+  if (!/^[0-9a-f]{8,63}$/.test(text)) return parseHexId(text);
+  const homes = allInstitutions(client).map(({ id }) => id);
   const { entries } = await client.people.listed(homes, ['patient'], options);
   const [only, other] = entries.map(({ person }) => person.id).filter((id) => toHex(id).startsWith(text));
   if (only === undefined || other !== undefined) throw new ClientError('not-found', { what: 'patient' });

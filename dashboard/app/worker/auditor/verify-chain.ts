@@ -49,7 +49,7 @@ async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<bo
 }
 
 /** Executes the ledger anew and says what came out, and what each institution signed. */
-export async function verifyChain(client: PhrClient, options: CallOptions): Promise<ChainReport> {
+export async function replayAndReport(client: PhrClient, options: CallOptions): Promise<ChainReport> {
   const begun = performance.now();
   const replay = new ChainReplay(client);
   const [isWhole, status] = await Promise.all([isReplayed(replay, options), client.status(options)]);

@@ -1,7 +1,7 @@
 import type { MemberTrust } from '#client/sdk';
 
 /** What this browser keeps between visits. Nothing of it is readable without an account, or worth reading. */
-export interface KeptDraft {
+export interface StoredDraftRow {
   /** Hex; the name does not tell the form. */
   slot: string;
   /** Hex; the same for all drafts of one person. */
@@ -10,7 +10,7 @@ export interface KeptDraft {
   savedAtMs: number;
 }
 
-export interface KeptHeight {
+export interface StoredHeightRow {
   /** Chain id, hex. */
   chain: string;
   /** The newest height whose certificate was verified here. */
@@ -20,23 +20,23 @@ export interface KeptHeight {
 }
 
 /** The contents of a sealed keyring, sealed again under keys of the account. */
-export type KeptKeyring = KeptDraft;
+export type StoredKeyringRow = StoredDraftRow;
 
 /** How far a person has read her messages. */
-export type KeptMarks = KeptDraft;
+export type StoredReadMarksRow = StoredDraftRow;
 
 /** A sealed audit line that waits for the network. */
-export interface KeptReport {
+export interface StoredReportRow {
   name: string;
   box: Uint8Array;
 }
 
 interface Stores {
-  reports: KeptReport;
-  drafts: KeptDraft;
-  keyrings: KeptKeyring;
-  marks: KeptMarks;
-  heights: KeptHeight;
+  reports: StoredReportRow;
+  drafts: StoredDraftRow;
+  keyrings: StoredKeyringRow;
+  marks: StoredReadMarksRow;
+  heights: StoredHeightRow;
 }
 
 const NAME = 'phr-mesh';
@@ -72,7 +72,7 @@ function open(): Promise<IDBDatabase> {
 }
 
 /** One request to one store. Rejects where a browser keeps nothing, as in some private windows. */
-export async function ask<Name extends keyof Stores, T>(
+export async function storeRequest<Name extends keyof Stores, T>(
   store: Name,
   mode: IDBTransactionMode,
   request: (objects: IDBObjectStore) => IDBRequest<T>,

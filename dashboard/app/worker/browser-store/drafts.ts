@@ -1,13 +1,13 @@
 import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8 } from '#crypto';
 import type { DraftKeys, PersonKeys } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ask } from './database.ts';
-import type { KeptDraft } from './database.ts';
+import { storeRequest } from './database.ts';
+import type { StoredDraftRow } from './database.ts';
 
 /** What was typed into a form, by the names of its fields. */
 export type DraftValues = Readonly<Record<string, string>>;
 
-export interface Draft {
+export interface FormDraft {
   values: DraftValues;
   savedAtMs: number;
 }
@@ -28,22 +28,22 @@ const keysOf = ({ signedIn }: WorkerContext): DraftKeys => {
   return draftKeys(root, id);
 };
 
-async function draftsOf(owner: string): Promise<KeptDraft[]> {
-  const all = await ask('drafts', 'readonly', (drafts) => drafts.index('owner').getAll(owner));
-  return all as KeptDraft[];
+async function draftsOf(owner: string): Promise<StoredDraftRow[]> {
+  const all = await storeRequest('drafts', 'readonly', (drafts) => drafts.index('owner').getAll(owner));
+  return all as StoredDraftRow[];
 }
 
 /** Undefined when there are none. Reads the keys before it first waits, so the caller may wipe them at once. */
-export async function unsentDraftsOf({ root, id }: PersonKeys): Promise<UnsentDrafts | undefined> {
+export async function findUnsentDrafts({ root, id }: PersonKeys): Promise<UnsentDrafts | undefined> {
   const owner = toHex(draftKeys(root, id).owner);
   const { length: count } = await draftsOf(owner).catch(() => []);
   return count === 0 ? undefined : { owner, count };
 }
 
 const remove = (slot: string): Promise<undefined> =>
-  ask('drafts', 'readwrite', (drafts) => drafts.delete(slot));
+  storeRequest('drafts', 'readwrite', (drafts) => drafts.delete(slot));
 
-async function makeRoom(owner: string): Promise<void> {
+async function evictDrafts(owner: string): Promise<void> {
   const mine = (await draftsOf(owner)).toSorted((a, b) => b.savedAtMs - a.savedAtMs);
   const old = mine.filter(({ savedAtMs }, i) => i >= DRAFTS_MAX || Date.now() - savedAtMs > DRAFT_AGE_MAX_MS);
   for (const { slot } of old) await remove(slot);
@@ -67,9 +67,9 @@ export const draftCalls = {
     const box = sealDraft(keys, slot, utf8(JSON.stringify(values)));
     const owner = toHex(keys.owner);
     try {
-      const draft: KeptDraft = { slot: toHex(slot), owner, box, savedAtMs: Date.now() };
-      await ask('drafts', 'readwrite', (drafts) => drafts.put(draft));
-      await makeRoom(owner);
+      const draft: StoredDraftRow = { slot: toHex(slot), owner, box, savedAtMs: Date.now() };
+      await storeRequest('drafts', 'readwrite', (drafts) => drafts.put(draft));
+      await evictDrafts(owner);
       return true;
     } catch {
       return false;
@@ -77,18 +77,18 @@ export const draftCalls = {
   },
 
   /** Null when there is none, or one that these keys do not open. */
-  'draft.load': async (context: WorkerContext, { form }: { form: string }): Promise<Draft | null> => {
+  'draft.load': async (context: WorkerContext, { form }: { form: string }): Promise<FormDraft | null> => {
     const keys = keysOf(context);
     const slot = draftSlot(keys, form);
     try {
-      await makeRoom(toHex(keys.owner));
-      const kept = await ask(
+      await evictDrafts(toHex(keys.owner));
+      const kept = await storeRequest(
         'drafts',
         'readonly',
         (drafts) => drafts.get(toHex(slot)) as IDBRequest<unknown>,
       );
       if (kept === undefined) return null;
-      const { box, savedAtMs } = kept as KeptDraft;
+      const { box, savedAtMs } = kept as StoredDraftRow;
       return { values: valuesOf(openDraft(keys, slot, box)), savedAtMs };
     } catch {
       return null;
@@ -102,8 +102,9 @@ export const draftCalls = {
   /** Removes a person's drafts, keyrings and read marks from this browser. Needs no keys, so it works after a sign-out. */
   'draft.drop-all': async (_context: WorkerContext, { owner }: { owner: string }): Promise<void> => {
     for (const store of ['drafts', 'keyrings', 'marks'] as const) {
-      const rows = await ask(store, 'readonly', (all) => all.index('owner').getAll(owner));
-      for (const { slot } of rows as KeptDraft[]) await ask(store, 'readwrite', (all) => all.delete(slot));
+      const rows = await storeRequest(store, 'readonly', (all) => all.index('owner').getAll(owner));
+      for (const { slot } of rows as StoredDraftRow[])
+        await storeRequest(store, 'readwrite', (all) => all.delete(slot));
     }
   },
 };

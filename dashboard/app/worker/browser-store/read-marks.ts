@@ -1,9 +1,9 @@
 import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8 } from '#crypto';
 import type { DraftKeys } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { keepView, lastView } from '../cache/view-cache.ts';
-import { ask } from './database.ts';
-import type { KeptMarks } from './database.ts';
+import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
+import { storeRequest } from './database.ts';
+import type { StoredReadMarksRow } from './database.ts';
 
 /** How far somebody has read what another wrote to her. */
 export interface ReadMark {
@@ -30,11 +30,11 @@ const placeOf = ({ keys: { root, id } }: PhrClient): { keys: DraftKeys; slot: Ui
 const READ = 'read 1';
 
 /** Those that another tab wrote meanwhile are among them, and what she had read on another device when she signed in. */
-export async function readMarks(client: PhrClient): Promise<ReadMarks> {
+export async function loadReadMarks(client: PhrClient): Promise<ReadMarks> {
   const mine = known.get(client) ?? new Map<string, ReadMark>();
   const marks = new Map([...mine, ...(await kept(client))]);
   for (const [other, mark] of mine) if (mark.height > (marks.get(other)?.height ?? 0)) marks.set(other, mark);
-  for (const [other, height] of (await lastView<[string, number][]>(client, READ)) ?? [])
+  for (const [other, height] of (await loadCachedView<[string, number][]>(client, READ)) ?? [])
     if (height > (marks.get(other)?.height ?? 0))
       marks.set(other, { height, records: -1, unread: 0, newestMs: null });
   return marks;
@@ -43,9 +43,13 @@ export async function readMarks(client: PhrClient): Promise<ReadMarks> {
 async function kept(client: PhrClient): Promise<[string, ReadMark][]> {
   const { keys, slot } = placeOf(client);
   try {
-    const row = await ask('marks', 'readonly', (marks) => marks.get(toHex(slot)) as IDBRequest<unknown>);
+    const row = await storeRequest(
+      'marks',
+      'readonly',
+      (marks) => marks.get(toHex(slot)) as IDBRequest<unknown>,
+    );
     if (row === undefined) return [];
-    const text = new TextDecoder().decode(openDraft(keys, slot, (row as KeptMarks).box));
+    const text = new TextDecoder().decode(openDraft(keys, slot, (row as StoredReadMarksRow).box));
     return JSON.parse(text) as [string, ReadMark][];
   } catch {
     return [];
@@ -56,16 +60,16 @@ async function kept(client: PhrClient): Promise<[string, ReadMark][]> {
  * Sealed as drafts are. Unlike a draft they do not age: what was read stays read. Who read further
  * meanwhile is right. @returns all that there are now
  */
-export async function keepReadMarks(client: PhrClient, changed: ReadMarks): Promise<ReadMarks> {
-  const marks = new Map(await readMarks(client));
+export async function saveReadMarks(client: PhrClient, changed: ReadMarks): Promise<ReadMarks> {
+  const marks = new Map(await loadReadMarks(client));
   for (const [other, mark] of changed)
     if (mark.height >= (marks.get(other)?.height ?? 0)) marks.set(other, mark);
   known.set(client, marks);
   const read = [...marks].flatMap(([other, { height }]) => (height === 0 ? [] : [[other, height]]));
-  if (read.length > 0) keepView(client, READ, read);
+  if (read.length > 0) saveCachedView(client, READ, read);
   const { keys, slot } = placeOf(client);
   const box = sealDraft(keys, slot, utf8(JSON.stringify([...marks])));
-  const row: KeptMarks = { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };
-  await ask('marks', 'readwrite', (all) => all.put(row)).catch(() => undefined);
+  const row: StoredReadMarksRow = { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };
+  await storeRequest('marks', 'readwrite', (all) => all.put(row)).catch(() => undefined);
   return marks;
 }

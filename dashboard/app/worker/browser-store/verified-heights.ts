@@ -1,13 +1,17 @@
 import { emptyVault } from '#client/sdk';
 import type { MemberTrust, Vault } from '#client/sdk';
-import { ask } from './database.ts';
-import type { KeptHeight } from './database.ts';
+import { storeRequest } from './database.ts';
+import type { StoredHeightRow } from './database.ts';
 
 /** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
-export async function keptVault(chain: string): Promise<Vault> {
+export async function loadVault(chain: string): Promise<Vault> {
   try {
-    const kept = await ask('heights', 'readonly', (heights) => heights.get(chain) as IDBRequest<unknown>);
-    const { height, trust } = (kept ?? {}) as Partial<KeptHeight>;
+    const kept = await storeRequest(
+      'heights',
+      'readonly',
+      (heights) => heights.get(chain) as IDBRequest<unknown>,
+    );
+    const { height, trust } = (kept ?? {}) as Partial<StoredHeightRow>;
     return {
       ...emptyVault(),
       newestHeight: isHeight(height) ? height : 0,
@@ -19,11 +23,14 @@ export async function keptVault(chain: string): Promise<Vault> {
 }
 
 /** Stores a vault's height and members. Never lowers the height, because several windows may write at once. */
-export async function keepHeight(chain: string, { newestHeight: height, trust }: Vault): Promise<void> {
+export async function saveVerifiedHeight(
+  chain: string,
+  { newestHeight: height, trust }: Vault,
+): Promise<void> {
   try {
-    if (height <= (await keptVault(chain)).newestHeight) return;
-    await ask('heights', 'readwrite', (heights) =>
-      heights.put({ chain, height, trust } satisfies KeptHeight),
+    if (height <= (await loadVault(chain)).newestHeight) return;
+    await storeRequest('heights', 'readwrite', (heights) =>
+      heights.put({ chain, height, trust } satisfies StoredHeightRow),
     );
   } catch {
     // A browser that keeps nothing still verifies everything within this visit.

@@ -2,7 +2,7 @@ import { readAuditCount, readNextSequence, readWriters, stateKeys } from '#conse
 import type { CallOptions, PhrClient } from '#client/sdk';
 
 /** What says whether anything of these records has changed: how long each is, and how much was done with it. */
-export async function marksOf(
+export async function changeTokens(
   client: PhrClient,
   patients: readonly Uint8Array[],
   options: CallOptions,

@@ -1,8 +1,8 @@
 import { draftKeys, draftSlot, openDraft, sealDraft, toHex } from '#crypto';
 import type { DraftKeys, PersonKeys } from '#crypto';
-import type { KeptKeyrings } from '#client/sdk';
-import { ask } from '../browser-store/database.ts';
-import type { KeptKeyring } from '../browser-store/database.ts';
+import type { KeyringCache } from '#client/sdk';
+import { storeRequest } from '../browser-store/database.ts';
+import type { StoredKeyringRow } from '../browser-store/database.ts';
 
 /** What was opened so long ago is opened anew: patients go, and their keys with them. */
 const KEPT_MS = 30 * 86_400_000;
@@ -16,10 +16,10 @@ const keysOf = ({ root, id }: Root): DraftKeys | undefined =>
 const slotOf = (keys: DraftKeys, name: string): Uint8Array => draftSlot(keys, `keyring/${name}`);
 
 /** What lay here when each of these keys first asked. */
-const found = new WeakMap<Root, Promise<ReadonlyMap<string, KeptKeyring>>>();
+const found = new WeakMap<Root, Promise<ReadonlyMap<string, StoredKeyringRow>>>();
 
 /** Keyrings of the patients of this person, sealed as her drafts are, in this browser only. */
-export function keptKeyrings(person: Root): KeptKeyrings {
+export function browserKeyringCache(person: Root): KeyringCache {
   return {
     get: async (name) => {
       const keys = keysOf(person);
@@ -40,8 +40,13 @@ export function keptKeyrings(person: Root): KeptKeyrings {
       try {
         const slot = slotOf(keys, name);
         const box = sealDraft(keys, slot, contents);
-        const one: KeptKeyring = { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };
-        await ask('keyrings', 'readwrite', (keyrings) => keyrings.put(one));
+        const one: StoredKeyringRow = {
+          slot: toHex(slot),
+          owner: toHex(keys.owner),
+          box,
+          savedAtMs: Date.now(),
+        };
+        await storeRequest('keyrings', 'readwrite', (keyrings) => keyrings.put(one));
       } catch {
         // A browser that keeps nothing, and one that is too large: it is opened each time.
       }
@@ -50,21 +55,21 @@ export function keptKeyrings(person: Root): KeptKeyrings {
 }
 
 /** Removes the keyrings that are sealed under these keys. */
-export async function dropKeyrings(person: Root): Promise<void> {
+export async function clearKeyringCache(person: Root): Promise<void> {
   const keys = keysOf(person);
   if (keys !== undefined) for (const slot of (await allOf(toHex(keys.owner))).keys()) await remove(slot);
 }
 
 const remove = (slot: string): Promise<unknown> =>
-  ask('keyrings', 'readwrite', (keyrings) => keyrings.delete(slot)).catch(() => undefined);
+  storeRequest('keyrings', 'readwrite', (keyrings) => keyrings.delete(slot)).catch(() => undefined);
 
 /** By slot; empty where a browser keeps nothing. */
-async function allOf(owner: string): Promise<ReadonlyMap<string, KeptKeyring>> {
-  const all = await ask('keyrings', 'readonly', (keyrings) => keyrings.index('owner').getAll(owner)).catch(
-    () => [],
-  );
-  const isOld = ({ savedAtMs }: KeptKeyring): boolean => Date.now() - savedAtMs > KEPT_MS;
-  const mine = all as KeptKeyring[];
+async function allOf(owner: string): Promise<ReadonlyMap<string, StoredKeyringRow>> {
+  const all = await storeRequest('keyrings', 'readonly', (keyrings) =>
+    keyrings.index('owner').getAll(owner),
+  ).catch(() => []);
+  const isOld = ({ savedAtMs }: StoredKeyringRow): boolean => Date.now() - savedAtMs > KEPT_MS;
+  const mine = all as StoredKeyringRow[];
   for (const { slot } of mine.filter(isOld)) void remove(slot);
   return new Map(mine.filter((one) => !isOld(one)).map((one) => [one.slot, one]));
 }

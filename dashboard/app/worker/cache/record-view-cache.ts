@@ -1,8 +1,8 @@
 import { equalBytes } from '#crypto';
-import type { Self } from '../record/chart-access.ts';
-import { keepView, lastView } from './view-cache.ts';
-import { marksOf } from './change-tokens.ts';
-import { proofAt } from '../record/proof.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { saveCachedView, loadCachedView } from './view-cache.ts';
+import { changeTokens } from './change-tokens.ts';
+import { proofAtHeight } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
 
 /** A part of a page that was made of a whole record. */
@@ -11,7 +11,7 @@ interface Proven {
   proof: ProofView | null;
 }
 
-interface Kept<T> {
+interface CacheEntry<T> {
   /** Of the record, the day and the program that it was made of. */
   mark: string;
   page: T;
@@ -22,20 +22,20 @@ interface Kept<T> {
  * otherwise made anew. `show` gets what it said last until then. Another's record is read each time, so that its owner learns of it.
  * @param program address of the script that makes it: a new one may read the same record otherwise
  */
-export async function keptPage<T extends Proven>(
-  { client, patient, options }: Self,
+export async function cachedRecordView<T extends Proven>(
+  { client, patient, options }: ChartAccess,
   { name, program }: { name: string; program: string },
   make: () => Promise<T>,
   show: (last: T | undefined) => void | Promise<void>,
 ): Promise<T> {
   if (!equalBytes(patient, client.keys.id)) return await make();
-  const last = await lastView<Kept<T>>(client, name);
-  const [[changes = '']] = await Promise.all([marksOf(client, [patient], options), show(last?.page)]);
+  const last = await loadCachedView<CacheEntry<T>>(client, name);
+  const [[changes = '']] = await Promise.all([changeTokens(client, [patient], options), show(last?.page)]);
   const mark = [changes, new Date().toDateString(), program].join();
   if (last?.mark === mark)
-    return { ...last.page, proof: await proofAt(client, (await client.head(options)).height, options) };
+    return { ...last.page, proof: await proofAtHeight(client, (await client.head(options)).height, options) };
   const page = await make();
   if (page.proof !== null && page.proof.gap === undefined)
-    keepView(client, name, { mark, page } satisfies Kept<T>);
+    saveCachedView(client, name, { mark, page } satisfies CacheEntry<T>);
   return page;
 }

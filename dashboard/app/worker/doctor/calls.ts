@@ -1,40 +1,51 @@
-import { countForProfessional } from '../task-counts.ts';
-import { home } from './home.ts';
-import { giveKeys, patients } from './patients.ts';
-import { whose } from './patient-banner.ts';
+import { countProfessionalTasks } from '../task-counts.ts';
+import { getDoctorHome } from './home.ts';
+import { giveKeys, listPatients } from './patients.ts';
+import { getPatientBanner } from './patient-banner.ts';
 import { addNote } from './notes.ts';
-import { refuseRequest, requestAccess, requests, whoToAsk } from './requests.ts';
-import { recipients } from '../sharing/recipients.ts';
-import { delegate, delegations, revoke } from './delegations.ts';
-import { findPatient, knownPatients } from './known-patients.ts';
-import { followOpened, shared, sharedGrant } from './shared-with-me.ts';
-import { emergencies, emergencyPlace, endEmergency, openEmergency, requestEmergency } from './emergency.ts';
+import {
+  refuseRequestAsDoctor,
+  requestAccess,
+  listDoctorRequests,
+  listRequestRecipients,
+} from './requests.ts';
+import { listShareRecipients } from '../sharing/recipients.ts';
+import { createDelegation, listDelegations, revokeDelegation } from './delegations.ts';
+import { findPatient, listKnownPatients } from './known-patients.ts';
+import { watchOpenings, listSharedWithMe, getSharedGrant } from './shared-with-me.ts';
+import {
+  listDoctorEmergencies,
+  getEmergencyAvailability,
+  endEmergencyAsDoctor,
+  openEmergencyAsDoctor,
+  requestEmergency,
+} from './emergency.ts';
 
 /** What a doctor does. */
 export const doctorCalls = {
   /** How much waits for the person, by the page where it is. */
-  'doctor.waiting': countForProfessional,
-  'doctor.home': home,
-  'doctor.patients': patients,
-  'doctor.whose': whose,
+  'doctor.waiting': countProfessionalTasks,
+  'doctor.home': getDoctorHome,
+  'doctor.patients': listPatients,
+  'doctor.whose': getPatientBanner,
   'doctor.give-keys': giveKeys,
   'doctor.add-note': addNote,
-  'doctor.requests': requests,
-  'doctor.who-to-ask': whoToAsk,
+  'doctor.requests': listDoctorRequests,
+  'doctor.who-to-ask': listRequestRecipients,
   'doctor.request-access': requestAccess,
-  'doctor.refuse-request': refuseRequest,
-  'doctor.recipients': recipients,
-  'doctor.delegations': delegations,
-  'doctor.delegate': delegate,
-  'doctor.revoke': revoke,
-  'doctor.known-patients': knownPatients,
+  'doctor.refuse-request': refuseRequestAsDoctor,
+  'doctor.recipients': listShareRecipients,
+  'doctor.delegations': listDelegations,
+  'doctor.delegate': createDelegation,
+  'doctor.revoke': revokeDelegation,
+  'doctor.known-patients': listKnownPatients,
   'doctor.find-patient': findPatient,
-  'doctor.shared': shared,
-  'doctor.shared-grant': sharedGrant,
-  'doctor.shared-opened': followOpened,
-  'doctor.emergencies': emergencies,
-  'doctor.emergency-place': emergencyPlace,
+  'doctor.shared': listSharedWithMe,
+  'doctor.shared-grant': getSharedGrant,
+  'doctor.shared-opened': watchOpenings,
+  'doctor.emergencies': listDoctorEmergencies,
+  'doctor.emergency-place': getEmergencyAvailability,
   'doctor.request-emergency': requestEmergency,
-  'doctor.open-emergency': openEmergency,
-  'doctor.end-emergency': endEmergency,
+  'doctor.open-emergency': openEmergencyAsDoctor,
+  'doctor.end-emergency': endEmergencyAsDoctor,
 };

@@ -1,12 +1,12 @@
 import { toHex } from '#crypto';
-import { namesOf } from '../directory.ts';
+import { lookUpNames } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { revokeShare, sharesIn, termsOnRecord } from '../sharing/given-shares.ts';
+import { revokeShare, groupGrantsIntoShares, loadRecordedTerms } from '../sharing/given-shares.ts';
 import type { GivenShare } from '../sharing/given-shares.ts';
-import { grantOnRecord } from '../sharing/grant-share.ts';
+import { grantAndRecordShare } from '../sharing/grant-share.ts';
 import type { ShareInput } from '../sharing/grant-share.ts';
-import { assignmentsOf, requireInCharge, wardOf } from '../record/doctor-access.ts';
-import { personOrNothing, UNNAMED } from '../record/patient-identity.ts';
+import { doctorAssignments, requireInCharge, patientChartAccess } from '../record/doctor-access.ts';
+import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 
 /** A grant that this doctor gave for one of her patients. */
 export interface Delegation extends GivenShare {
@@ -14,28 +14,28 @@ export interface Delegation extends GivenShare {
   patientName: string;
 }
 
-export async function delegations(context: WorkerContext): Promise<Delegation[]> {
+export async function listDelegations(context: WorkerContext): Promise<Delegation[]> {
   const { client } = context.signedIn();
   const own = toHex(client.keys.id);
-  const assignments = (await assignmentsOf(context)).filter(({ status }) => status === 'active');
+  const assignments = (await doctorAssignments(context)).filter(({ status }) => status === 'active');
   const perPatient = await Promise.all(
     assignments.map(async ({ patient, hasKeys }): Promise<Delegation[]> => {
-      const self = wardOf(context, toHex(patient));
+      const self = patientChartAccess(context, toHex(patient));
       const grants = (await client.sharing.grantsOf(patient, self.options)).filter(
         ({ issuer }) => toHex(issuer) === own,
       );
       if (grants.length === 0) return [];
       const [running, person, terms, names] = await Promise.all([
         client.sharing.running(patient, self.options),
-        hasKeys ? personOrNothing(self) : UNNAMED,
-        hasKeys ? termsOnRecord(self) : new Map<string, never>(),
-        namesOf(
+        hasKeys ? tryLoadPatientIdentity(self) : UNNAMED_PATIENT,
+        hasKeys ? loadRecordedTerms(self) : new Map<string, never>(),
+        lookUpNames(
           client,
           grants.map(({ delegate }) => toHex(delegate)),
           self.options,
         ),
       ]);
-      return sharesIn(grants, terms, names, running).map((share) => ({
+      return groupGrantsIntoShares(grants, terms, names, running).map((share) => ({
         ...share,
         patient: toHex(patient),
         patientName: person.name,
@@ -50,16 +50,16 @@ export interface DelegateInput extends ShareInput {
 }
 
 /** Signs a grant for a patient of the doctor, and puts a copy of its terms into the patient's record. */
-export async function delegate(
+export async function createDelegation(
   context: WorkerContext,
   input: DelegateInput,
 ): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
-  return grantOnRecord(await requireInCharge(context, input.patient), input);
+  return grantAndRecordShare(await requireInCharge(context, input.patient), input);
 }
 
-export async function revoke(
+export async function revokeDelegation(
   context: WorkerContext,
   input: { patient: string; grant: string },
 ): Promise<{ height: number }> {
-  return revokeShare(wardOf(context, input.patient), input.grant);
+  return revokeShare(patientChartAccess(context, input.patient), input.grant);
 }

@@ -1,42 +1,42 @@
 import { toHex } from '#crypto';
 import type { EmergencyReason } from '#consensus/ledger';
-import { institutionsOf } from '../institutions.ts';
-import { idOf } from '../directory.ts';
+import { currentInstitutions } from '../institutions.ts';
+import { parseHexId } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { emergencyLines } from '../emergencies.ts';
-import type { EmergencyLines } from '../emergencies.ts';
-import { optionsOf } from '../rpc/call-options.ts';
-import { summaryIn } from '../record/patient-summary.ts';
+import { emergencyRows } from '../emergencies.ts';
+import type { EmergencyRows } from '../emergencies.ts';
+import { callOptions } from '../rpc/call-options.ts';
+import { patientSummaryView } from '../record/patient-summary.ts';
 import type { SummaryView } from '../record/patient-summary.ts';
-import { groundOf, resourceIn, viewOf } from '../record/resource-view.ts';
-import type { ReadView } from '../record/resource-view.ts';
-import { shownText } from '../record/safe-content.ts';
-import { knownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
-import { faultsIn } from './shared-with-me.ts';
-import type { Openings } from './shared-with-me.ts';
-import { reasonText } from '../emergency-reason.ts';
-import type { PersonView } from '../record/patient-identity.ts';
+import { buildDisplayContext, parseRecordResource, resourceDisplayView } from '../record/resource-view.ts';
+import type { ResourceDisplayView } from '../record/resource-view.ts';
+import { resourceSourceText } from '../record/safe-content.ts';
+import { listKnownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
+import { proxyFaults } from './shared-with-me.ts';
+import type { OpeningReceipts } from './shared-with-me.ts';
+import { encodeEmergencyReason } from '../emergency-reason.ts';
+import type { PatientIdentityView } from '../record/patient-identity.ts';
 
 const DIRECTORY_MS = 2_000;
 
-export interface EmergencyPlace {
+export interface EmergencyAvailability {
   /** The patient opted in and has not taken it back. */
   isShared: boolean;
   threshold: number;
   institutions: number;
   /** Who it is, where this doctor knows. */
-  person: PersonView | undefined;
+  person: PatientIdentityView | undefined;
 }
 
 /** The emergency accesses that this doctor asked for, and those to patients that she is in charge of. */
-export async function emergencies(
+export async function listDoctorEmergencies(
   context: WorkerContext,
   { limit }: { limit: number },
-): Promise<EmergencyLines> {
+): Promise<EmergencyRows> {
   const { client, person } = context.signedIn();
   const options = { signal: context.signal };
   const [{ lines, older }, assignments] = await Promise.all([
-    emergencyLines(client, { limit }, options),
+    emergencyRows(client, { limit }, options),
     client.care.patients(client.keys.id, options),
   ]);
   const wards = new Set(
@@ -57,20 +57,20 @@ export async function emergencies(
 }
 
 /** Whether anything is laid down for an emergency of this patient. */
-export async function emergencyPlace(
+export async function getEmergencyAvailability(
   context: WorkerContext,
   input: { patient: string },
-): Promise<EmergencyPlace> {
+): Promise<EmergencyAvailability> {
   const { client } = context.signedIn();
   const [deposit, person] = await Promise.all([
-    client.emergencies.deposit(idOf(input.patient), { signal: context.signal }),
+    client.emergencies.deposit(parseHexId(input.patient), { signal: context.signal }),
     knownAs(context, input.patient),
   ]);
   return {
     person,
     isShared: deposit !== undefined && deposit.endedHeight === null,
     threshold: deposit?.threshold ?? 0,
-    institutions: institutionsOf(client).length,
+    institutions: currentInstitutions(client).length,
   };
 }
 
@@ -84,11 +84,11 @@ export interface EmergencyInput {
 }
 
 /** Of somebody found by name, or of whom something was shared. An emergency does not wait for a name. */
-async function knownAs(context: WorkerContext, patient: string): Promise<PersonView | undefined> {
+async function knownAs(context: WorkerContext, patient: string): Promise<PatientIdentityView | undefined> {
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(DIRECTORY_MS)]);
   const searched = searchedPatient(context.signedIn().client, patient);
   if (searched !== undefined) return searched;
-  const known = await knownPatients({ ...context, signal }).catch(() => []);
+  const known = await listKnownPatients({ ...context, signal }).catch(() => []);
   return known.find(({ id }) => id === patient)?.person;
 }
 
@@ -98,11 +98,11 @@ export async function requestEmergency(
 ): Promise<{ id: string; height: number }> {
   const { client } = context.signedIn();
   const about = (await knownAs(context, input.patient)) ?? { name: input.name ?? '', born: '' };
-  const text = reasonText(about, input.text.trim());
+  const text = encodeEmergencyReason(about, input.text.trim());
   const { emergency, height } = await client.emergencies.request(
     {
-      readers: await reviewersFor(context, idOf(input.patient)),
-      patient: idOf(input.patient),
+      readers: await reviewersFor(context, parseHexId(input.patient)),
+      patient: parseHexId(input.patient),
       reason: input.reason,
       text,
       lifetimeMs: Math.round(input.hours * 3_600_000),
@@ -124,47 +124,52 @@ async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8A
     client.people.find(patient, { signal }),
   ]);
   const homes = [self, about].flatMap((person) => (person === undefined ? [] : [toHex(person.home)]));
-  return await client.people.listed([...new Set(homes)].map(idOf), ['administrator', 'auditor'], inTime).then(
-    ({ entries }) => entries.map(({ person }) => person.id),
-    () => [],
-  );
+  return await client.people
+    .listed([...new Set(homes)].map(parseHexId), ['administrator', 'auditor'], inTime)
+    .then(
+      ({ entries }) => entries.map(({ person }) => person.id),
+      () => [],
+    );
 }
 
 /** What was laid down for an emergency: the summary, if there is one, and whatever else lies there. */
-export interface EmergencyOpened extends Openings {
+export interface EmergencyOpened extends OpeningReceipts {
   summary: SummaryView | null;
   /** What may be missing: entries of any kind, or only what devices wrote. Null when nothing is. */
   gap: 'behind' | 'devices' | null;
   /** `read`: null for what is no FHIR resource. */
-  records: { id: string; read: ReadView | null; json: string }[];
+  records: { id: string; read: ResourceDisplayView | null; json: string }[];
   threshold: number;
 }
 
 /** Asks the institutions for their parts and opens what was laid down: each round leaves a receipt. */
-export async function openEmergency(context: WorkerContext, input: { id: string }): Promise<EmergencyOpened> {
+export async function openEmergencyAsDoctor(
+  context: WorkerContext,
+  input: { id: string },
+): Promise<EmergencyOpened> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const found = await client.emergencies.find(idOf(input.id), options);
+  const options = callOptions(context);
+  const found = await client.emergencies.find(parseHexId(input.id), options);
   const deposit = found && (await client.emergencies.deposit(found.patient, options));
-  const opened = await client.emergencies.open(idOf(input.id), options);
+  const opened = await client.emergencies.open(parseHexId(input.id), options);
   const { height } = await client.head(options);
   const { records: current, complete } = opened;
   const summaries = current
     .flatMap((record) => {
-      const view = summaryIn(record);
+      const view = patientSummaryView(record);
       return view === undefined ? [] : [{ record, view }];
     })
     .toSorted((a, b) => (b.view.asOfMs ?? 0) - (a.view.asOfMs ?? 0));
-  const ground = groundOf(current, undefined);
+  const ground = buildDisplayContext(current, undefined);
   return {
     summary: summaries[0]?.view ?? null,
     gap: complete ? null : opened.summary === 'devices' ? 'devices' : 'behind',
     records: current
       .filter((record) => record !== summaries[0]?.record)
       .map((record) => {
-        const [id, resource] = [toHex(record.hit.recordId), resourceIn(record)];
+        const [id, resource] = [toHex(record.hit.recordId), parseRecordResource(record)];
         if (resource === undefined) return { id, read: null, json: '' };
-        return { id, read: viewOf(resource, ground), json: shownText(resource) };
+        return { id, read: resourceDisplayView(resource, ground), json: resourceSourceText(resource) };
       }),
     count: current.length,
     height,
@@ -173,15 +178,15 @@ export async function openEmergency(context: WorkerContext, input: { id: string 
       name: `emergency-receipt-${input.id.slice(0, 16)}-${i + 1}.json`,
       bytes,
     })),
-    ...faultsIn(client, [opened]),
+    ...proxyFaults(client, [opened]),
   };
 }
 
-export async function endEmergency(
+export async function endEmergencyAsDoctor(
   context: WorkerContext,
   input: { id: string },
 ): Promise<{ height: number }> {
   const { client } = context.signedIn();
-  const { height } = await client.emergencies.end(idOf(input.id), { signal: context.signal });
+  const { height } = await client.emergencies.end(parseHexId(input.id), { signal: context.signal });
   return { height };
 }

@@ -1,15 +1,15 @@
 import { equalBytes } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { openRequests } from '../sharing/incoming-requests.ts';
-import { EMERGENCIES_LOOKED_AT, emergenciesFor } from '../emergencies.ts';
-import { proofAt } from '../record/proof.ts';
+import { countOpenRequests } from '../sharing/incoming-requests.ts';
+import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
+import { proofAtHeight } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
-import { lastWorkList, workList } from './work-list.ts';
-import type { WorkLine } from './work-list.ts';
+import { cachedWorkList, workList } from './work-list.ts';
+import type { WorkListRow } from './work-list.ts';
 
 export interface DoctorHome {
   /** Null until something of it is known. */
-  work: WorkLine[] | null;
+  work: WorkListRow[] | null;
   /** The list is what it was last time, or not whole. */
   isLooking: boolean;
   /** Requests to this doctor that nobody has answered. */
@@ -25,13 +25,13 @@ export interface DoctorHome {
 const UNCOUNTED = { requests: 0, shared: 0, emergencies: 0, proof: null };
 
 /** The last list and who waits for her are there first: with hundreds of patients it takes longer to say what is new of each. */
-export async function home(context: WorkerContext): Promise<DoctorHome> {
-  const kept = lastWorkList(context.signedIn().client).then((work) => {
+export async function getDoctorHome(context: WorkerContext): Promise<DoctorHome> {
+  const kept = cachedWorkList(context.signedIn().client).then((work) => {
     if (work !== undefined) context.part({ ...UNCOUNTED, work, isLooking: true });
     return work;
   });
   const [waiting, last] = await Promise.all([waitingFor(context), kept]);
-  const show = (work: WorkLine[] | null): void => context.part({ ...waiting, work, isLooking: true });
+  const show = (work: WorkListRow[] | null): void => context.part({ ...waiting, work, isLooking: true });
   show(last ?? null);
   const work = await workList(context, last, show);
   return { ...waiting, work, isLooking: false };
@@ -41,9 +41,9 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, 'wor
   const { client } = context.signedIn();
   const options = { signal: context.signal };
   const [requests, received, emergencies, head] = await Promise.all([
-    openRequests(client, options),
+    countOpenRequests(client, options),
     client.sharing.received(options),
-    emergenciesFor(client, { limit: EMERGENCIES_LOOKED_AT }, options),
+    findEmergencies(client, { limit: EMERGENCY_SCAN_LIMIT }, options),
     client.head(options),
   ]);
   const nowMs = Date.now();
@@ -55,6 +55,6 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, 'wor
       ({ emergency: { doctor, phase } }) =>
         equalBytes(doctor, client.keys.id) && (phase === 'open' || phase === 'waiting'),
     ).length,
-    proof: await proofAt(client, head.height, options),
+    proof: await proofAtHeight(client, head.height, options),
   };
 }

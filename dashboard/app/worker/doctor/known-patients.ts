@@ -1,26 +1,26 @@
 import { toHex } from '#crypto';
 import { mapConcurrently } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { institutionName, listedName } from '../directory.ts';
-import { keepView, lastView } from '../cache/view-cache.ts';
-import { personOrNothing } from '../record/patient-identity.ts';
-import type { PersonView } from '../record/patient-identity.ts';
+import { institutionDisplayName, listedName } from '../directory.ts';
+import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
+import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
+import type { PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { assignmentsOf, wardOf } from '../record/doctor-access.ts';
+import { doctorAssignments, patientChartAccess } from '../record/doctor-access.ts';
 import { receivedShares } from '../sharing/received-shares.ts';
 
 /** Somebody whom this doctor may have to ask about, by name. */
 export interface KnownPatient {
   id: string;
-  person: PersonView;
+  person: PatientIdentityView;
 }
 
 /** Of these patients those whose record this doctor may read: their names, by id. */
 export async function patientsByName(
   context: WorkerContext,
   ids: readonly string[],
-): Promise<Map<string, PersonView>> {
-  const assignments = await assignmentsOf(context);
+): Promise<Map<string, PatientIdentityView>> {
+  const assignments = await doctorAssignments(context);
   const wards = new Set(
     assignments
       .filter(({ status, hasKeys }) => status === 'active' && hasKeys)
@@ -28,16 +28,19 @@ export async function patientsByName(
   );
   const mine = [...new Set(ids)].filter((id) => wards.has(id));
   const named = await Promise.all(
-    mine.map(async (id): Promise<[string, PersonView]> => {
-      const self = wardOf(context, id);
-      return [id, await personOrNothing({ ...self, options: { ...self.options, reports: 'openings' } })];
+    mine.map(async (id): Promise<[string, PatientIdentityView]> => {
+      const self = patientChartAccess(context, id);
+      return [
+        id,
+        await tryLoadPatientIdentity({ ...self, options: { ...self.options, reports: 'openings' } }),
+      ];
     }),
   );
   return new Map(named.filter(([, { name }]) => name !== ''));
 }
 
 /** Patients of others whom this doctor knows by name, since something of them is or was shared with her. */
-export async function knownPatients(context: WorkerContext): Promise<KnownPatient[]> {
+export async function listKnownPatients(context: WorkerContext): Promise<KnownPatient[]> {
   const { client } = context.signedIn();
   const shares = await receivedShares(client, { signal: context.signal });
   const people = shares.flatMap(({ grant, letter }) =>
@@ -58,25 +61,25 @@ export interface FoundPatients {
 }
 
 /** Whom this doctor has looked for by name in this sign-in, and found. */
-const searched = new WeakMap<PhrClient, Map<string, PersonView>>();
+const searched = new WeakMap<PhrClient, Map<string, PatientIdentityView>>();
 
 /** Somebody whom this doctor has found by name in this sign-in. */
-export const searchedPatient = (client: PhrClient, id: string): PersonView | undefined =>
+export const searchedPatient = (client: PhrClient, id: string): PatientIdentityView | undefined =>
   searched.get(client)?.get(id);
 
 /** Under which the names of those whom she asked for are kept, sealed: a request does not say them. */
 const ASKED = 'asked 1';
 const ASKED_MAX = 500;
 
-const askedPatients = async (client: PhrClient): Promise<[string, PersonView][]> =>
-  (await lastView(client, ASKED)) ?? [];
+const askedPatients = async (client: PhrClient): Promise<[string, PatientIdentityView][]> =>
+  (await loadCachedView(client, ASKED)) ?? [];
 
 /** Keeps the name that she typed, or under which she found somebody whom she asks, for her other devices and days. */
-export async function keepAsked(client: PhrClient, id: string, typed: string): Promise<void> {
+export async function rememberRequestedPatient(client: PhrClient, id: string, typed: string): Promise<void> {
   const person = typed === '' ? searchedPatient(client, id) : { name: typed, born: '' };
   if (person === undefined) return;
   const others = (await askedPatients(client)).filter(([other]) => other !== id);
-  keepView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));
+  saveCachedView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));
 }
 
 /** @throws ClientError `input-invalid` for no name or day */
@@ -90,10 +93,10 @@ export async function findPatient(
   const found = await mapConcurrently(matches, async ({ person: id }) => {
     const person = await client.people.find(id, { signal });
     const isThere = person?.role === 'patient' && person.status === 'active';
-    return isThere ? [{ id: toHex(id), home: institutionName(client, person.home) }] : [];
+    return isThere ? [{ id: toHex(id), home: institutionDisplayName(client, person.home) }] : [];
   });
-  const names = unchecked.map(({ institution }) => institutionName(client, institution));
-  const known = searched.get(client) ?? new Map<string, PersonView>();
+  const names = unchecked.map(({ institution }) => institutionDisplayName(client, institution));
+  const known = searched.get(client) ?? new Map<string, PatientIdentityView>();
   searched.set(client, known);
   const name = listedName(input);
   for (const { id } of found.flat()) known.set(id, { name, born: input.birthDate });
@@ -104,13 +107,13 @@ export async function findPatient(
 export async function namesOfPatients(
   context: WorkerContext,
   ids: readonly string[],
-): Promise<Map<string, PersonView>> {
+): Promise<Map<string, PatientIdentityView>> {
   const own = await patientsByName(context, ids);
   if (ids.every((id) => own.has(id))) return own;
   const { client } = context.signedIn();
-  const [known, asked] = await Promise.all([knownPatients(context), askedPatients(client)]);
+  const [known, asked] = await Promise.all([listKnownPatients(context), askedPatients(client)]);
   // What nobody keeps again is forgotten after a month.
-  if (asked.length > 0) keepView(client, ASKED, asked);
+  if (asked.length > 0) saveCachedView(client, ASKED, asked);
   const found = searched.get(client) ?? [];
   return new Map([...asked, ...found, ...known.map(({ id, person }) => [id, person] as const), ...own]);
 }

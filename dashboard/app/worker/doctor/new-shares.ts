@@ -2,7 +2,7 @@ import { toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { keepReadMarks, readMarks } from '../browser-store/read-marks.ts';
+import { saveReadMarks, loadReadMarks } from '../browser-store/read-marks.ts';
 
 /** Where marks were lost, a share that was looked at long ago is not new again. */
 const NEW_MS = 7 * 86_400_000;
@@ -14,7 +14,7 @@ const markOf = ({ issuer, patient, expiresAtMs }: Grant): string =>
 /** Shares of the last days that this doctor has not looked at. */
 export async function newShares({ signedIn, signal }: WorkerContext): Promise<number> {
   const { client } = signedIn();
-  const [received, marks] = await Promise.all([client.sharing.received({ signal }), readMarks(client)]);
+  const [received, marks] = await Promise.all([client.sharing.received({ signal }), loadReadMarks(client)]);
   const nowMs = Date.now();
   const unseen = received
     .filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && expiresAtMs > nowMs)
@@ -28,5 +28,5 @@ export async function markShareSeen(client: PhrClient, parts: readonly Grant[]):
     .filter(({ timeMs }) => timeMs > Date.now() - NEW_MS)
     .toSorted((a, b) => a.height - b.height)
     .map((one) => [markOf(one), { height: one.height, records: 0, unread: 0, newestMs: null }] as const);
-  if (marks.length > 0) await keepReadMarks(client, new Map(marks));
+  if (marks.length > 0) await saveReadMarks(client, new Map(marks));
 }

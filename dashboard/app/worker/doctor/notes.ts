@@ -2,10 +2,10 @@ import { ClientError } from '#client/sdk';
 import type { UploadRecord } from '#client/sdk';
 import { attach, clinicalMonthOf, encodeResource, wordsOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { subjectOf } from '../record/chart-access.ts';
-import type { Self } from '../record/chart-access.ts';
-import { prepared, writtenOf } from '../record/write-records.ts';
-import type { Written } from '../record/write-records.ts';
+import { patientReference } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { toUploadRecord, toWriteResult } from '../record/write-records.ts';
+import type { WriteResult } from '../record/write-records.ts';
 import { saveForm } from '../record/save-form.ts';
 import { requireInCharge } from '../record/doctor-access.ts';
 
@@ -15,24 +15,24 @@ export interface NoteInput {
   text: string;
 }
 
-export const NOTE_LENGTH_MAX = 20_000;
+export const CLINICAL_NOTE_LENGTH_MAX = 20_000;
 
 /** A note of the doctor: a document with plain text, sealed to the patient and who is in charge of her. */
-export async function addNote(context: WorkerContext, input: NoteInput): Promise<Written> {
+export async function addNote(context: WorkerContext, input: NoteInput): Promise<WriteResult> {
   const self = await requireInCharge(context, input.patient);
   const [title, text] = [input.title.trim(), input.text.trim()];
-  if (title === '' || text === '' || text.length > NOTE_LENGTH_MAX)
+  if (title === '' || text === '' || text.length > CLINICAL_NOTE_LENGTH_MAX)
     throw new ClientError('input-invalid', { what: 'note' });
   const form = { patient: self.patient, input: { title, text } };
   const make = (): UploadRecord[] => recordsOf(self, { title, text });
   const [written] = await saveForm(self.client, form, make, self.options);
-  return writtenOf(self, written);
+  return toWriteResult(self, written);
 }
 
-function recordsOf(self: Self, { title, text }: Pick<NoteInput, 'title' | 'text'>): UploadRecord[] {
+function recordsOf(self: ChartAccess, { title, text }: Pick<NoteInput, 'title' | 'text'>): UploadRecord[] {
   const { reference, binary } = attach({
     id: crypto.randomUUID(),
-    subject: subjectOf(self),
+    subject: patientReference(self),
     contentType: 'text/plain',
     title,
     bytes: new TextEncoder().encode(text),
@@ -42,7 +42,7 @@ function recordsOf(self: Self, { title, text }: Pick<NoteInput, 'title' | 'text'
   // The words of a note are found as the words of any other record.
   const words = [...wordsOf(title), ...wordsOf(text)];
   return [
-    prepared(self, { bytes: encodeResource(reference), resource: reference, month, words }),
-    prepared(self, { bytes: encodeResource(binary), resource: binary, month }),
+    toUploadRecord(self, { bytes: encodeResource(reference), resource: reference, month, words }),
+    toUploadRecord(self, { bytes: encodeResource(binary), resource: binary, month }),
   ];
 }

@@ -2,14 +2,14 @@ import { equalBytes, toHex } from '#crypto';
 import { readRestartHeight, stateKeys } from '#consensus/ledger';
 import { mapConcurrently } from '#client/sdk';
 import type { KnownValue } from '#client/sdk';
-import { institutionName } from '../directory.ts';
+import { institutionDisplayName } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { keepView, lastView } from '../cache/view-cache.ts';
-import type { Self } from '../record/chart-access.ts';
-import { marksOf } from '../cache/change-tokens.ts';
-import { personOrNothing, UNNAMED } from '../record/patient-identity.ts';
-import type { PersonView } from '../record/patient-identity.ts';
-import { assignmentsOf, requireInCharge, wardOf } from '../record/doctor-access.ts';
+import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { changeTokens } from '../cache/change-tokens.ts';
+import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
+import type { PatientIdentityView } from '../record/patient-identity.ts';
+import { doctorAssignments, requireInCharge, patientChartAccess } from '../record/doctor-access.ts';
 
 /** What several ask for at a time goes in one request. */
 const LINES_CONCURRENT = 48;
@@ -17,11 +17,11 @@ const LINES_CONCURRENT = 48;
 const LINES_FIRST = 12;
 
 /** Under which the last list is kept; the number counts up when its lines change. */
-export const PATIENTS = 'patients 4';
+export const PATIENT_LIST_CACHE_KEY = 'patients 4';
 
-export interface PatientLine {
+export interface PatientRow {
   id: string;
-  person: PersonView;
+  person: PatientIdentityView;
   home: string;
   /** `waiting`: the patient has accepted, her keys are still on the way; or has not accepted yet. */
   state: 'in-charge' | 'waiting' | 'proposed' | 'ended';
@@ -33,22 +33,22 @@ export interface PatientLine {
 }
 
 /** All patients of the doctor, past and proposed ones too. */
-export async function patients(context: WorkerContext): Promise<PatientLine[]> {
+export async function listPatients(context: WorkerContext): Promise<PatientRow[]> {
   const { client } = context.signedIn();
-  const last = await lastView<PatientLine[]>(client, PATIENTS);
+  const last = await loadCachedView<PatientRow[]>(client, PATIENT_LIST_CACHE_KEY);
   if (last !== undefined) context.part(last);
-  const lines = await linesOf(context);
+  const lines = await patientRows(context);
   const known = new Map(last?.map((line) => [line.id, line]));
   const people = new Map(last?.map(({ id, person }) => [id, person]));
-  const named = (): PatientLine[] =>
+  const named = (): PatientRow[] =>
     lines.map((line) => ({ ...line, person: people.get(line.id) ?? line.person }));
-  await growing(
+  await buildRowsIncrementally(
     context,
-    lines.filter((line) => line.state === 'in-charge' && !isUnchanged(line, known.get(line.id))),
-    async (self, { id }) => people.set(id, await personOrNothing(self)),
+    lines.filter((line) => line.state === 'in-charge' && !isRowCurrent(line, known.get(line.id))),
+    async (self, { id }) => people.set(id, await tryLoadPatientIdentity(self)),
     () => context.part(named()),
   );
-  keepView(client, PATIENTS, named());
+  saveCachedView(client, PATIENT_LIST_CACHE_KEY, named());
   return named();
 }
 
@@ -56,10 +56,10 @@ export async function patients(context: WorkerContext): Promise<PatientLine[]> {
  * Makes the lines of a long list side by side, of the state as it was when the list began. `show` gets those that are done each
  * time there are twice as many: the first is soon there, and showing them costs little.
  */
-export async function growing<Line extends PatientLine, Made>(
+export async function buildRowsIncrementally<Line extends PatientRow, Made>(
   context: WorkerContext,
   lines: readonly Line[],
-  make: (self: Self, line: Line) => Promise<Made>,
+  make: (self: ChartAccess, line: Line) => Promise<Made>,
   show: (made: Made[]) => void,
 ): Promise<Made[]> {
   const made: Made[] = [];
@@ -99,16 +99,16 @@ async function unconfirmedAmong(
 }
 
 /** Whether a line that was kept still says who this is, and what there is of her. */
-export const isUnchanged = <Line extends PatientLine>(line: PatientLine, known?: Line): known is Line =>
+export const isRowCurrent = <Line extends PatientRow>(line: PatientRow, known?: Line): known is Line =>
   known?.mark === line.mark && known.person.name !== '';
 
 /** Without their names, each of which is a record to be opened. */
-export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
-  const assignments = await assignmentsOf(context);
+export async function patientRows(context: WorkerContext): Promise<PatientRow[]> {
+  const assignments = await doctorAssignments(context);
   const { client } = context.signedIn();
   const patients = assignments.map(({ patient }) => patient);
   const [marks, outdated, unconfirmed] = await Promise.all([
-    marksOf(client, patients, { signal: context.signal }),
+    changeTokens(client, patients, { signal: context.signal }),
     client.recoveries.outdated(
       patients.map((patient) => ({ patient, holder: patient })),
       { signal: context.signal },
@@ -116,14 +116,14 @@ export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
     unconfirmedAmong(context, patients),
   ]);
   return await Promise.all(
-    assignments.map(async ({ patient, status, hasKeys, changedHeight }, i): Promise<PatientLine> => {
+    assignments.map(async ({ patient, status, hasKeys, changedHeight }, i): Promise<PatientRow> => {
       const state =
         status === 'active' ? (hasKeys ? 'in-charge' : 'waiting') : status === 'ended' ? 'ended' : 'proposed';
       const person = await client.people.find(patient, { signal: context.signal });
       return {
         id: toHex(patient),
-        person: UNNAMED,
-        home: person === undefined ? '' : institutionName(client, person.home),
+        person: UNNAMED_PATIENT,
+        home: person === undefined ? '' : institutionDisplayName(client, person.home),
         state,
         sinceHeight: changedHeight,
         mark: marks[i] ?? '',
@@ -134,8 +134,8 @@ export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
 }
 
 /** One of many patients: the list writes an audit line for each name that it opens, and none for its searches. */
-function lookingAt(context: WorkerContext, patient: string, known: Map<string, KnownValue>): Self {
-  const self = wardOf(context, patient);
+function lookingAt(context: WorkerContext, patient: string, known: Map<string, KnownValue>): ChartAccess {
+  const self = patientChartAccess(context, patient);
   return { ...self, options: { ...self.options, reports: 'openings', known } };
 }
 

@@ -2,11 +2,11 @@ import { toHex } from '#crypto';
 import type { GrantRequest, PersonRole } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
-import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
+import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { requestToMe } from '../sharing/incoming-requests.ts';
-import { studyAndMessage } from '../sharing/study-request.ts';
-import { keepAsked, namesOfPatients } from './known-patients.ts';
+import { getIncomingRequest } from '../sharing/incoming-requests.ts';
+import { splitStudyMessage } from '../sharing/study-request.ts';
+import { rememberRequestedPatient, namesOfPatients } from './known-patients.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
 export interface DoctorRequest {
@@ -30,7 +30,7 @@ export interface DoctorRequest {
 }
 
 /** The newest requests to this doctor and of hers, answered ones too. */
-export async function requests(
+export async function listDoctorRequests(
   context: WorkerContext,
   { limit }: { limit: number },
 ): Promise<{ lines: DoctorRequest[]; older: number }> {
@@ -49,13 +49,13 @@ export async function requests(
     all.map(({ request }) => toHex(request.patient)),
   );
   const lines = await mapConcurrently(all, async (each) => ({
-    ...(await lineOf(context, each)),
+    ...(await requestRow(context, each)),
     patientName: patients.get(toHex(each.request.patient))?.name ?? '',
   }));
   return { lines: lines.toSorted((a, b) => b.timeMs - a.timeMs), older: toMe.older + fromMe.older };
 }
 
-async function lineOf(
+async function requestRow(
   context: WorkerContext,
   { request, direction }: { request: GrantRequest; direction: 'to-me' | 'from-me' },
 ): Promise<Omit<DoctorRequest, 'patientName'>> {
@@ -64,7 +64,7 @@ async function lineOf(
   const other = direction === 'to-me' ? request.from : request.to;
   const [person, names] = await Promise.all([
     client.people.find(other, options),
-    namesOf(client, [toHex(other)], options),
+    lookUpNames(client, [toHex(other)], options),
   ]);
   return {
     id: toHex(request.id),
@@ -72,13 +72,13 @@ async function lineOf(
     other: toHex(other),
     otherName: names.get(toHex(other)) ?? '',
     otherRole: person?.role ?? '',
-    otherHome: person === undefined ? '' : institutionName(client, person.home),
+    otherHome: person === undefined ? '' : institutionDisplayName(client, person.home),
     patient: toHex(request.patient),
     status: request.status,
     timeMs: request.timeMs,
     height: request.height,
     grant: request.grant === null ? '' : toHex(request.grant),
-    ...studyAndMessage(
+    ...splitStudyMessage(
       direction === 'to-me'
         ? await client.sharing.message(request, options).then((text) => text ?? '', unreadable)
         : '',
@@ -97,7 +97,7 @@ function unreadable(error: unknown): string {
 }
 
 /** Who can be asked about a patient: herself, and the doctors in charge of her. */
-export interface AskedPerson {
+export interface RequestRecipient {
   id: string;
   name: string;
   kind: 'patient' | 'doctor';
@@ -105,10 +105,13 @@ export interface AskedPerson {
   speciality: string;
 }
 
-export async function whoToAsk(context: WorkerContext, input: { patient: string }): Promise<AskedPerson[]> {
+export async function listRequestRecipients(
+  context: WorkerContext,
+  input: { patient: string },
+): Promise<RequestRecipient[]> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const patient = idOf(input.patient);
+  const patient = parseHexId(input.patient);
   const person = await client.people.find(patient, options);
   const isPatient = person?.role === ('patient' satisfies PersonRole) && person.status === 'active';
   if (!isPatient) throw new ClientError('not-found', { what: 'patient' });
@@ -116,22 +119,22 @@ export async function whoToAsk(context: WorkerContext, input: { patient: string 
   const doctors = await Promise.all(
     assignments
       .filter(({ status, doctor }) => status === 'active' && toHex(doctor) !== toHex(client.keys.id))
-      .map(async ({ doctor }): Promise<AskedPerson[]> => {
+      .map(async ({ doctor }): Promise<RequestRecipient[]> => {
         const found = await client.people.find(doctor, options);
         if (found?.status !== 'active') return [];
-        const profile = await profileOf(client, found, options);
+        const profile = await readableProfile(client, found, options);
         return [
           {
             id: toHex(doctor),
             name: profile === null ? '' : `${profile.given} ${profile.family}`,
             kind: 'doctor',
-            home: institutionName(client, found.home),
+            home: institutionDisplayName(client, found.home),
             speciality: profile?.speciality ?? '',
           },
         ];
       }),
   );
-  const home = institutionName(client, person.home);
+  const home = institutionDisplayName(client, person.home);
   return [{ id: input.patient, name: '', kind: 'patient', home, speciality: '' }, ...doctors.flat()];
 }
 
@@ -141,20 +144,20 @@ export async function requestAccess(
 ): Promise<{ id: string; height: number }> {
   const { client } = context.signedIn();
   const { request, height } = await client.sharing.requestAccess(
-    { patient: idOf(input.patient), to: idOf(input.to), message: input.message.trim() },
+    { patient: parseHexId(input.patient), to: parseHexId(input.to), message: input.message.trim() },
     { signal: context.signal },
   );
-  await keepAsked(client, input.patient, input.name?.trim() ?? '');
+  await rememberRequestedPatient(client, input.patient, input.name?.trim() ?? '');
   return { id: toHex(request), height };
 }
 
-export async function refuseRequest(
+export async function refuseRequestAsDoctor(
   context: WorkerContext,
   input: { id: string; reason: string },
 ): Promise<{ height: number }> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const found = await requestToMe(client, input.id, options);
+  const found = await getIncomingRequest(client, input.id, options);
   if (input.reason.trim() === '') throw new ClientError('input-invalid', { what: 'reason' });
   const { height } = await client.sharing.refuseRequest(found, input.reason.trim(), options);
   return { height };

@@ -1,16 +1,16 @@
 import { toHex } from '#crypto';
 import type { PhrClient, SharedOpening } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
-import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
+import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { underShare } from '../sharing/share-reader.ts';
-import { stateOf } from '../sharing/given-shares.ts';
+import { sharedChartAccess } from '../sharing/share-reader.ts';
+import { shareState } from '../sharing/given-shares.ts';
 import type { ShareState } from '../sharing/given-shares.ts';
-import type { PersonView } from '../record/patient-identity.ts';
+import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { receivedShare, receivedShares } from '../sharing/received-shares.ts';
-import type { Received } from '../sharing/received-shares.ts';
+import type { ReceivedShare } from '../sharing/received-shares.ts';
 import { namesOfPatients } from './known-patients.ts';
-import { optionsOf } from '../rpc/call-options.ts';
+import { callOptions } from '../rpc/call-options.ts';
 import { markShareSeen } from './new-shares.ts';
 
 /** What is shared with this doctor, with what its opened terms say. */
@@ -18,7 +18,7 @@ export interface SharedGrant {
   id: string;
   patient: string;
   /** Who the patient is, by whoever shares it; empty where that was not said. */
-  person: PersonView;
+  person: PatientIdentityView;
   /** What the issuer wrote to go with it. */
   message: string;
   issuer: string;
@@ -39,7 +39,7 @@ export interface SharedGrant {
 }
 
 /** How records were opened through the institutions, and what proves it. */
-export interface Openings {
+export interface OpeningReceipts {
   count: number;
   /** The patient's list has the lines up to this block. */
   height: number;
@@ -49,34 +49,35 @@ export interface Openings {
   refusals: string[];
 }
 
-export async function shared(context: WorkerContext): Promise<SharedGrant[]> {
-  const shares = await receivedShares(context.signedIn().client, optionsOf(context));
-  const lines = await Promise.all(shares.map((share) => shareLine(context, share)));
+export async function listSharedWithMe(context: WorkerContext): Promise<SharedGrant[]> {
+  const shares = await receivedShares(context.signedIn().client, callOptions(context));
+  const lines = await Promise.all(shares.map((share) => shareRow(context, share)));
   return lines.toSorted((a, b) => b.createdMs - a.createdMs);
 }
 
-export async function sharedGrant(context: WorkerContext, input: { grant: string }): Promise<SharedGrant> {
+export async function getSharedGrant(context: WorkerContext, input: { grant: string }): Promise<SharedGrant> {
   const { client } = context.signedIn();
-  const share = await receivedShare(client, idOf(input.grant), optionsOf(context));
+  const share = await receivedShare(client, parseHexId(input.grant), callOptions(context));
   await markShareSeen(client, share.parts);
-  return shareLine(context, share);
+  return shareRow(context, share);
 }
 
-async function shareLine(
+async function shareRow(
   context: WorkerContext,
-  { grant, parts, terms, letter }: Received,
+  { grant, parts, terms, letter }: ReceivedShare,
 ): Promise<SharedGrant> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
+  const options = callOptions(context);
   const [issuer, patient] = [toHex(grant.issuer), toHex(grant.patient)];
   const [person, names] = await Promise.all([
     client.people.find(grant.issuer, options),
-    namesOf(client, [issuer], options),
+    lookUpNames(client, [issuer], options),
   ]);
-  const profile = person?.role === 'doctor' ? await profileOf(client, person, options) : null;
+  const profile = person?.role === 'doctor' ? await readableProfile(client, person, options) : null;
   const compartments = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
   const said = { name: letter.patient, born: letter.born };
-  const known = said.name === '' ? await namesOfPatients(context, [patient]) : new Map<string, PersonView>();
+  const known =
+    said.name === '' ? await namesOfPatients(context, [patient]) : new Map<string, PatientIdentityView>();
   return {
     id: toHex(grant.id),
     patient,
@@ -86,10 +87,10 @@ async function shareLine(
     issuerName: names.get(issuer) ?? '',
     issuerRole: person?.role ?? '',
     issuerContact: profile?.contact ?? '',
-    home: person === undefined ? '' : institutionName(client, person.home),
+    home: person === undefined ? '' : institutionDisplayName(client, person.home),
     createdMs: grant.timeMs,
     expiresAtMs: grant.expiresAtMs,
-    state: stateOf(parts.find((part) => stateOf(part) === 'running') ?? grant),
+    state: shareState(parts.find((part) => shareState(part) === 'running') ?? grant),
     threshold: grant.threshold,
     categories: [...new Set(compartments.map(({ category }) => category))],
     periods: periodsOf(compartments),
@@ -109,9 +110,12 @@ function periodsOf(compartments: readonly { category: string; period: string }[]
 }
 
 /** Says what was opened under a share in this sign-in, and again after each opening, until the page is left. */
-export async function followOpened(context: WorkerContext, input: { grant: string }): Promise<Openings> {
-  const { client, share, options } = await underShare(context, input.grant);
-  const now = async (): Promise<Openings> => ({
+export async function watchOpenings(
+  context: WorkerContext,
+  input: { grant: string },
+): Promise<OpeningReceipts> {
+  const { client, share, options } = await sharedChartAccess(context, input.grant);
+  const now = async (): Promise<OpeningReceipts> => ({
     height: (await client.head(options)).height,
     count: share.opened.size,
     receipts: share.openings.flatMap(({ receipts, accesses }) =>
@@ -120,7 +124,7 @@ export async function followOpened(context: WorkerContext, input: { grant: strin
         bytes,
       })),
     ),
-    ...faultsIn(client, share.openings),
+    ...proxyFaults(client, share.openings),
   });
   const { promise, reject } = Promise.withResolvers<never>();
   const tell = (): void => void now().then(context.part, reject);
@@ -132,18 +136,18 @@ export async function followOpened(context: WorkerContext, input: { grant: strin
 }
 
 /** Who lied, and who did not take part. */
-export function faultsIn(
+export function proxyFaults(
   client: PhrClient,
   openings: readonly {
     liars: readonly { node: Uint8Array }[];
     refusals: SharedOpening['refusals'];
   }[],
-): Pick<Openings, 'liars' | 'refusals'> {
+): Pick<OpeningReceipts, 'liars' | 'refusals'> {
   const named = (nodes: Uint8Array[]): string[] => [
-    ...new Set(nodes.map((id) => institutionName(client, id))),
+    ...new Set(nodes.map((id) => institutionDisplayName(client, id))),
   ];
   return {
     liars: named(openings.flatMap(({ liars }) => liars.map(({ node }) => node))),
-    refusals: named(openings.flatMap(({ refusals }) => refusals.map(({ node }) => idOf(node)))),
+    refusals: named(openings.flatMap(({ refusals }) => refusals.map(({ node }) => parseHexId(node)))),
   };
 }

@@ -3,13 +3,13 @@ import type { Hit, PhrClient } from '#client/sdk';
 import { ClientError } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { keepView, lastView } from '../cache/view-cache.ts';
+import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
 import { recentMonths } from '../record/find-and-open.ts';
-import { personOrNothing } from '../record/patient-identity.ts';
-import type { PersonView } from '../record/patient-identity.ts';
-import type { Self } from '../record/chart-access.ts';
-import { growing, isUnchanged, linesOf, PATIENTS } from './patients.ts';
-import type { PatientLine } from './patients.ts';
+import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
+import type { PatientIdentityView } from '../record/patient-identity.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { buildRowsIncrementally, isRowCurrent, patientRows, PATIENT_LIST_CACHE_KEY } from './patients.ts';
+import type { PatientRow } from './patients.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** What counts as new. */
@@ -32,17 +32,23 @@ interface News {
   isIncomplete: boolean;
 }
 
-export type WorkLine = PatientLine & News;
+export type WorkListRow = PatientRow & News;
 
 /** As the lists had her last. */
-export async function listedPerson({ client, patient }: Self): Promise<PersonView | undefined> {
-  const lists = await Promise.all([WORK, PATIENTS].map((name) => lastView<PatientLine[]>(client, name)));
+export async function cachedPatientIdentity({
+  client,
+  patient,
+}: ChartAccess): Promise<PatientIdentityView | undefined> {
+  const lists = await Promise.all(
+    [WORK, PATIENT_LIST_CACHE_KEY].map((name) => loadCachedView<PatientRow[]>(client, name)),
+  );
   const lines = lists.flatMap((list) => list ?? []);
   return lines.find(({ id, person }) => id === toHex(patient) && person.name !== '')?.person;
 }
 
 /** What the list said last. */
-export const lastWorkList = (client: PhrClient): Promise<WorkLine[] | undefined> => lastView(client, WORK);
+export const cachedWorkList = (client: PhrClient): Promise<WorkListRow[] | undefined> =>
+  loadCachedView(client, WORK);
 
 /**
  * What is new of whom. It is made of searches: nothing but the name is opened for it, so that a look at the list is no look
@@ -50,40 +56,44 @@ export const lastWorkList = (client: PhrClient): Promise<WorkLine[] | undefined>
  */
 export async function workList(
   context: WorkerContext,
-  last: WorkLine[] | undefined,
-  show: (lines: WorkLine[]) => void,
-): Promise<WorkLine[]> {
+  last: WorkListRow[] | undefined,
+  show: (lines: WorkListRow[]) => void,
+): Promise<WorkListRow[]> {
   const { client } = context.signedIn();
   const known = new Map(last?.map((line) => [line.id, line]));
-  const lines = (await linesOf(context)).filter(({ state }) => state === 'in-charge');
-  const made = await growing(
+  const lines = (await patientRows(context)).filter(({ state }) => state === 'in-charge');
+  const made = await buildRowsIncrementally(
     context,
     lines,
-    (self, line) => workLine(self, line, known.get(line.id)),
+    (self, line) => workListRow(self, line, known.get(line.id)),
     (some) => {
       // The last visit may have ended before its list was whole.
       if (some.length <= (last?.length ?? 0)) return;
-      keepView(client, WORK, byNews(some));
+      saveCachedView(client, WORK, byNews(some));
       show(byNews(some));
     },
   );
   const work = byNews(made);
-  keepView(client, WORK, work);
+  saveCachedView(client, WORK, work);
   return work;
 }
 
-const byNews = (lines: readonly WorkLine[]): WorkLine[] =>
+const byNews = (lines: readonly WorkListRow[]): WorkListRow[] =>
   lines.toSorted((a, b) => b.abnormal - a.abnormal || (b.newestMs ?? 0) - (a.newestMs ?? 0));
 
 /** @param known as it was last time: it stands where nothing has changed */
-async function workLine(self: Self, line: PatientLine, known: WorkLine | undefined): Promise<WorkLine> {
-  if (isUnchanged(line, known) && Date.now() < (known.untilMs ?? Number.POSITIVE_INFINITY))
+async function workListRow(
+  self: ChartAccess,
+  line: PatientRow,
+  known: WorkListRow | undefined,
+): Promise<WorkListRow> {
+  if (isRowCurrent(line, known) && Date.now() < (known.untilMs ?? Number.POSITIVE_INFINITY))
     return { ...known, ...line, person: known.person };
   const news = await newsOf(self);
-  return { ...line, ...news, person: await personOrNothing(self) };
+  return { ...line, ...news, person: await tryLoadPatientIdentity(self) };
 }
 
-async function newsOf({ client, patient, options }: Self): Promise<News> {
+async function newsOf({ client, patient, options }: ChartAccess): Promise<News> {
   const months = recentMonths(2, Date.now());
   const newMs = Date.now() - NEW_MS;
   const isNew = ({ timeMs, amendedBy }: Hit): boolean => timeMs >= newMs && amendedBy === null;

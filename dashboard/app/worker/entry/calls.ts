@@ -1,4 +1,4 @@
-import { hasEntries, missesSummary, readEntry, saveEntry, strikeOut } from './entries.ts';
+import { hasEntries, isSummaryOutdated, readEntry, saveEntry, markEnteredInError } from './entries.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 
 /** Key information and appointments that are written by hand, by whoever may. */
@@ -6,9 +6,9 @@ export const entryCalls = {
   /** What a record says, for the form that corrects it. */
   'entry.read': readEntry,
   'entry.has': hasEntries,
-  'entry.misses-summary': missesSummary,
+  'entry.misses-summary': isSummaryOutdated,
   'entry.save': saveEntry,
-  'entry.strike': strikeOut,
+  'entry.strike': markEnteredInError,
   'entry.appointment': readAppointment,
   'entry.save-appointment': saveAppointment,
   'entry.cancel-appointment': cancelAppointment,

@@ -1,10 +1,10 @@
 import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
-import type { AdviceThread } from '#client/sdk';
+import type { ConsultThread } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** None where the node keeps no such notes: what else waits is still counted. */
-export async function adviceThreads({ signedIn, signal }: WorkerContext): Promise<AdviceThread[]> {
+export async function listConsultThreads({ signedIn, signal }: WorkerContext): Promise<ConsultThread[]> {
   try {
     return await signedIn().client.advice.threads({ signal });
   } catch (error) {
@@ -15,7 +15,7 @@ export async function adviceThreads({ signedIn, signal }: WorkerContext): Promis
 
 /** Of each share under which something was written, by its id: how much of it is new. */
 export const unreadByShare = async (context: WorkerContext): Promise<Record<string, number>> =>
-  Object.fromEntries((await adviceThreads(context)).map(({ grant, unread }) => [toHex(grant), unread]));
+  Object.fromEntries((await listConsultThreads(context)).map(({ grant, unread }) => [toHex(grant), unread]));
 
-export const unreadIn = (threads: readonly AdviceThread[]): number =>
+export const countUnreadConsults = (threads: readonly ConsultThread[]): number =>
   threads.reduce((sum, { unread }) => sum + unread, 0);

@@ -12,19 +12,19 @@ import {
 } from '#client/clinical';
 import type { MessageParty } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { idOf, namesOf } from '../directory.ts';
+import { parseHexId, lookUpNames } from '../directory.ts';
 import { requireInCharge } from '../record/doctor-access.ts';
-import { keepReadMarks, readMarks } from '../browser-store/read-marks.ts';
-import { selfOf, subjectOf } from '../record/chart-access.ts';
-import type { Self } from '../record/chart-access.ts';
-import { prepared, writtenOf } from '../record/write-records.ts';
-import type { Written } from '../record/write-records.ts';
-import { openAll } from '../record/find-and-open.ts';
+import { saveReadMarks, loadReadMarks } from '../browser-store/read-marks.ts';
+import { ownChartAccess, patientReference } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { toUploadRecord, toWriteResult } from '../record/write-records.ts';
+import type { WriteResult } from '../record/write-records.ts';
+import { openHits } from '../record/find-and-open.ts';
 import { saveForm } from '../record/save-form.ts';
-import { personOrNothing } from '../record/patient-identity.ts';
-import { resourceIn } from '../record/resource-view.ts';
+import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
+import { parseRecordResource } from '../record/resource-view.ts';
 import { isDoctor } from '../record/resolve-access.ts';
-import { messagesOf, RECENT_MS } from './unread.ts';
+import { findMessages, UNREAD_WINDOW_MS } from './unread.ts';
 
 export interface MessageView {
   /** Of the record, hex. */
@@ -51,54 +51,54 @@ export interface ConversationView {
 }
 
 /** The record in which two people write to each other. */
-interface Place {
-  readonly self: Self;
+interface ConversationContext {
+  readonly self: ChartAccess;
   readonly doctor: Uint8Array;
   readonly isOpen: boolean;
 }
 
 /** @param person the other of the two, hex @throws ClientError `no-access` unless one of them is, or was, the other's doctor */
-async function placeOf(context: WorkerContext, person: string): Promise<Place> {
+async function conversationContext(context: WorkerContext, person: string): Promise<ConversationContext> {
   if (isDoctor(context)) {
     const self = await requireInCharge(context, person);
     return { self, doctor: self.client.keys.id, isOpen: true };
   }
-  const self = selfOf(context);
-  const doctor = idOf(person);
+  const self = ownChartAccess(context);
+  const doctor = parseHexId(person);
   const assignment = await self.client.care.assignment(self.patient, doctor, self.options);
   if (assignment?.status !== 'active' && assignment?.status !== 'ended')
     throw new ClientError('no-access', { what: 'not in charge' });
   return { self, doctor, isOpen: assignment.status === 'active' };
 }
 
-export async function conversation(
+export async function getConversation(
   context: WorkerContext,
   { person, count }: { person: string; count: number },
 ): Promise<ConversationView> {
-  const place = await placeOf(context, person);
+  const place = await conversationContext(context, person);
   const { self, doctor, isOpen } = place;
   const { client, patient, options } = self;
   const name = await nameOfOther(place);
-  const view = async (part: Parameters<typeof messagesOf>[2]): Promise<ConversationView> => {
-    const { hits, height } = await messagesOf(client, { patient, doctor }, part, options);
-    const records = await openAll(self, hits.slice(0, count));
+  const view = async (part: Parameters<typeof findMessages>[2]): Promise<ConversationView> => {
+    const { hits, height } = await findMessages(client, { patient, doctor }, part, options);
+    const records = await openHits(self, hits.slice(0, count));
     const messages = records.toReversed().flatMap((record) => messageIn(self, record));
     return { name, isOpen, messages, left: Math.max(0, hits.length - count), height };
   };
   // The newest of a long life are there before the rest was read.
-  context.part(await view({ sinceMs: Date.now() - RECENT_MS, isFirstLook: true }));
+  context.part(await view({ sinceMs: Date.now() - UNREAD_WINDOW_MS, isFirstLook: true }));
   return await view({});
 }
 
-async function nameOfOther({ self, doctor }: Place): Promise<string> {
+async function nameOfOther({ self, doctor }: ConversationContext): Promise<string> {
   const { client, options } = self;
-  if (equalBytes(doctor, client.keys.id)) return (await personOrNothing(self)).name;
-  return (await namesOf(client, [toHex(doctor)], options)).get(toHex(doctor)) ?? '';
+  if (equalBytes(doctor, client.keys.id)) return (await tryLoadPatientIdentity(self)).name;
+  return (await lookUpNames(client, [toHex(doctor)], options)).get(toHex(doctor)) ?? '';
 }
 
 /** Nothing for what was withdrawn. */
-function messageIn({ client }: Self, record: OpenedRecord): MessageView[] {
-  const resource = resourceIn(record);
+function messageIn({ client }: ChartAccess, record: OpenedRecord): MessageView[] {
+  const resource = parseRecordResource(record);
   if (resource === undefined || resource['status'] === 'entered-in-error') return [];
   return [
     {
@@ -111,7 +111,7 @@ function messageIn({ client }: Self, record: OpenedRecord): MessageView[] {
   ];
 }
 
-export interface SendInput {
+export interface SendMessageInput {
   /** The other, hex. */
   person: string;
   text: string;
@@ -120,8 +120,8 @@ export interface SendInput {
 }
 
 /** A sealed record of the patient, as any other: all who look after her can open it. */
-export async function send(context: WorkerContext, input: SendInput): Promise<Written> {
-  const place = await placeOf(context, input.person);
+export async function sendChatMessage(context: WorkerContext, input: SendMessageInput): Promise<WriteResult> {
+  const place = await conversationContext(context, input.person);
   const { self, doctor, isOpen } = place;
   const text = input.text.trim();
   if (text === '' || text.length > MESSAGE_LENGTH_MAX)
@@ -131,7 +131,7 @@ export async function send(context: WorkerContext, input: SendInput): Promise<Wr
   const make = () => {
     const resource = messageResource({
       id: crypto.randomUUID(),
-      subject: subjectOf(self),
+      subject: patientReference(self),
       from,
       to,
       sent: new Date().toISOString(),
@@ -140,18 +140,18 @@ export async function send(context: WorkerContext, input: SendInput): Promise<Wr
     });
     const words = [messageKeyword(toHex(doctor)), ...wordsOf(text)];
     const month = resource.sent.slice(0, 7);
-    return [prepared(self, { bytes: encodeResource(resource), resource, month, words })];
+    return [toUploadRecord(self, { bytes: encodeResource(resource), resource, month, words })];
   };
   const form = { patient: self.patient, input: { doctor: toHex(doctor), text, answers: input.answers } };
   const [written] = await saveForm(self.client, form, make, self.options);
-  return writtenOf(self, written);
+  return toWriteResult(self, written);
 }
 
 /** Who writes, and to whom. */
-async function partiesOf(place: Place): Promise<[MessageParty, MessageParty]> {
+async function partiesOf(place: ConversationContext): Promise<[MessageParty, MessageParty]> {
   const { client, patient, options } = place.self;
   const me = toHex(client.keys.id);
-  const own = (await namesOf(client, [me], options)).get(me) ?? '';
+  const own = (await lookUpNames(client, [me], options)).get(me) ?? '';
   const other = await nameOfOther(place);
   const isPatient = equalBytes(patient, client.keys.id);
   const party = (id: Uint8Array, type: MessageParty['type'], isOwn: boolean): MessageParty => ({
@@ -172,9 +172,9 @@ export async function markRead(
   { person, height }: { person: string; height: number },
 ): Promise<void> {
   const { client } = context.signedIn();
-  const mark = (await readMarks(client)).get(person);
+  const mark = (await loadReadMarks(client)).get(person);
   if (mark !== undefined && mark.height >= height) return;
   // It is counted anew: something may have come since.
   const newestMs = mark?.newestMs ?? null;
-  await keepReadMarks(client, new Map([[person, { height, records: -1, unread: 0, newestMs }]]));
+  await saveReadMarks(client, new Map([[person, { height, records: -1, unread: 0, newestMs }]]));
 }

@@ -5,28 +5,28 @@ import { ClientError } from '#client/sdk';
 import type { CallOptions, Hit, PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { assignmentsOf } from '../record/doctor-access.ts';
-import { keepReadMarks, readMarks } from '../browser-store/read-marks.ts';
+import { doctorAssignments } from '../record/doctor-access.ts';
+import { saveReadMarks, loadReadMarks } from '../browser-store/read-marks.ts';
 import type { ReadMark } from '../browser-store/read-marks.ts';
 
 /** A doctor looks through many patients, of whose records the newest part is here for the list of her home. */
-export const RECENT_MS = 62 * 86_400_000;
+export const UNREAD_WINDOW_MS = 62 * 86_400_000;
 
 /** A patient and a doctor who is, or was, in charge of her. */
-export interface Pair extends Pick<Assignment, 'patient' | 'doctor'> {
+export interface ConversationPair extends Pick<Assignment, 'patient' | 'doctor'> {
   /** Hex: the one of the two who is not signed in. */
   readonly other: string;
   readonly isOpen: boolean;
 }
 
-export type Counted = Pair & Pick<ReadMark, 'unread' | 'newestMs'>;
+export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
 
 /** With whom this person may write, or did; a doctor has no keys of those who ended it. */
-export async function pairsOf(context: WorkerContext): Promise<Pair[]> {
+export async function conversationPairs(context: WorkerContext): Promise<ConversationPair[]> {
   const { client, person } = context.signedIn();
   const isDoctors = person.role === 'doctor';
   const all = isDoctors
-    ? (await assignmentsOf(context)).filter(({ status, hasKeys }) => status === 'active' && hasKeys)
+    ? (await doctorAssignments(context)).filter(({ status, hasKeys }) => status === 'active' && hasKeys)
     : await client.care.assignments(client.keys.id, { signal: context.signal });
   return all
     .filter(({ status }) => status === 'active' || status === 'ended')
@@ -39,12 +39,12 @@ export async function pairsOf(context: WorkerContext): Promise<Pair[]> {
 }
 
 /** How much the other side wrote since this person last looked. Nothing is opened for it. */
-export async function countUnread(context: WorkerContext): Promise<Counted[]> {
+export async function countUnread(context: WorkerContext): Promise<UnreadCount[]> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, reports: 'openings' } as const;
-  const pairs = await pairsOf(context);
+  const pairs = await conversationPairs(context);
   const [marks, lanes] = await Promise.all([
-    readMarks(client),
+    loadReadMarks(client),
     client.read(
       pairs.flatMap(({ patient, doctor }) => [
         stateKeys.lane(patient, patient),
@@ -65,7 +65,7 @@ export async function countUnread(context: WorkerContext): Promise<Counted[]> {
       if (found !== undefined) changed.set(other, { height, records, ...found });
     }),
   );
-  const now = await (changed.size === 0 ? readMarks(client) : keepReadMarks(client, changed));
+  const now = await (changed.size === 0 ? loadReadMarks(client) : saveReadMarks(client, changed));
   return pairs.map((pair) => {
     const { unread = 0, newestMs = null } = now.get(pair.other) ?? {};
     return { ...pair, unread, newestMs };
@@ -79,14 +79,14 @@ export const unreadMessages = async (context: WorkerContext): Promise<number> =>
 /** Undefined for a record that does not open just now: one hides no other. */
 async function look(
   client: PhrClient,
-  pair: Pair,
+  pair: ConversationPair,
   readHeight: number,
   options: CallOptions,
 ): Promise<Pick<ReadMark, 'unread' | 'newestMs'> | undefined> {
   const me = client.keys.id;
-  const sinceMs = equalBytes(pair.patient, me) ? {} : { sinceMs: Date.now() - RECENT_MS };
+  const sinceMs = equalBytes(pair.patient, me) ? {} : { sinceMs: Date.now() - UNREAD_WINDOW_MS };
   try {
-    const { hits } = await messagesOf(client, pair, sinceMs, options);
+    const { hits } = await findMessages(client, pair, sinceMs, options);
     const isMine = ({ writer }: Hit): boolean => equalBytes(writer, me);
     // Who has answered has read what was there.
     const seen = hits.filter(isMine).reduce((newest, { height }) => Math.max(newest, height), readHeight);
@@ -102,9 +102,9 @@ async function look(
 }
 
 /** What the two wrote to each other, the newest first; proven, and not opened. */
-export async function messagesOf(
+export async function findMessages(
   client: PhrClient,
-  { patient, doctor }: Pick<Pair, 'patient' | 'doctor'>,
+  { patient, doctor }: Pick<ConversationPair, 'patient' | 'doctor'>,
   part: { readonly sinceMs?: number; readonly isFirstLook?: boolean },
   options: CallOptions,
 ): Promise<{ hits: Hit[]; height: number }> {

@@ -1,19 +1,19 @@
 import { equalBytes, toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import { recordedBy } from '#client/sdk';
-import type { PlacedLine } from '#client/sdk';
-import { institutionName, namesOf } from '../directory.ts';
-import type { Self } from '../record/chart-access.ts';
-import { nameGuardians } from './guardians.ts';
+import type { NumberedAuditLine } from '#client/sdk';
+import { institutionDisplayName, lookUpNames } from '../directory.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { addGuardianNames } from './guardians.ts';
 
 /**
  * How sure a line is. `construction`: the network does not do it without writing the line. `word`: a client or device
  * said so, and an honest node asked for it; somebody who changed her own program could have kept quiet.
  */
-export type Certainty = 'construction' | 'word';
+export type AuditAssurance = 'construction' | 'word';
 
 /** One line of who has seen or changed something. Ids are hex. */
-export interface AccessLine {
+export interface AuditEntryView {
   position: number;
   kind: string;
   /** What was reported, when it is a report: open, search, export, print. */
@@ -31,12 +31,12 @@ export interface AccessLine {
   timeMs: number;
   transaction: string;
   grant: string;
-  certainty: Certainty;
+  certainty: AuditAssurance;
 }
 
-export interface AccessLines {
+export interface AuditEntryPage {
   /** Newest first. */
-  lines: AccessLine[];
+  lines: AuditEntryView[];
   /** Lines before these, which were not read. */
   older: number;
 }
@@ -45,7 +45,10 @@ export interface AccessLines {
 const FURTHER = 4;
 
 /** The newest `limit` lines, or more. */
-export async function auditLines(self: Self, limit: number): Promise<AccessLines & { height: number }> {
+export async function loadAuditEntries(
+  self: ChartAccess,
+  limit: number,
+): Promise<AuditEntryPage & { height: number }> {
   const { client, patient, options } = self;
   const { entries, height, older: before } = await client.audit.newest(patient, { ...options, limit });
   const own = entries.filter(({ actor }) => equalBytes(actor, patient));
@@ -53,16 +56,23 @@ export async function auditLines(self: Self, limit: number): Promise<AccessLines
     before > 0 && own.length > limit / 2
       ? await client.audit.newest(patient, { ...options, limit: FURTHER * limit, before })
       : { entries: [], older: before };
-  return { lines: await described(self, [...entries, ...more.entries]), older: more.older, height };
+  return {
+    lines: await describeAuditEntries(self, [...entries, ...more.entries]),
+    older: more.older,
+    height,
+  };
 }
 
-export async function described(self: Self, lines: readonly PlacedLine[]): Promise<AccessLine[]> {
+export async function describeAuditEntries(
+  self: ChartAccess,
+  lines: readonly NumberedAuditLine[],
+): Promise<AuditEntryView[]> {
   const { client, patient, options } = self;
   const ids = lines.flatMap(({ actor, subject }) => [
     toHex(actor),
     ...(subject === null ? [] : [toHex(subject)]),
   ]);
-  const names = await namesOf(client, ids, options);
+  const names = await lookUpNames(client, ids, options);
   const actors = [...new Map(lines.map(({ actor }) => [toHex(actor), actor])).values()];
   const people = await client.read(actors.map(stateKeys.person), options);
   const own = toHex(patient);
@@ -70,8 +80,8 @@ export async function described(self: Self, lines: readonly PlacedLine[]): Promi
   const isGuardian = (id: Uint8Array): boolean =>
     toHex(id) !== own && readPerson(people.get, id)?.role === 'patient';
   if (actors.some(isGuardian) || lines.some(({ kind }) => kind.startsWith('guardianship.')))
-    await nameGuardians(self, names);
-  return lines.map((line): AccessLine => {
+    await addGuardianNames(self, names);
+  return lines.map((line): AuditEntryView => {
     const person = readPerson(people.get, line.actor);
     const [actor, subject] = [toHex(line.actor), line.subject === null ? '' : toHex(line.subject)];
     return {
@@ -81,7 +91,7 @@ export async function described(self: Self, lines: readonly PlacedLine[]): Promi
       actor,
       actorName: names.get(actor) ?? '',
       actorRole: person?.role ?? '',
-      actorHome: person === undefined ? '' : institutionName(client, person.home),
+      actorHome: person === undefined ? '' : institutionDisplayName(client, person.home),
       isOwn: actor === own,
       subject,
       subjectName: names.get(subject) ?? '',

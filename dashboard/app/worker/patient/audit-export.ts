@@ -3,14 +3,14 @@ import { encodeGenesis } from '#consensus/ledger';
 import { auditCsv, auditRange, verifyAudit } from '#client/sdk';
 import { auditEventsOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf } from '../record/chart-access.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
 
 /** The list as a file: one that proves itself without a network, a table, or FHIR for other systems. */
-export async function auditFile(
+export async function exportAuditLog(
   context: WorkerContext,
   input: { format: 'proof' | 'csv' | 'fhir' },
 ): Promise<{ name: string; mediaType: string; bytes: Uint8Array }> {
-  const { client, patient, options } = selfOf(context);
+  const { client, patient, options } = ownChartAccess(context);
   if (input.format === 'proof') {
     const bytes = await client.audit.export(patient, options);
     return { name: 'who-has-seen-my-data.phr-proof', mediaType: 'application/octet-stream', bytes };

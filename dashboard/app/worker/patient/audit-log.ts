@@ -1,17 +1,17 @@
 import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { NodeRefusal } from '#client/sdk';
-import { institutionName, namesOf } from '../directory.ts';
-import { proofAt } from '../record/proof.ts';
+import { institutionDisplayName, lookUpNames } from '../directory.ts';
+import { proofAtHeight } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf } from '../record/chart-access.ts';
-import type { Self } from '../record/chart-access.ts';
-import { auditLines, described } from './audit-entries.ts';
-import type { AccessLine, AccessLines } from './audit-entries.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { loadAuditEntries, describeAuditEntries } from './audit-entries.ts';
+import type { AuditEntryView, AuditEntryPage } from './audit-entries.ts';
 
 /** What this node's proxy refused: the node's word, since it started. */
-export interface RefusalLine {
+export interface RefusalRow {
   code: string;
   delegate: string;
   delegateName: string;
@@ -20,29 +20,29 @@ export interface RefusalLine {
   count: number;
 }
 
-export interface AuditView extends AccessLines {
-  refusals: RefusalLine[];
+export interface AuditView extends AuditEntryPage {
+  refusals: RefusalRow[];
   proof: ProofView;
 }
 
-export async function audit(context: WorkerContext, { limit }: { limit: number }): Promise<AuditView> {
-  const self = selfOf(context);
+export async function getAuditLog(context: WorkerContext, { limit }: { limit: number }): Promise<AuditView> {
+  const self = ownChartAccess(context);
   const [{ height, ...lines }, refusals] = await Promise.all([
-    auditLines(self, limit),
+    loadAuditEntries(self, limit),
     self.client.audit.refusals(self.options),
   ]);
   return {
     ...lines,
-    refusals: await refusalLines(self, refusals),
-    proof: await proofAt(self.client, height, self.options),
+    refusals: await refusalRows(self, refusals),
+    proof: await proofAtHeight(self.client, height, self.options),
   };
 }
 
-async function refusalLines(self: Self, refusals: readonly NodeRefusal[]): Promise<RefusalLine[]> {
+async function refusalRows(self: ChartAccess, refusals: readonly NodeRefusal[]): Promise<RefusalRow[]> {
   const own = toHex(self.patient);
   const mine = refusals.filter(({ about }) => about?.patient === own);
   const delegates = mine.flatMap(({ about }) => (about === null ? [] : [about.delegate]));
-  const names = await namesOf(self.client, delegates, self.options);
+  const names = await lookUpNames(self.client, delegates, self.options);
   return mine
     .map(({ code, about, firstMs, lastMs, count }) => ({
       code,
@@ -56,16 +56,16 @@ async function refusalLines(self: Self, refusals: readonly NodeRefusal[]): Promi
 }
 
 /** "I don't recognise this": what to show the institution, and whether an access can be stopped at once. */
-export async function lineProof(
+export async function getAuditEntryProof(
   context: WorkerContext,
   input: { position: number },
-): Promise<{ line: AccessLine; signers: string[]; blockHash: string }> {
-  const self = selfOf(context);
+): Promise<{ line: AuditEntryView; signers: string[]; blockHash: string }> {
+  const self = ownChartAccess(context);
   const before = Number.isSafeInteger(input.position) ? input.position + 1 : 0;
   const { entries } = await self.client.audit.newest(self.patient, { ...self.options, limit: 1, before });
-  const [line] = await described(self, entries);
+  const [line] = await describeAuditEntries(self, entries);
   if (line?.position !== input.position) throw new ClientError('not-found', { what: 'line' });
   const block = await self.client.chain.block(line.height, self.options);
-  const signers = block.signers.map((id) => institutionName(self.client, id));
+  const signers = block.signers.map((id) => institutionDisplayName(self.client, id));
   return { line, signers, blockHash: toHex(block.hash) };
 }

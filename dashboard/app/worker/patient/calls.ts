@@ -1,79 +1,86 @@
 import type { WorkerContext } from '../rpc/context.ts';
-import { countWaiting, home } from './home.ts';
-import { addReading } from '../record/write-records.ts';
-import { discardUpload, pauseUpload, uploadDocument } from './uploads.ts';
-import { importFile, lastImport, lookAtFile, undoImport } from './import.ts';
+import { countPatientTasks, getPatientHome } from './home.ts';
+import { addMeasurement } from '../record/write-records.ts';
+import { eraseUnfinishedUpload, setUploadPaused, uploadDocument } from './uploads.ts';
+import { importFile, lastImport, previewImport, undoBrowserImport } from './import.ts';
 import { downloadAll } from './download.ts';
-import { audit, lineProof } from './audit-log.ts';
-import { auditFile } from './audit-export.ts';
-import { grants, refuse, request, requests, revoke, share } from './sharing.ts';
-import { recipients } from '../sharing/recipients.ts';
+import { getAuditLog, getAuditEntryProof } from './audit-log.ts';
+import { exportAuditLog } from './audit-export.ts';
+import {
+  listGrants,
+  refuseRequestAsPatient,
+  getPatientRequest,
+  listPatientRequests,
+  revokePatientShare,
+  createShare,
+} from './sharing.ts';
+import { listShareRecipients } from '../sharing/recipients.ts';
 import {
   acceptDoctor,
-  doctors,
-  emergency,
+  listDoctors,
+  getEmergencySettings,
   endDoctor,
-  endEmergency,
-  optIn,
-  optOut,
+  endEmergencyAsPatient,
+  enableEmergencyAccess,
+  disableEmergencyAccess,
   reviewEmergency,
-  summary,
+  getEmergencySummary,
 } from './doctors-and-emergency.ts';
-import { endWard, guardians, renewKeys } from './guardians.ts';
-import { askToMove, institution, stay } from './institution.ts';
-import { sealed, startAnew, unsealWithCode, unsealWithDeposit } from './unseal.ts';
-import { devices, enrol, invite, revokeDevice } from './devices.ts';
+import { resignAsGuardian, listGuardians, renewKeys } from './guardians.ts';
+import { requestMove, getInstitution, cancelMove } from './institution.ts';
+import { getSealedStatus, startNewRecord, unsealWithCode, unsealWithDeposit } from './unseal.ts';
+import { listDevices, completeDeviceEnrolment, createDeviceInvitation, revokeDevice } from './devices.ts';
 
 /** What a patient does with her own record. */
 export const patientCalls = {
-  'patient.home': home,
+  'patient.home': getPatientHome,
   /** How much waits for her, by the page where it is. */
-  'patient.waiting': countWaiting,
-  'patient.add-reading': addReading,
+  'patient.waiting': countPatientTasks,
+  'patient.add-reading': addMeasurement,
   'patient.add-document': uploadDocument,
   'patient.pause-upload': async (
     _context: WorkerContext,
     input: { upload: string; isPaused: boolean },
-  ): Promise<void> => pauseUpload(input),
+  ): Promise<void> => setUploadPaused(input),
 
-  'patient.discard-upload': discardUpload,
-  'patient.look-at-file': lookAtFile,
-  'patient.undo-import': undoImport,
+  'patient.discard-upload': eraseUnfinishedUpload,
+  'patient.look-at-file': previewImport,
+  'patient.undo-import': undoBrowserImport,
   'patient.last-import': lastImport,
   'patient.import': importFile,
   'patient.download': downloadAll,
-  'patient.audit': audit,
-  'patient.audit-file': auditFile,
-  'patient.line': lineProof,
-  'patient.grants': grants,
-  'patient.recipients': recipients,
-  'patient.share': share,
-  'patient.revoke': revoke,
-  'patient.requests': requests,
-  'patient.request': request,
-  'patient.refuse': refuse,
-  'patient.doctors': doctors,
+  'patient.audit': getAuditLog,
+  'patient.audit-file': exportAuditLog,
+  'patient.line': getAuditEntryProof,
+  'patient.grants': listGrants,
+  'patient.recipients': listShareRecipients,
+  'patient.share': createShare,
+  'patient.revoke': revokePatientShare,
+  'patient.requests': listPatientRequests,
+  'patient.request': getPatientRequest,
+  'patient.refuse': refuseRequestAsPatient,
+  'patient.doctors': listDoctors,
   'patient.accept-doctor': acceptDoctor,
   'patient.end-doctor': endDoctor,
-  'patient.guardians': guardians,
+  'patient.guardians': listGuardians,
   'patient.renew-keys': renewKeys,
-  'patient.end-ward': endWard,
-  'patient.institution': institution,
-  'patient.move': askToMove,
-  'patient.stay': stay,
+  'patient.end-ward': resignAsGuardian,
+  'patient.institution': getInstitution,
+  'patient.move': requestMove,
+  'patient.stay': cancelMove,
   /** Whether her record is sealed to keys that the account had before, and who can help. */
-  'patient.sealed': sealed,
+  'patient.sealed': getSealedStatus,
   'patient.unseal-code': unsealWithCode,
   'patient.unseal-deposit': unsealWithDeposit,
-  'patient.start-anew': startAnew,
-  'patient.emergency-summary': summary,
-  'patient.emergency': emergency,
-  'patient.emergency-in': optIn,
-  'patient.emergency-out': optOut,
+  'patient.start-anew': startNewRecord,
+  'patient.emergency-summary': getEmergencySummary,
+  'patient.emergency': getEmergencySettings,
+  'patient.emergency-in': enableEmergencyAccess,
+  'patient.emergency-out': disableEmergencyAccess,
   'patient.emergency-review': reviewEmergency,
-  'patient.emergency-end': endEmergency,
-  'patient.devices': devices,
-  'patient.invite': invite,
-  'patient.enrol': enrol,
+  'patient.emergency-end': endEmergencyAsPatient,
+  'patient.devices': listDevices,
+  'patient.invite': createDeviceInvitation,
+  'patient.enrol': completeDeviceEnrolment,
   'patient.revoke-device': revokeDevice,
 };

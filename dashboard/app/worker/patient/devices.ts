@@ -1,14 +1,14 @@
 import { toHex } from '#crypto';
-import { encodeEnrolmentCode, inviteDevice, readAnswer } from '#client/sdk';
+import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer } from '#client/sdk';
 import { ClientError } from '#client/sdk';
 import type { EnrolmentCode } from '#client/sdk';
 import { monthsBetween } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { timeAt } from '../block-times.ts';
-import { selfOf } from '../record/chart-access.ts';
-import { idOf } from '../directory.ts';
+import { blockTimeAt } from '../block-times.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
+import { parseHexId } from '../directory.ts';
 
-export interface DeviceLine {
+export interface DeviceRow {
   id: string;
   status: string;
   registeredMs: number;
@@ -20,14 +20,14 @@ export interface DeviceLine {
 /** The code that was shown last: good for one answer, and gone with the worker. */
 let invited: EnrolmentCode | undefined;
 
-export async function devices(context: WorkerContext): Promise<DeviceLine[]> {
-  const { client, patient, options } = selfOf(context);
+export async function listDevices(context: WorkerContext): Promise<DeviceRow[]> {
+  const { client, patient, options } = ownChartAccess(context);
   await client.care.fetchKeys(patient, options);
   const plans =
     client.vault.keyrings.find((keyring) => toHex(keyring.patient) === toHex(patient))?.devices ?? [];
   const all = await client.care.devices(patient, options);
   const registeredMs = await Promise.all(
-    all.map(({ registeredHeight }) => timeAt(client, registeredHeight, options)),
+    all.map(({ registeredHeight }) => blockTimeAt(client, registeredHeight, options)),
   );
   return all.map(({ id, status }, i) => {
     const plan = plans.find(({ device }) => toHex(device) === toHex(id));
@@ -44,8 +44,10 @@ export async function devices(context: WorkerContext): Promise<DeviceLine[]> {
 }
 
 /** A code for the device, by hand or camera; valid for half an hour. */
-export async function invite(context: WorkerContext): Promise<{ code: string; expiresAtMs: number }> {
-  const { client, patient } = selfOf(context);
+export async function createDeviceInvitation(
+  context: WorkerContext,
+): Promise<{ code: string; expiresAtMs: number }> {
+  const { client, patient } = ownChartAccess(context);
   const { backend, chainId, nodeId } = client;
   const nodeUrl = globalThis.location.origin;
   invited = inviteDevice(backend, { patient, chainId, nodeId, nodeUrl, nowMs: Date.now() });
@@ -53,14 +55,14 @@ export async function invite(context: WorkerContext): Promise<{ code: string; ex
 }
 
 /** Takes the device's answer in: it may write these categories from now on, and can neither open nor search. */
-export async function enrol(
+export async function completeDeviceEnrolment(
   context: WorkerContext,
   input: { answer: string; categories: string[]; monthsAhead: number },
 ): Promise<{ device: string; height: number }> {
-  const { client, options } = selfOf(context);
+  const { client, options } = ownChartAccess(context);
   if (invited === undefined) throw new ClientError('input-invalid', { what: 'no code was shown' });
   const nowMs = Date.now();
-  const answered = readAnswer(client.backend, { code: invited, answer: input.answer, nowMs });
+  const answered = readDeviceAnswer(client.backend, { code: invited, answer: input.answer, nowMs });
   const month = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
   const ahead = Math.min(24, Math.max(1, Math.trunc(input.monthsAhead)));
   const now = new Date(nowMs);
@@ -78,7 +80,7 @@ export async function revokeDevice(
   context: WorkerContext,
   input: { device: string },
 ): Promise<{ height: number }> {
-  const { client, options } = selfOf(context);
-  const { height } = await client.care.revokeDevice(idOf(input.device), options);
+  const { client, options } = ownChartAccess(context);
+  const { height } = await client.care.revokeDevice(parseHexId(input.device), options);
   return { height };
 }

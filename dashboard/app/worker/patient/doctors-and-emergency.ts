@@ -2,19 +2,19 @@ import { equalBytes, toHex } from '#crypto';
 import { SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
 import { verdictOf } from '#consensus/ledger';
 import type { EmergencyVerdict } from '#consensus/ledger';
-import { reasonOf } from '../emergencies.ts';
-import { institutionsOf } from '../institutions.ts';
-import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
+import { tryOpenEmergencyReason } from '../emergencies.ts';
+import { currentInstitutions } from '../institutions.ts';
+import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { timeAt } from '../block-times.ts';
-import { summaryIn } from '../record/patient-summary.ts';
+import { blockTimeAt } from '../block-times.ts';
+import { patientSummaryView } from '../record/patient-summary.ts';
 import type { SummaryView } from '../record/patient-summary.ts';
-import { hitsOf, openAll } from '../record/find-and-open.ts';
-import { keepSummary } from '../record/refresh-summary.ts';
-import { selfOf } from '../record/chart-access.ts';
+import { findHits, openHits } from '../record/find-and-open.ts';
+import { refreshSummaryInBackground } from '../record/refresh-summary.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
 
 /** A doctor in charge, proposed or former. */
-export interface DoctorLine {
+export interface DoctorRow {
   id: string;
   name: string;
   speciality: string;
@@ -48,25 +48,29 @@ export interface EmergencyView {
   }[];
 }
 
-export async function doctors(context: WorkerContext): Promise<DoctorLine[]> {
-  const { client, patient, options } = selfOf(context);
+export async function listDoctors(context: WorkerContext): Promise<DoctorRow[]> {
+  const { client, patient, options } = ownChartAccess(context);
   const all = await client.care.assignments(patient, options);
   const people = await Promise.all(all.map(({ doctor }) => client.people.find(doctor, options)));
   const profiles = await Promise.all(
-    people.map(async (person) => (person === undefined ? null : await profileOf(client, person, options))),
+    people.map(async (person) =>
+      person === undefined ? null : await readableProfile(client, person, options),
+    ),
   );
   const outdated = await client.recoveries.outdated(
     all.map(({ doctor: holder }) => ({ patient, holder })),
     options,
   );
-  const changedMs = await Promise.all(all.map(({ changedHeight }) => timeAt(client, changedHeight, options)));
+  const changedMs = await Promise.all(
+    all.map(({ changedHeight }) => blockTimeAt(client, changedHeight, options)),
+  );
   return all.map(({ doctor, status }, i) => {
     const [person, profile] = [people[i], profiles[i]];
     return {
       id: toHex(doctor),
       name: profile === null || profile === undefined ? '' : `${profile.given} ${profile.family}`,
       speciality: profile?.speciality ?? '',
-      home: person === undefined ? '' : institutionName(client, person.home),
+      home: person === undefined ? '' : institutionDisplayName(client, person.home),
       status,
       isOutdated: status === 'active' && outdated[i] === true,
       changedMs: changedMs[i] ?? 0,
@@ -79,10 +83,10 @@ export async function acceptDoctor(
   context: WorkerContext,
   input: { doctor: string },
 ): Promise<{ height: number }> {
-  const self = selfOf(context);
+  const self = ownChartAccess(context);
   const { client, options } = self;
   await writeOwnerOnce(self.client, self.patient, self.options);
-  const { height } = await client.care.acceptAssignment(idOf(input.doctor), options);
+  const { height } = await client.care.acceptAssignment(parseHexId(input.doctor), options);
   return { height };
 }
 
@@ -90,30 +94,30 @@ export async function endDoctor(
   context: WorkerContext,
   input: { doctor: string },
 ): Promise<{ height: number }> {
-  const { client, patient, options } = selfOf(context);
-  const { height } = await client.care.endAssignment(patient, idOf(input.doctor), options);
+  const { client, patient, options } = ownChartAccess(context);
+  const { height } = await client.care.endAssignment(patient, parseHexId(input.doctor), options);
   return { height };
 }
 
 /** What a stranger would read; null when none was written. It may take all that was ever written to find it. */
-export async function summary(context: WorkerContext): Promise<SummaryView | null> {
-  const self = selfOf(context);
-  const { hits } = await hitsOf(self, {
+export async function getEmergencySummary(context: WorkerContext): Promise<SummaryView | null> {
+  const self = ownChartAccess(context);
+  const { hits } = await findHits(self, {
     categories: ['emergency'],
     months: ['all'],
     keywords: [SUMMARY_KEYWORD],
   });
-  const records = await openAll(
+  const records = await openHits(
     self,
     hits.filter(({ amendedBy }) => amendedBy === null),
   );
   // Two people may each have written a first one.
-  const views = records.flatMap((record) => summaryIn(record) ?? []);
+  const views = records.flatMap((record) => patientSummaryView(record) ?? []);
   return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;
 }
 
-export async function emergency(context: WorkerContext): Promise<EmergencyView> {
-  const { client, patient, options } = selfOf(context);
+export async function getEmergencySettings(context: WorkerContext): Promise<EmergencyView> {
+  const { client, patient, options } = ownChartAccess(context);
   const [status, deposit, ids] = await Promise.all([
     client.emergencies.summaryStatus(patient, options),
     client.emergencies.deposit(patient, options),
@@ -123,9 +127,9 @@ export async function emergency(context: WorkerContext): Promise<EmergencyView> 
     (one) => one ?? [],
   );
   const texts = await Promise.all(
-    found.map(async ({ id }) => (await reasonOf(client, id, options))?.text ?? null),
+    found.map(async ({ id }) => (await tryOpenEmergencyReason(client, id, options))?.text ?? null),
   );
-  const names = await namesOf(
+  const names = await lookUpNames(
     client,
     found.map(({ doctor }) => toHex(doctor)),
     options,
@@ -141,7 +145,7 @@ export async function emergency(context: WorkerContext): Promise<EmergencyView> 
             isTakenBack: deposit.endedHeight !== null,
           },
     isBehind: status === 'behind',
-    institutions: institutionsOf(client).length,
+    institutions: currentInstitutions(client).length,
     threshold: Math.max(2, client.genesis.parameters.grantThresholdMin),
     accesses: found
       .map((one, i) => ({
@@ -163,15 +167,15 @@ export async function emergency(context: WorkerContext): Promise<EmergencyView> 
  * Writes the emergency summary and deals the key of its category to all institutions: as many as the threshold says
  * open it together, fewer open nothing.
  */
-export async function optIn(context: WorkerContext): Promise<{ height: number }> {
-  const { client, patient, options } = selfOf(context);
+export async function enableEmergencyAccess(context: WorkerContext): Promise<{ height: number }> {
+  const { client, patient, options } = ownChartAccess(context);
   await writeOwnerOnce(client, patient, options);
   const { height } = await client.emergencies.optIn({ patient }, options);
   return { height };
 }
 
-export async function optOut(context: WorkerContext): Promise<{ height: number }> {
-  const { client, patient, options } = selfOf(context);
+export async function disableEmergencyAccess(context: WorkerContext): Promise<{ height: number }> {
+  const { client, patient, options } = ownChartAccess(context);
   const { height } = await client.emergencies.unshare(patient, options);
   return { height };
 }
@@ -181,17 +185,17 @@ export async function reviewEmergency(
   context: WorkerContext,
   input: { id: string; verdict: EmergencyVerdict },
 ): Promise<{ height: number }> {
-  const { client, options } = selfOf(context);
-  const { height } = await client.emergencies.review(idOf(input.id), input.verdict, options);
+  const { client, options } = ownChartAccess(context);
+  const { height } = await client.emergencies.review(parseHexId(input.id), input.verdict, options);
   return { height };
 }
 
-export async function endEmergency(
+export async function endEmergencyAsPatient(
   context: WorkerContext,
   input: { id: string },
 ): Promise<{ height: number }> {
-  const self = selfOf(context);
-  const { height } = await self.client.emergencies.end(idOf(input.id), self.options);
-  keepSummary(self);
+  const self = ownChartAccess(context);
+  const { height } = await self.client.emergencies.end(parseHexId(input.id), self.options);
+  refreshSummaryInBackground(self);
   return { height };
 }

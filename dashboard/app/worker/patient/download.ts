@@ -2,11 +2,11 @@ import { openAttached } from '#client/sdk';
 import type { AttachedFiles } from '#client/sdk';
 import { bundleOf, exportEntriesOf, INLINE_BYTES_MAX } from '#client/clinical';
 import type { ExportFile } from '#client/clinical';
-import { recordsOf } from '../record/find-and-open.ts';
+import { findAndOpenRecords } from '../record/find-and-open.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf } from '../record/chart-access.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
 
-export interface Downloaded {
+export interface RecordDownload {
   name: string;
   mediaType: string;
   file: Blob;
@@ -22,10 +22,10 @@ export interface Downloaded {
  * Everything that is in the record, as one FHIR bundle: each resource byte for byte as it was kept, documents and attached
  * files as Binary.
  */
-export async function downloadAll(context: WorkerContext): Promise<Downloaded> {
-  const self = selfOf(context);
+export async function downloadAll(context: WorkerContext): Promise<RecordDownload> {
+  const self = ownChartAccess(context);
   const { client, patient, options } = self;
-  const { records: all, isComplete } = await recordsOf(self, {});
+  const { records: all, isComplete } = await findAndOpenRecords(self, {});
   const attached = await openAttached(client.files, { patient, records: all }, options);
   const files = inlineOf(attached.found);
   const parts: BlobPart[] = [];

@@ -11,16 +11,16 @@ import {
   wasGivenKeys,
 } from '#consensus/ledger';
 import type { GuardianshipAt } from '#consensus/ledger';
-import { idOf } from '../directory.ts';
-import { linesOf } from '../guardianships.ts';
-import type { GuardianshipLine } from '../guardianships.ts';
-import { timeAt } from '../block-times.ts';
+import { parseHexId } from '../directory.ts';
+import { guardianshipRows } from '../guardianships.ts';
+import type { GuardianshipRow } from '../guardianships.ts';
+import { blockTimeAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf } from '../record/chart-access.ts';
-import type { Self } from '../record/chart-access.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
 
 /** Who may act for me. */
-export interface GuardianLine extends GuardianshipLine {
+export interface GuardianRow extends GuardianshipRow {
   changedMs: number;
   guardianName: string;
   /** `none`: nothing was sealed to him; `newest`: he opens what is written now, `older`: what was written before. */
@@ -30,7 +30,7 @@ export interface GuardianLine extends GuardianshipLine {
 }
 
 /** For whom I may act. */
-export interface WardLine extends GuardianshipLine {
+export interface DependantRow extends GuardianshipRow {
   changedMs: number;
   patientName: string;
   /** Her keys are there: without them nothing opens. */
@@ -39,23 +39,23 @@ export interface WardLine extends GuardianshipLine {
 }
 
 export interface GuardiansView {
-  guardians: GuardianLine[];
-  wards: WardLine[];
+  guardians: GuardianRow[];
+  wards: DependantRow[];
   /** The rules in force take objections and erasure requests. */
   hasObjections: boolean;
 }
 
 /** Adds the patient's guardians to names by id: their applications are sealed to the office, which told her who they are. */
-export async function nameGuardians(
-  { client, patient, options }: Self,
+export async function addGuardianNames(
+  { client, patient, options }: ChartAccess,
   names: Map<string, string>,
 ): Promise<void> {
   for (const one of await client.guardians.of(patient, options))
     names.set(toHex(one.guardian), await client.guardians.otherName(one, options));
 }
 
-export async function guardians(context: WorkerContext): Promise<GuardiansView> {
-  const self = selfOf(context);
+export async function listGuardians(context: WorkerContext): Promise<GuardiansView> {
+  const self = ownChartAccess(context);
   const { client, patient, options } = self;
   const [mine, wards, head, rules] = await Promise.all([
     client.guardians.of(patient, options),
@@ -80,10 +80,10 @@ export async function guardians(context: WorkerContext): Promise<GuardiansView> 
   return {
     hasObjections,
     guardians: await Promise.all(
-      linesOf(patient, mine, head.time).map(async (line) => ({
+      guardianshipRows(patient, mine, head.time).map(async (line) => ({
         ...line,
         guardianName: await nameIn(mine, line.guardian),
-        changedMs: await timeAt(client, line.changedHeight, options),
+        changedMs: await blockTimeAt(client, line.changedHeight, options),
         keys: await keysOf(self, line),
         mayEnd:
           line.state === 'proposed' || (hasObjections && isRunning(line) && !isVouchedFor(line.guardian)),
@@ -91,14 +91,14 @@ export async function guardians(context: WorkerContext): Promise<GuardiansView> 
     ),
     wards: await Promise.all(
       theirs.flatMap(({ ward, all }) =>
-        linesOf(
+        guardianshipRows(
           ward,
           all.filter(({ guardian }) => equalBytes(guardian, patient)),
           head.time,
         ).map(async (line) => ({
           ...line,
           patientName: await nameIn(all, line.guardian),
-          changedMs: await timeAt(client, line.changedHeight, options),
+          changedMs: await blockTimeAt(client, line.changedHeight, options),
           hasKeys: (await keysOf(self, line)) !== 'none',
           isErasureRequested: (await client.erasure.requests(ward, options)).length > 0,
         })),
@@ -107,10 +107,10 @@ export async function guardians(context: WorkerContext): Promise<GuardiansView> 
   };
 }
 
-const isRunning = ({ state }: GuardianshipLine): boolean => state !== 'ended' && state !== 'over';
+const isRunning = ({ state }: GuardianshipRow): boolean => state !== 'ended' && state !== 'over';
 
 /** What somebody holds of a patient's keys: every new generation counts the serial up, and leaves out who is not in charge. */
-async function keysOf({ client, options }: Self, line: GuardianshipLine): Promise<GuardianLine['keys']> {
+async function keysOf({ client, options }: ChartAccess, line: GuardianshipRow): Promise<GuardianRow['keys']> {
   const [patient, holder] = [fromHex(line.patient), fromHex(line.guardian)];
   const keys = [stateKeys.kits(patient), ...inChargeKeys(patient), ...readerKeys(patient, holder)];
   const { get, header } = await client.read(keys, options);
@@ -125,18 +125,18 @@ async function keysOf({ client, options }: Self, line: GuardianshipLine): Promis
 }
 
 /** The guardian acts no more. */
-export async function endWard(
+export async function resignAsGuardian(
   context: WorkerContext,
   input: { patient: string },
 ): Promise<{ height: number }> {
-  const { client, patient: guardian, options } = selfOf(context);
-  const { height } = await client.guardians.end(idOf(input.patient), guardian, options);
+  const { client, patient: guardian, options } = ownChartAccess(context);
+  const { height } = await client.guardians.end(parseHexId(input.patient), guardian, options);
   return { height };
 }
 
 /** Starts a new generation, which former guardians cannot open. It makes no new reader. */
 export async function renewKeys(context: WorkerContext): Promise<{ height: number }> {
-  const { client, patient, options } = selfOf(context);
+  const { client, patient, options } = ownChartAccess(context);
   const { height } = await client.care.startGeneration(patient, undefined, options);
   return { height };
 }

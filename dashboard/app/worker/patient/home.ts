@@ -1,18 +1,18 @@
 import { toHex } from '#crypto';
 import { listCountKey, readCount } from '#consensus/ledger';
-import { proofAt } from '../record/proof.ts';
+import { proofAtHeight } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { auditLines } from './audit-entries.ts';
-import type { AccessLine } from './audit-entries.ts';
-import { recordsIn, visitsOf } from './visits.ts';
-import { openRequests } from '../sharing/incoming-requests.ts';
-import { selfOf } from '../record/chart-access.ts';
-import type { Self } from '../record/chart-access.ts';
+import { loadAuditEntries } from './audit-entries.ts';
+import type { AuditEntryView } from './audit-entries.ts';
+import { distinctRecords, groupIntoVisits } from './visits.ts';
+import { countOpenRequests } from '../sharing/incoming-requests.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
 import { unreadMessages } from '../messaging/unread.ts';
-import { adviceThreads, unreadIn } from '../messaging/consult-unread.ts';
+import { listConsultThreads, countUnreadConsults } from '../messaging/consult-unread.ts';
 
-export interface HomeView {
+export interface PatientHome {
   proof: ProofView;
   /** Waiting for her: requests to see something, and doctors who were proposed. */
   requests: number;
@@ -20,7 +20,7 @@ export interface HomeView {
   /** Emergency accesses that wait for a second person or are open now. */
   emergencies: number;
   /** The newest lines of who has seen her data. */
-  accesses: AccessLine[];
+  accesses: AuditEntryView[];
   accessCount: number;
   /** No older line is left that could be of somebody else. */
   isWhole: boolean;
@@ -28,16 +28,16 @@ export interface HomeView {
 
 const LINES_LOOKED_AT = 50;
 
-export async function home(context: WorkerContext): Promise<HomeView> {
-  const self = selfOf(context);
+export async function getPatientHome(context: WorkerContext): Promise<PatientHome> {
+  const self = ownChartAccess(context);
   const { client, options } = self;
-  const [found, audit] = await Promise.all([waitingFor(self), auditLines(self, LINES_LOOKED_AT)]);
-  const visits = visitsOf(audit.lines.filter(({ isOwn }) => !isOwn)).slice(0, 5);
+  const [found, audit] = await Promise.all([waitingFor(self), loadAuditEntries(self, LINES_LOOKED_AT)]);
+  const visits = groupIntoVisits(audit.lines.filter(({ isOwn }) => !isOwn)).slice(0, 5);
   return {
-    proof: await proofAt(client, audit.height, options),
+    proof: await proofAtHeight(client, audit.height, options),
     ...found,
     accesses: visits.flatMap((visit) =>
-      visit.slice(0, 1).map((newest) => ({ ...newest, records: recordsIn(visit) })),
+      visit.slice(0, 1).map((newest) => ({ ...newest, records: distinctRecords(visit) })),
     ),
     accessCount: audit.lines.length + audit.older,
     isWhole: audit.older === 0,
@@ -45,10 +45,12 @@ export async function home(context: WorkerContext): Promise<HomeView> {
 }
 
 /** What waits for her. */
-async function waitingFor(self: Self): Promise<Pick<HomeView, 'requests' | 'assignments' | 'emergencies'>> {
+async function waitingFor(
+  self: ChartAccess,
+): Promise<Pick<PatientHome, 'requests' | 'assignments' | 'emergencies'>> {
   const { client, patient, options } = self;
   const [requests, assignments, emergencies] = await Promise.all([
-    openRequests(client, options),
+    countOpenRequests(client, options),
     client.care.assignments(patient, options),
     emergenciesNow(self),
   ]);
@@ -59,23 +61,23 @@ async function waitingFor(self: Self): Promise<Pick<HomeView, 'requests' | 'assi
   };
 }
 
-export async function countWaiting(context: WorkerContext): Promise<Record<string, number>> {
+export async function countPatientTasks(context: WorkerContext): Promise<Record<string, number>> {
   const [{ emergencies, requests, assignments }, unread, threads] = await Promise.all([
-    waitingFor(selfOf(context)),
+    waitingFor(ownChartAccess(context)),
     unreadMessages(context),
-    adviceThreads(context),
+    listConsultThreads(context),
   ]);
   const own = context.signedIn().person.id;
   return {
     '/patient/messages': unread,
-    '/patient/sharing': unreadIn(threads.filter(({ patient }) => toHex(patient) === own)),
+    '/patient/sharing': countUnreadConsults(threads.filter(({ patient }) => toHex(patient) === own)),
     '/patient/emergency': emergencies,
     '/patient/requests': requests,
     '/patient/doctors': assignments,
   };
 }
 
-async function emergenciesNow(self: Self): Promise<number> {
+async function emergenciesNow(self: ChartAccess): Promise<number> {
   // Most patients have none, and one read of the count settles that.
   const { get } = await self.client.read([listCountKey('emergencies-of', self.patient)], self.options);
   if (readCount(get, 'emergencies-of', self.patient) === 0) return 0;

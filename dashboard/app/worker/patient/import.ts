@@ -6,21 +6,21 @@ import type {
   ImportItem,
   ImportOverview,
   OpenedFile,
-  RejectFacts,
+  RejectDetails,
 } from '#client/clinical';
-import { failureOf, RecordsError, withdrawnIn } from '#client/clinical';
-import { knownPatients, restore, withdraw, writeOwnerOnce } from '#client/sdk';
+import { importFailure, RecordsError, retractionIn } from '#client/clinical';
+import { knownPatients, restoreWithdrawn, withdrawImported, writeOwnerOnce } from '#client/sdk';
 import type { UploadedRecord, UploadRecord } from '#client/sdk';
-import { institutionsOf } from '../institutions.ts';
+import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { keepView, lastView } from '../cache/view-cache.ts';
-import { openedOf } from '../record/find-and-open.ts';
-import { keep } from '../record/refresh-summary.ts';
-import { selfOf, subjectOf } from '../record/chart-access.ts';
-import { prepared, uploadOnce } from '../record/write-records.ts';
+import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
+import { openedRecordCache } from '../record/find-and-open.ts';
+import { tryRefreshSummary } from '../record/refresh-summary.ts';
+import { ownChartAccess, patientReference } from '../record/chart-access.ts';
+import { toUploadRecord, uploadSkippingDuplicates } from '../record/write-records.ts';
 
 /** How far a file has come. Plain data: the page keeps it and gives it back to go on. */
-export interface ImportReport {
+export interface BrowserImportReport {
   format: ImportFormat;
   isDone: boolean;
   /** Stored by this import. */
@@ -33,7 +33,7 @@ export interface ImportReport {
   known: number;
   /** Twice in the file. */
   duplicates: number;
-  rejects: { line: number; code: string; about?: RejectFacts }[];
+  rejects: { line: number; code: string; about?: RejectDetails }[];
   /** More were rejected than are listed. */
   rejected: number;
   bytesRead: number;
@@ -47,32 +47,35 @@ export interface ImportReport {
   failure?: NonNullable<ImportOverview['failure']>;
 }
 
-export interface LookInput {
+export interface ImportPreviewInput {
   file: File;
   /** What the file leaves open, said by the person. */
   answers?: ImportAnswers;
 }
 
-export interface ImportInput extends LookInput {
+export interface ImportInput extends ImportPreviewInput {
   /** Of the same file, stopped before. */
-  resume?: ImportReport;
+  resume?: BrowserImportReport;
   /** An import of it was taken back: what was erased then is stored anew. */
   isAgain?: boolean;
 }
 
 /** What is in a file, before anything of it is stored. */
-export async function lookAtFile(context: WorkerContext, input: LookInput): Promise<ImportOverview> {
-  const self = selfOf(context);
-  const { overviewOf } = await import('./importers.ts');
-  const file = await opened(input, subjectOf(self), context.signal);
-  return await overviewOf(file, subjectOf(self), {
+export async function previewImport(
+  context: WorkerContext,
+  input: ImportPreviewInput,
+): Promise<ImportOverview> {
+  const self = ownChartAccess(context);
+  const { buildImportOverview } = await import('./importers.ts');
+  const file = await opened(input, patientReference(self), context.signal);
+  return await buildImportOverview(file, patientReference(self), {
     onBytes: (done) => context.progress({ what: 'read', done, total: input.file.size }),
     knownOf: () => knownPatients(self.client, self.patient, self.options),
   });
 }
 
 /** What the newest import stored, so that it can be taken back later and on another device. */
-export interface LastImport extends Pick<ImportReport, 'ids' | 'withdrawn'> {
+export interface LastImport extends Pick<BrowserImportReport, 'ids' | 'withdrawn'> {
   /** Of the file. */
   name: string;
   atMs: number;
@@ -83,7 +86,7 @@ const isLeft = ({ ids, withdrawn }: Pick<LastImport, 'ids' | 'withdrawn'>): bool
 
 /** Null when nothing of it is left. */
 export async function lastImport(context: WorkerContext): Promise<LastImport | null> {
-  const last = await lastView<LastImport>(context.signedIn().client, LAST);
+  const last = await loadCachedView<LastImport>(context.signedIn().client, LAST);
   return last !== undefined && isLeft(last) ? last : null;
 }
 
@@ -91,25 +94,25 @@ export async function lastImport(context: WorkerContext): Promise<LastImport | n
 const ERASED_MAX = 64;
 
 /** Takes back what one import stored, and brings back what it withdrew; returns what is left when the person stops it. */
-export async function undoImport(
+export async function undoBrowserImport(
   context: WorkerContext,
-  { ids, withdrawn }: Pick<ImportReport, 'ids' | 'withdrawn'>,
+  { ids, withdrawn }: Pick<BrowserImportReport, 'ids' | 'withdrawn'>,
 ): Promise<{ left: string[]; height: number }> {
-  const self = selfOf(context);
-  const restored = await restore(self.client, self.patient, withdrawn.map(fromHex), self.options);
+  const self = ownChartAccess(context);
+  const restored = await restoreWithdrawn(self.client, self.patient, withdrawn.map(fromHex), self.options);
   const all = [...withdrawn, ...ids];
   let left = all;
   let height = Math.max(0, ...restored.map((record) => record.height));
   while (left.length > 0 && !context.signal.aborted) {
     const going = left.slice(0, ERASED_MAX);
     ({ height } = await self.client.erasure.erase(self.patient, going.map(fromHex), { summary: 'later' }));
-    for (const id of going) openedOf(self).delete(id);
+    for (const id of going) openedRecordCache(self).delete(id);
     left = left.slice(ERASED_MAX);
     context.progress({ what: 'erased', done: all.length - left.length, total: all.length });
   }
-  const last = await lastView<LastImport>(self.client, LAST);
-  keepView(self.client, LAST, { ...last, ids: left, withdrawn: [] });
-  await keep(self);
+  const last = await loadCachedView<LastImport>(self.client, LAST);
+  saveCachedView(self.client, LAST, { ...last, ids: left, withdrawn: [] });
+  await tryRefreshSummary(self);
   return { left, height };
 }
 
@@ -120,49 +123,52 @@ const REJECTS_LISTED_MAX = 200;
  * Reads a file bit by bit, seals what is in it and stores it. What was stored when the page stops it stays, and the
  * report says where to go on: nothing is stored twice, and nothing is counted twice.
  */
-export async function importFile(context: WorkerContext, input: ImportInput): Promise<ImportReport> {
-  const self = selfOf(context);
+export async function importFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
+  const self = ownChartAccess(context);
   // First: else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
   await writeOwnerOnce(self.client, self.patient, self.options);
   const { name } = input.file;
-  const last = await lastView<LastImport>(self.client, LAST);
+  const last = await loadCachedView<LastImport>(self.client, LAST);
   const isAgain = input.isAgain === true || (last?.name === name && !isLeft(last));
   const report = await storeFile(context, { ...input, isAgain });
   const { ids, withdrawn } = report;
-  if (isLeft(report)) keepView(self.client, LAST, { name, atMs: Date.now(), ids, withdrawn });
+  if (isLeft(report)) saveCachedView(self.client, LAST, { name, atMs: Date.now(), ids, withdrawn });
   return report;
 }
 
-async function storeFile(context: WorkerContext, input: ImportInput): Promise<ImportReport> {
-  const self = selfOf(context);
-  const { format, items } = await opened(input, subjectOf(self), context.signal);
-  let report: ImportReport =
-    input.resume ?? emptyReport(institutionsOf(self.client).length, { size: input.file.size, format });
+async function storeFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
+  const self = ownChartAccess(context);
+  const { format, items } = await opened(input, patientReference(self), context.signal);
+  let report: BrowserImportReport =
+    input.resume ?? emptyReport(currentInstitutions(self.client).length, { size: input.file.size, format });
   let batch: UploadRecord[] = [];
   /** What the file has beside records since the last batch: it counts when that batch is stored. */
   let others: ImportItem[] = [];
   let pending: ImportItem | undefined;
   let withdrawing: ImportItem[] = [];
   const flush = async (): Promise<void> => {
-    const stored = batch.length === 0 ? undefined : await uploadOnce(self, batch, input.isAgain);
+    const stored =
+      batch.length === 0 ? undefined : await uploadSkippingDuplicates(self, batch, input.isAgain);
     report = counted(report, { others, pending, ...stored });
-    const withdrawn = await withdraw(self.client, self.patient, withdrawing, { signal: self.options.signal });
+    const withdrawn = await withdrawImported(self.client, self.patient, withdrawing, {
+      signal: self.options.signal,
+    });
     report = { ...report, withdrawn: [...report.withdrawn, ...withdrawn.map(toHex)] };
     [batch, others, withdrawing] = [[], [], []];
     context.progress({ what: 'imported', done: report.bytesRead, total: report.bytesTotal });
   };
   try {
     for await (const item of items) {
-      if (item.kind === 'record') batch.push(prepared(self, item));
+      if (item.kind === 'record') batch.push(toUploadRecord(self, item));
       else others.push(item);
-      if (withdrawnIn(item) !== undefined) withdrawing.push(item);
+      if (retractionIn(item) !== undefined) withdrawing.push(item);
       pending = item;
       if (batch.length >= BATCH_RECORDS || batch.length === 0) await flush();
       // Between two batches everything is either stored or not begun.
       if (context.signal.aborted && batch.length === 0) return report;
     }
     await flush();
-    if (report.taken > 0) await keep(self);
+    if (report.taken > 0) await tryRefreshSummary(self);
     return { ...report, isDone: true, bytesRead: report.bytesTotal };
   } catch (error) {
     // Stopped by the person: what is stored is stored, the rest comes with the next start.
@@ -170,8 +176,8 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Im
     if (!(error instanceof RecordsError)) throw error;
     // A file that breaks off: what came before the break is whole, and is stored. The whole file begins anew.
     await flush();
-    if (report.taken > 0) await keep(self);
-    return { ...report, isDone: true, checkpoint: null, failure: failureOf(error) };
+    if (report.taken > 0) await tryRefreshSummary(self);
+    return { ...report, isDone: true, checkpoint: null, failure: importFailure(error) };
   }
 }
 
@@ -183,7 +189,7 @@ interface Batch {
   anchored?: number;
 }
 
-function counted(report: ImportReport, batch: Batch): ImportReport {
+function counted(report: BrowserImportReport, batch: Batch): BrowserImportReport {
   const { others, pending, uploaded = [], anchored = 0 } = batch;
   const rejects = others.flatMap((item) =>
     item.kind === 'reject'
@@ -209,7 +215,7 @@ function counted(report: ImportReport, batch: Batch): ImportReport {
 function emptyReport(
   institutions: number,
   { size, format }: { size: number; format: ImportFormat },
-): ImportReport {
+): BrowserImportReport {
   return {
     format,
     isDone: false,

@@ -2,11 +2,11 @@ import { equalBytes, toHex } from '#crypto';
 import { readMove, readPerson, readRecovery, stateKeys } from '#consensus/ledger';
 import { ClientError, emptyProfile } from '#client/sdk';
 import type { Profile } from '#client/sdk';
-import { idOf, institutionName, profileOf } from '../directory.ts';
-import { institutionsOf } from '../institutions.ts';
+import { parseHexId, institutionDisplayName, readableProfile } from '../directory.ts';
+import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { timeAt } from '../block-times.ts';
-import { selfOf } from '../record/chart-access.ts';
+import { blockTimeAt } from '../block-times.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
 
 interface Institution {
   /** Hex. */
@@ -27,20 +27,20 @@ export interface InstitutionView {
   profile: Profile;
 }
 
-export async function institution(context: WorkerContext): Promise<InstitutionView> {
-  const { client, patient, options } = selfOf(context);
+export async function getInstitution(context: WorkerContext): Promise<InstitutionView> {
+  const { client, patient, options } = ownChartAccess(context);
   const proven = await client.read(
     [stateKeys.person(patient), stateKeys.move(patient), stateKeys.recovery(patient)],
     options,
   );
   const self = readPerson(proven.get, patient);
   if (self === undefined) throw new ClientError('not-found', { what: 'person' });
-  const [profile, head] = await Promise.all([profileOf(client, self, options), client.head(options)]);
-  const members = institutionsOf(client);
+  const [profile, head] = await Promise.all([readableProfile(client, self, options), client.head(options)]);
+  const members = currentInstitutions(client);
   const isMember = members.some(({ id }) => equalBytes(id, self.home));
   const move = readMove(proven.get, patient);
   return {
-    home: { id: toHex(self.home), name: institutionName(client, self.home), isMember },
+    home: { id: toHex(self.home), name: institutionDisplayName(client, self.home), isMember },
     others: members
       .filter(({ id }) => !equalBytes(id, self.home))
       .map(({ id, name }) => ({ id: toHex(id), name }))
@@ -50,8 +50,8 @@ export async function institution(context: WorkerContext): Promise<InstitutionVi
         ? null
         : {
             id: toHex(move.home),
-            name: institutionName(client, move.home),
-            askedMs: await timeAt(client, move.height, options),
+            name: institutionDisplayName(client, move.home),
+            askedMs: await blockTimeAt(client, move.height, options),
             receiveFromMs: move.receiveFromMs,
             isDue: !isMember || head.time >= move.receiveFromMs,
           },
@@ -62,18 +62,18 @@ export async function institution(context: WorkerContext): Promise<InstitutionVi
 }
 
 /** Asks an institution to be her home; what she says of herself is sealed to its administrators. */
-export async function askToMove(
+export async function requestMove(
   context: WorkerContext,
   { home, profile }: { home: string; profile: Profile },
 ): Promise<{ height: number }> {
-  const { client, options } = selfOf(context);
-  const { height } = await client.people.move({ home: idOf(home), profile }, options);
+  const { client, options } = ownChartAccess(context);
+  const { height } = await client.people.move({ home: parseHexId(home), profile }, options);
   return { height };
 }
 
 /** Takes the wish back: on the ledger, a wish for the present home. */
-export async function stay(context: WorkerContext): Promise<{ height: number }> {
-  const { client, options } = selfOf(context);
+export async function cancelMove(context: WorkerContext): Promise<{ height: number }> {
+  const { client, options } = ownChartAccess(context);
   const self = await client.people.myself(options);
   if (self === undefined) throw new ClientError('not-found', { what: 'person' });
   const { height } = await client.people.move({ home: self.home }, options);

@@ -3,19 +3,19 @@ import { readPerson, stateKeys } from '#consensus/ledger';
 import type { GrantRequest } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
-import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
-import { grantOnRecord } from '../sharing/grant-share.ts';
+import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
+import { grantAndRecordShare } from '../sharing/grant-share.ts';
 import type { ShareInput } from '../sharing/grant-share.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { requestToMe } from '../sharing/incoming-requests.ts';
-import { selfOf } from '../record/chart-access.ts';
-import type { Self } from '../record/chart-access.ts';
-import { studyAndMessage, studyAskedIn } from '../sharing/study-request.ts';
-import { revokeShare, sharesIn, termsOnRecord } from '../sharing/given-shares.ts';
+import { getIncomingRequest } from '../sharing/incoming-requests.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { splitStudyMessage, requestedStudy } from '../sharing/study-request.ts';
+import { revokeShare, groupGrantsIntoShares, loadRecordedTerms } from '../sharing/given-shares.ts';
 import type { GivenShare } from '../sharing/given-shares.ts';
 
 /** A grant as the patient sees it. What was granted is known where a copy of it lies in her record. */
-export interface GrantLine extends GivenShare {
+export interface GrantRow extends GivenShare {
   delegateRole: string;
   issuerName: string;
   isOwn: boolean;
@@ -23,7 +23,7 @@ export interface GrantLine extends GivenShare {
   study: Study | null;
 }
 
-export interface RequestLine {
+export interface RequestRow {
   id: string;
   from: string;
   fromName: string;
@@ -38,23 +38,23 @@ export interface RequestLine {
   grant: string;
 }
 
-export async function grants(context: WorkerContext): Promise<GrantLine[]> {
-  const self = selfOf(context);
+export async function listGrants(context: WorkerContext): Promise<GrantRow[]> {
+  const self = ownChartAccess(context);
   const { client, patient, options } = self;
   const [all, running, terms] = await Promise.all([
     client.sharing.grantsOf(patient, options),
     client.sharing.running(patient, options),
-    termsOnRecord(self),
+    loadRecordedTerms(self),
   ]);
   const ids = all.flatMap(({ delegate, issuer }) => [toHex(delegate), toHex(issuer)]);
-  const [names, roles] = await Promise.all([namesOf(client, ids, options), rolesOf(self, ids)]);
+  const [names, roles] = await Promise.all([lookUpNames(client, ids, options), rolesOf(self, ids)]);
   const studyOf = async ({ id, delegate, state }: GivenShare): Promise<Study | null> => {
     if (state !== 'running' || roles.get(delegate) !== 'researcher') return null;
     const asked = all.find((one) => toHex(one.id) === id)?.request ?? null;
     // A share is listed, and can be taken back, also when its request went to a doctor or can not be read.
-    return asked === null ? null : await studyAskedIn(client, toHex(asked), options).catch(() => null);
+    return asked === null ? null : await requestedStudy(client, toHex(asked), options).catch(() => null);
   };
-  const lines = await mapConcurrently(sharesIn(all, terms, names, running), async (share) => ({
+  const lines = await mapConcurrently(groupGrantsIntoShares(all, terms, names, running), async (share) => ({
     ...share,
     study: await studyOf(share),
     delegateRole: roles.get(share.delegate) ?? '',
@@ -64,44 +64,50 @@ export async function grants(context: WorkerContext): Promise<GrantLine[]> {
   return lines.toSorted((a, b) => b.createdMs - a.createdMs);
 }
 
-async function rolesOf({ client, options }: Self, ids: readonly string[]): Promise<Map<string, string>> {
+async function rolesOf(
+  { client, options }: ChartAccess,
+  ids: readonly string[],
+): Promise<Map<string, string>> {
   const distinct = [...new Set(ids)];
-  const people = await Promise.all(distinct.map((id) => client.people.find(idOf(id), options)));
+  const people = await Promise.all(distinct.map((id) => client.people.find(parseHexId(id), options)));
   return new Map(distinct.map((id, i) => [id, people[i]?.role ?? '']));
 }
 
 /** Signs a grant, and puts a copy of its terms into the patient's own record, where the sharing list finds it. */
-export async function share(
+export async function createShare(
   context: WorkerContext,
   input: ShareInput,
 ): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
-  return grantOnRecord(selfOf(context), input);
+  return grantAndRecordShare(ownChartAccess(context), input);
 }
 
-export async function revoke(context: WorkerContext, input: { grant: string }): Promise<{ height: number }> {
-  return revokeShare(selfOf(context), input.grant);
+export async function revokePatientShare(
+  context: WorkerContext,
+  input: { grant: string },
+): Promise<{ height: number }> {
+  return revokeShare(ownChartAccess(context), input.grant);
 }
 
 /** The newest requests to see something, answered ones too, and those that went to her doctors. */
-export async function requests(
+export async function listPatientRequests(
   context: WorkerContext,
   { limit }: { limit: number },
-): Promise<{ lines: RequestLine[]; older: number }> {
-  const self = selfOf(context);
+): Promise<{ lines: RequestRow[]; older: number }> {
+  const self = ownChartAccess(context);
   const newest = (way: 'received' | 'about') =>
     self.client.sharing.newestRequests(way, { ...self.options, limit });
   const [toHer, aboutHer] = await Promise.all([newest('received'), newest('about')]);
   const toOthers = aboutHer.entries.filter(({ to }) => !equalBytes(to, self.patient));
   const older = Math.max(toHer.older, aboutHer.older);
-  return { lines: await linesOf(self, [...toHer.entries, ...toOthers]), older };
+  return { lines: await requestRows(self, [...toHer.entries, ...toOthers]), older };
 }
 
-async function linesOf(
-  { client, patient, options }: Self,
+async function requestRows(
+  { client, patient, options }: ChartAccess,
   requested: readonly GrantRequest[],
-): Promise<RequestLine[]> {
+): Promise<RequestRow[]> {
   const [names, { get }] = await Promise.all([
-    namesOf(
+    lookUpNames(
       client,
       requested.flatMap(({ from, to }) => (equalBytes(to, patient) ? [from] : [from, to])).map(toHex),
       options,
@@ -115,17 +121,17 @@ async function linesOf(
     const person = readPerson(get, request.from);
     const to = toHex(request.to);
     return {
-      ...requestLine(request),
+      ...requestRow(request),
       asked: to === toHex(patient) ? null : { id: to, name: names.get(to) ?? '' },
       fromName: names.get(toHex(request.from)) ?? '',
       fromRole: person?.role ?? '',
-      home: person === undefined ? '' : institutionName(client, person.home),
+      home: person === undefined ? '' : institutionDisplayName(client, person.home),
     };
   });
   return lines.toSorted((one, other) => other.timeMs - one.timeMs);
 }
 
-const requestLine = ({ id, from, status, timeMs, height, grant }: GrantRequest) => ({
+const requestRow = ({ id, from, status, timeMs, height, grant }: GrantRequest) => ({
   id: toHex(id),
   from: toHex(from),
   status,
@@ -134,30 +140,30 @@ const requestLine = ({ id, from, status, timeMs, height, grant }: GrantRequest) 
   grant: grant === null ? '' : toHex(grant),
 });
 
-export async function request(
+export async function getPatientRequest(
   context: WorkerContext,
   input: { id: string },
-): Promise<RequestLine & { study: Study | null; message: string; speciality: string }> {
-  const self = selfOf(context);
+): Promise<RequestRow & { study: Study | null; message: string; speciality: string }> {
+  const self = ownChartAccess(context);
   const { client, options } = self;
-  const found = await requestToMe(client, input.id, options);
-  const [line] = await linesOf(self, [found]);
+  const found = await getIncomingRequest(client, input.id, options);
+  const [line] = await requestRows(self, [found]);
   if (line === undefined) throw new ClientError('not-found', { what: 'request' });
   const person = await client.people.find(found.from, options);
-  const profile = person === undefined ? null : await profileOf(client, person, options);
+  const profile = person === undefined ? null : await readableProfile(client, person, options);
   return {
     ...line,
-    ...studyAndMessage((await client.sharing.message(found, options)) ?? ''),
+    ...splitStudyMessage((await client.sharing.message(found, options)) ?? ''),
     speciality: profile?.speciality ?? '',
   };
 }
 
-export async function refuse(
+export async function refuseRequestAsPatient(
   context: WorkerContext,
   input: { id: string; reason: string },
 ): Promise<{ height: number }> {
-  const { client, options } = selfOf(context);
-  const found = await requestToMe(client, input.id, options);
+  const { client, options } = ownChartAccess(context);
+  const found = await getIncomingRequest(client, input.id, options);
   if (input.reason.trim() === '') throw new ClientError('input-invalid', { what: 'reason' });
   const { height } = await client.sharing.refuseRequest(found, input.reason.trim(), options);
   return { height };

@@ -1,8 +1,8 @@
 import { rootFromRecoveryCode, toHex } from '#crypto';
 import type { Resealed } from '#client/sdk';
-import { institutionName, namesOf } from '../directory.ts';
+import { institutionDisplayName, lookUpNames } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf } from '../record/chart-access.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
 
 /** Whether a patient can open her own record, and who or what helps when she can not. Ids are hex. */
 export interface SealedView {
@@ -17,8 +17,8 @@ export interface SealedView {
   shares: number;
 }
 
-export async function sealed(context: WorkerContext): Promise<SealedView> {
-  const { client, patient, options } = selfOf(context);
+export async function getSealedStatus(context: WorkerContext): Promise<SealedView> {
+  const { client, patient, options } = ownChartAccess(context);
   const [[isSealed], recovery, helpers, hasDeposit, grants, head] = await Promise.all([
     client.recoveries.outdated([{ patient, holder: patient }], options),
     client.recoveries.find(patient, options),
@@ -27,7 +27,7 @@ export async function sealed(context: WorkerContext): Promise<SealedView> {
     client.sharing.grantsOf(patient, options),
     client.head(options),
   ]);
-  const names = await namesOf(client, helpers.map(toHex), options);
+  const names = await lookUpNames(client, helpers.map(toHex), options);
   const people = await Promise.all(helpers.map((id) => client.people.find(id, options)));
   return {
     isSealed: isSealed === true,
@@ -39,7 +39,7 @@ export async function sealed(context: WorkerContext): Promise<SealedView> {
             {
               id: toHex(person.id),
               name: names.get(toHex(person.id)) ?? '',
-              home: institutionName(client, person.home),
+              home: institutionDisplayName(client, person.home),
             },
           ],
     ),
@@ -51,14 +51,17 @@ export async function sealed(context: WorkerContext): Promise<SealedView> {
 }
 
 /** What is open again, and the block in which it was sealed to the new keys: null when there was nothing to seal. */
-export interface Opened {
+export interface UnsealResult {
   categories: number;
   height: number | null;
 }
 
 /** With the recovery code from before. @throws CryptoError, ClientError `record-invalid` */
-export async function unsealWithCode(context: WorkerContext, { code }: { code: string }): Promise<Opened> {
-  const self = selfOf(context);
+export async function unsealWithCode(
+  context: WorkerContext,
+  { code }: { code: string },
+): Promise<UnsealResult> {
+  const self = ownChartAccess(context);
   const root = rootFromRecoveryCode(code);
   try {
     return opened(await self.client.recoveries.regainWith(root, self.options));
@@ -71,20 +74,20 @@ export async function unsealWithCode(context: WorkerContext, { code }: { code: s
 export async function unsealWithDeposit(
   context: WorkerContext,
   { passphrase }: { passphrase: string },
-): Promise<Opened> {
-  const self = selfOf(context);
+): Promise<UnsealResult> {
+  const self = ownChartAccess(context);
   const regained = await self.client.recoveries.regain(passphrase === '' ? null : passphrase, self.options);
   regained.former.root.fill(0);
   return opened(regained);
 }
 
 /** An empty record in the place of one that nobody can open any more. @throws ClientError `contended` */
-export async function startAnew(context: WorkerContext): Promise<{ height: number }> {
-  const self = selfOf(context);
+export async function startNewRecord(context: WorkerContext): Promise<{ height: number }> {
+  const self = ownChartAccess(context);
   const { height } = await self.client.recoveries.startAnew(self.options);
   return { height };
 }
 
-function opened({ categories, height }: Resealed): Opened {
+function opened({ categories, height }: Resealed): UnsealResult {
   return { categories: categories.length, height };
 }

@@ -3,17 +3,17 @@ import { blobSource, ClientError, FILE_BYTES_MAX } from '#client/sdk';
 import type { FileProgress, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf, subjectOf } from '../record/chart-access.ts';
-import type { Self } from '../record/chart-access.ts';
-import type { Written } from '../record/write-records.ts';
-import { addDocument, dayOf, isShownWhole } from '../record/write-records.ts';
+import { ownChartAccess, patientReference } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import type { WriteResult } from '../record/write-records.ts';
+import { addDocument, singleDayPeriod, isInlineDocument } from '../record/write-records.ts';
 
 const UNNAMED_TYPE = 'application/octet-stream';
 /** A node that is away for longer is left to the person: what is stored stays, and she goes on later. */
 const PATIENCE_MS = 15 * 60_000;
 
 export interface DocumentInput {
-  /** Made by the page, for `pauseUpload`. */
+  /** Made by the page, for `setUploadPaused`. */
   upload: string;
   file: File;
   title: string;
@@ -29,7 +29,7 @@ export type DiscardInput = Pick<DocumentInput, 'title' | 'date'> & { file: strin
 const paused = new Map<string, PromiseWithResolvers<void>>();
 
 /** Nothing more is sent of an upload, or it goes on; what is on its way arrives. */
-export function pauseUpload({ upload, isPaused }: { upload: string; isPaused: boolean }): void {
+export function setUploadPaused({ upload, isPaused }: { upload: string; isPaused: boolean }): void {
   if (isPaused) {
     if (!paused.has(upload)) paused.set(upload, Promise.withResolvers<void>());
     return;
@@ -42,14 +42,14 @@ export function pauseUpload({ upload, isPaused }: { upload: string; isPaused: bo
  * A document of the patient: short ones that the page can show as one record, everything else as a file in parts. The
  * same file again goes on behind what is stored.
  */
-export async function uploadDocument(context: WorkerContext, input: DocumentInput): Promise<Written> {
+export async function uploadDocument(context: WorkerContext, input: DocumentInput): Promise<WriteResult> {
   const { file, upload } = input;
-  if (isShownWhole(file)) return await addDocument(context, input);
+  if (isInlineDocument(file)) return await addDocument(context, input);
   if (file.size === 0 || file.size > FILE_BYTES_MAX)
     throw new ClientError('input-invalid', { what: 'size of the file' });
   const { signal } = context;
   // Who stops or locks is not kept waiting by a pause.
-  const onAbort = (): void => pauseUpload({ upload, isPaused: false });
+  const onAbort = (): void => setUploadPaused({ upload, isPaused: false });
   signal.addEventListener('abort', onAbort, { once: true });
   try {
     return await send(context, input);
@@ -59,8 +59,8 @@ export async function uploadDocument(context: WorkerContext, input: DocumentInpu
   }
 }
 
-async function send(context: WorkerContext, input: DocumentInput): Promise<Written> {
-  const self = selfOf(context);
+async function send(context: WorkerContext, input: DocumentInput): Promise<WriteResult> {
+  const self = ownChartAccess(context);
   const { file, upload, resumes } = input;
   const contentType = file.type === '' ? UNNAMED_TYPE : file.type;
   const uploaded = await self.client.files.upload(
@@ -85,15 +85,15 @@ async function send(context: WorkerContext, input: DocumentInput): Promise<Writt
 
 /** The record that shows the file, and in whose compartment the parts lie: by its date alone. */
 function shownAs(
-  self: Self,
+  self: ChartAccess,
   file: { url: string; size: number; contentType: string; title: string; date: string },
 ): UploadRecord {
-  const subject = subjectOf(self);
+  const subject = patientReference(self);
   const reference = documentReference({
     ...file,
     id: crypto.randomUUID(),
     subject,
-    period: dayOf(file.date),
+    period: singleDayPeriod(file.date),
   });
   const [category, month] = [categoryOf(reference), clinicalMonthOf(reference)];
   const keywords = keywordsOf(reference, { category, month, author: toHex(self.patient) });
@@ -104,11 +104,11 @@ function shownAs(
  * Erases what is stored of a file that was never finished. Resolves with the number of its parts, and the block in which that was agreed: null when
  * nothing was stored.
  */
-export async function discardUpload(
+export async function eraseUnfinishedUpload(
   context: WorkerContext,
   { file, size, title, date }: DiscardInput,
 ): Promise<{ parts: number; height: number | null }> {
-  const self = selfOf(context);
+  const self = ownChartAccess(context);
   const url = `urn:phr-mesh:file:${file}`;
   const { category, month } = shownAs(self, { url, size, contentType: UNNAMED_TYPE, title, date });
   const { client, patient, options } = self;

@@ -1,13 +1,13 @@
-import type { AccessLine } from './audit-entries.ts';
+import type { AuditEntryView } from './audit-entries.ts';
 
 /** Acts of one visit of one person: a doctor who reads a record opens it in many steps. */
 const VISIT_MS = 30 * 60_000;
 const IN_STEPS = /^access\.(request|search|report(open|search))$/;
 
 /** Lines in a row of each kind that belong to one visit, newest first. */
-export function visitsOf(lines: readonly AccessLine[]): AccessLine[][] {
-  const visits: AccessLine[][] = [];
-  const latest = new Map<string, AccessLine[]>();
+export function groupIntoVisits(lines: readonly AuditEntryView[]): AuditEntryView[][] {
+  const visits: AuditEntryView[][] = [];
+  const latest = new Map<string, AuditEntryView[]>();
   for (const line of lines) {
     const act = `${line.kind}${line.action}`;
     const key = `${line.actor}/${act}/${line.grant}`;
@@ -24,6 +24,6 @@ export function visitsOf(lines: readonly AccessLine[]): AccessLine[][] {
 }
 
 /** Each once. */
-export const recordsIn = (visit: readonly AccessLine[]): string[] => [
+export const distinctRecords = (visit: readonly AuditEntryView[]): string[] => [
   ...new Set(visit.flatMap(({ records }) => records)),
 ];

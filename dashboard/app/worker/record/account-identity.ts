@@ -2,12 +2,16 @@ import { toHex } from '#crypto';
 import { ownerResource } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import type { Resource } from '#client/clinical';
-import type { Self } from './chart-access.ts';
+import type { ChartAccess } from './chart-access.ts';
 
 const owners = new WeakMap<PhrClient, Map<string, Resource>>();
 
 /** Who she is, for whoever may open the application: the patient, and her institution's office. Undefined for others. */
-export async function ownerByAccount({ client, patient, options }: Self): Promise<Resource | undefined> {
+export async function identityFromAccount({
+  client,
+  patient,
+  options,
+}: ChartAccess): Promise<Resource | undefined> {
   const mine = owners.get(client) ?? new Map<string, Resource>();
   owners.set(client, mine);
   const known = mine.get(toHex(patient));

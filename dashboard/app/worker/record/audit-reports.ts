@@ -3,14 +3,14 @@ import { ClientError } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** Reports that a doctor or a guardian printed from this patient's record. */
-export async function printed(
+export async function reportPrinted(
   { signedIn, signal }: WorkerContext,
   { patient, records }: { patient: string; records: string[] },
 ): Promise<void> {
   await signedIn().client.records.printed(fromHex(patient), records.map(fromHex), { signal });
 }
 
-export interface PendingLines {
+export interface PendingAuditCount {
   /** Records and searches whose audit lines wait in this browser. */
   count: number;
   /** Sending was tried just now, and some lines were not taken. */
@@ -18,10 +18,10 @@ export interface PendingLines {
 }
 
 /** Counts the audit lines that wait in this browser, after sending them if asked to. */
-export async function pendingLines(
+export async function countPendingAuditEntries(
   { signedIn, signal }: WorkerContext,
   { isSending }: { isSending: boolean },
-): Promise<PendingLines> {
+): Promise<PendingAuditCount> {
   const { records } = signedIn().client;
   let hasFailed = false;
   if (isSending) {

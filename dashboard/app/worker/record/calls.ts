@@ -1,24 +1,32 @@
-import { pendingLines, printed } from './audit-reports.ts';
-import { holds } from './get-key-information.ts';
-import { latest, list, newest, nodeView, open, series, some } from './read-handlers.ts';
-import { courseOf } from './measurements/lab-results.ts';
+import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
+import { getKeyInformation } from './get-key-information.ts';
+import {
+  getLatestMeasurements,
+  listChartRecords,
+  listNewestRecords,
+  getEncryptedView,
+  getRecordView,
+  getSeries,
+  listRecordsById,
+} from './read-handlers.ts';
+import { getTrend } from './measurements/lab-results.ts';
 import { saveStoredFile } from './stored-file.ts';
 
 /** How a record is read, whoever may: her own, a patient's of hers, of somebody in her care, or what is shared with her. */
 export const recordCalls = {
-  'record.holds': holds,
-  'record.latest': latest,
-  'record.list': list,
+  'record.holds': getKeyInformation,
+  'record.latest': getLatestMeasurements,
+  'record.list': listChartRecords,
   /** Of the same list, while a long log is being read for it. */
-  'record.newest': newest,
-  'record.some': some,
-  'record.series': series,
-  'record.open': open,
-  'record.node-view': nodeView,
+  'record.newest': listNewestRecords,
+  'record.some': listRecordsById,
+  'record.series': getSeries,
+  'record.open': getRecordView,
+  'record.node-view': getEncryptedView,
   /** The results before those of one record. */
-  'record.course': courseOf,
+  'record.course': getTrend,
   /** For whoever has the keys, or a grant. */
   'record.save-file': saveStoredFile,
-  'record.printed': printed,
-  'record.pending-lines': pendingLines,
+  'record.printed': reportPrinted,
+  'record.pending-lines': countPendingAuditEntries,
 };

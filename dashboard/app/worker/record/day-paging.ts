@@ -1,13 +1,13 @@
-import type { RecordLine } from './record-list.ts';
+import type { RecordListRow } from './record-list.ts';
 
-const dayOf = ({ read }: RecordLine): string => read?.written.slice(0, 10) ?? '';
+const dayOf = ({ read }: RecordListRow): string => read?.written.slice(0, 10) ?? '';
 
 /**
  * The first `count` lines and the rest of their last day, unless that is as many again. What devices measured on it is never
  * cut: it is added up into one line.
  * @param lines the newest first
  */
-export function wholeDays(lines: readonly RecordLine[], count: number): RecordLine[] {
+export function takeWholeDays(lines: readonly RecordListRow[], count: number): RecordListRow[] {
   const shown = lines.slice(0, count);
   const last = shown.at(-1);
   const rest = lines.slice(count).filter((line) => last !== undefined && dayOf(line) === dayOf(last));
@@ -19,10 +19,10 @@ export function wholeDays(lines: readonly RecordLine[], count: number): RecordLi
  * there is no other.
  * @param lines the newest first
  */
-export function withoutBegunDay(
-  lines: readonly RecordLine[],
+export function dropPartialDay(
+  lines: readonly RecordListRow[],
   devices: ReadonlySet<string>,
-): readonly RecordLine[] {
+): readonly RecordListRow[] {
   const measured = lines.filter(({ row }) => row !== null);
   const oldest = new Map(
     measured.filter(({ writer }) => devices.has(writer)).map((line) => [line.writer, dayOf(line)]),

@@ -2,12 +2,12 @@ import { equalBytes, toHex } from '#crypto';
 import type { Hit, OpenedRecord, PhrClient, SearchResult } from '#client/sdk';
 import { ClientError } from '#client/sdk';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
-import type { Self } from './chart-access.ts';
-import { proofOf } from './proof.ts';
+import type { ChartAccess } from './chart-access.ts';
+import { searchProofView } from './proof.ts';
 import type { ProofView } from './proof.ts';
-import { idOf } from '../directory.ts';
+import { parseHexId } from '../directory.ts';
 
-export interface ChartInit {
+export interface ChartQuery {
   categories?: readonly string[];
   /** Without them: a whole life. */
   months?: readonly string[];
@@ -23,12 +23,12 @@ export interface ChartInit {
   isFirstLook?: boolean;
 }
 
-export type Found = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'gap' | 'matched'>;
+export type ChartHits = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'gap' | 'matched'>;
 
 /** Opened once in the life of a sign-in: a record never changes, and the keys go with the worker. */
 const opened = new WeakMap<PhrClient, Map<string, OpenedRecord>>();
 
-export function openedOf({ client, share }: Self): Map<string, OpenedRecord> {
+export function openedRecordCache({ client, share }: ChartAccess): Map<string, OpenedRecord> {
   if (share !== undefined) return share.opened;
   const mine = opened.get(client) ?? new Map<string, OpenedRecord>();
   opened.set(client, mine);
@@ -46,19 +46,23 @@ export function recentMonths(count: number, nowMs: number): string[] {
 }
 
 /** Finds with proofs, and opens what is new. */
-export async function recordsOf(
-  self: Self,
-  init: ChartInit,
+export async function findAndOpenRecords(
+  self: ChartAccess,
+  init: ChartQuery,
 ): Promise<{ records: OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
-  const found = await hitsOf(self, init);
-  const records = await openAll(self, found.hits);
-  return { records, proof: await proofOf(self.client, found, self.options), isComplete: found.complete };
+  const found = await findHits(self, init);
+  const records = await openHits(self, found.hits);
+  return {
+    records,
+    proof: await searchProofView(self.client, found, self.options),
+    isComplete: found.complete,
+  };
 }
 
 /** Opens what was not opened before; what was is reported again once its audit line is an hour old. */
-export async function openAll(self: Self, hits: readonly Hit[]): Promise<OpenedRecord[]> {
+export async function openHits(self: ChartAccess, hits: readonly Hit[]): Promise<OpenedRecord[]> {
   const { client, share, options } = self;
-  const cache = openedOf(self);
+  const cache = openedRecordCache(self);
   const fresh = hits.filter(({ recordId }) => !cache.has(toHex(recordId)));
   if (share !== undefined) await share.open(fresh, options);
   else {
@@ -80,7 +84,10 @@ export async function openAll(self: Self, hits: readonly Hit[]): Promise<OpenedR
 }
 
 /** Finds with proofs, and opens nothing. */
-export async function hitsOf({ client, patient, share, options }: Self, init: ChartInit): Promise<Found> {
+export async function findHits(
+  { client, patient, share, options }: ChartAccess,
+  init: ChartQuery,
+): Promise<ChartHits> {
   const { keywords = ['*'], categories = CATEGORIES } = init;
   try {
     return await (share?.search({ ...init, keywords }, options) ??
@@ -97,17 +104,17 @@ export async function hitsOf({ client, patient, share, options }: Self, init: Ch
 }
 
 /** One record of the patient, opened; from this sign-in's memory when it was opened before. */
-export async function recordById(self: Self, id: string): Promise<OpenedRecord> {
-  const known = openedOf(self).get(id);
+export async function recordById(self: ChartAccess, id: string): Promise<OpenedRecord> {
+  const known = openedRecordCache(self).get(id);
   // The cache holds every patient of this sign-in, and the reader's right was checked for this one only.
   if (known !== undefined && equalBytes(known.hit.patient, self.patient)) {
     if (self.share === undefined) await self.client.records.reopened([known.hit], self.options);
     return known;
   }
-  idOf(id);
+  parseHexId(id);
   // Which compartment it lies in is not on the ledger: it is found among all.
-  const { hits } = await hitsOf(self, {});
-  const [opened] = await openAll(
+  const { hits } = await findHits(self, {});
+  const [opened] = await openHits(
     self,
     hits.filter(({ recordId }) => toHex(recordId) === id),
   );

@@ -1,26 +1,29 @@
 import type { WorkerContext } from '../rpc/context.ts';
-import { holdsFor, stillRead, whoFor } from './key-information.ts';
-import type { HoldsView } from './key-information.ts';
-import { keepSummary } from './refresh-summary.ts';
-import { keptPage } from '../cache/record-view-cache.ts';
-import { readerFor } from './resolve-access.ts';
-import type { Whose } from './resolve-access.ts';
+import { loadKeyInformation, asStaleView, identityOnlyView } from './key-information.ts';
+import type { KeyInformationView } from './key-information.ts';
+import { refreshSummaryInBackground } from './refresh-summary.ts';
+import { cachedRecordView } from '../cache/record-view-cache.ts';
+import { requireReadAccess } from './resolve-access.ts';
+import type { ChartRef } from './resolve-access.ts';
 
 /** The number counts up when its form changes. */
-const KEPT = { name: 'holds 1', program: import.meta.url };
+const CACHE_KEY = { name: 'holds 1', program: import.meta.url };
 
 /**
  * Who it is, and the key information; the emergency summary says the same from then on. Of one's own record the page gets at once
  * what it said last, or who she is.
  */
-export async function holds(context: WorkerContext, whose: Whose): Promise<HoldsView> {
-  const self = await readerFor(context, whose);
-  const view = await keptPage(
+export async function getKeyInformation(
+  context: WorkerContext,
+  whose: ChartRef,
+): Promise<KeyInformationView> {
+  const self = await requireReadAccess(context, whose);
+  const view = await cachedRecordView(
     self,
-    KEPT,
-    () => holdsFor(self),
-    async (last) => context.part(last === undefined ? await whoFor(self) : stillRead(last)),
+    CACHE_KEY,
+    () => loadKeyInformation(self),
+    async (last) => context.part(last === undefined ? await identityOnlyView(self) : asStaleView(last)),
   );
-  if (self.share === undefined) keepSummary(self);
+  if (self.share === undefined) refreshSummaryInBackground(self);
   return view;
 }

@@ -1,8 +1,8 @@
-import type { Self } from './chart-access.ts';
-import { hitsOf, recentMonths } from './find-and-open.ts';
-import { groundFor } from './key-information.ts';
-import { linesOf, openMeant } from './record-list.ts';
-import type { ListInput, RecordLine } from './record-list.ts';
+import type { ChartAccess } from './chart-access.ts';
+import { findHits, recentMonths } from './find-and-open.ts';
+import { loadDisplayContext } from './key-information.ts';
+import { recordRows, openExactMatches } from './record-list.ts';
+import type { RecordListInput, RecordListRow } from './record-list.ts';
 
 const MONTHS = 3;
 /** As long as two of the months are at least: nothing of this one was anchored before. */
@@ -12,10 +12,10 @@ const SINCE_MS = 62 * 24 * 3_600_000;
  * The newest lines of a list, out of the newest part of the log: for the time until `chartOf` has read all of it. They are
  * not all that there is, whatever they are.
  */
-export async function newestOf(
-  self: Self,
-  { categories = [], keywords = [], count }: ListInput,
-): Promise<RecordLine[]> {
+export async function newestRecordRows(
+  self: ChartAccess,
+  { categories = [], keywords = [], count }: RecordListInput,
+): Promise<RecordListRow[]> {
   const nowMs = Date.now();
   const init = {
     ...(categories.length === 0 ? {} : { categories }),
@@ -24,9 +24,9 @@ export async function newestOf(
     isFirstLook: true,
     isByPeople: true,
   };
-  const found = await hitsOf(self, init);
+  const found = await findHits(self, init);
   const months = recentMonths(MONTHS, nowMs);
   const hits = found.hits.filter(({ compartment }) => months.includes(compartment.period)).slice(0, count);
-  const records = await openMeant(self, hits, keywords);
-  return linesOf(self, records, await groundFor(self, records));
+  const records = await openExactMatches(self, hits, keywords);
+  return recordRows(self, records, await loadDisplayContext(self, records));
 }

@@ -1,24 +1,24 @@
 import type { OpenedRecord } from '#client/sdk';
-import { at, isObject, objectsOf, recordContextOf, textOf } from '#client/clinical';
+import { at, isObject, objectsOf, createRecordContext, textOf } from '#client/clinical';
 import type { Resource } from '#client/clinical';
-import { holdsIn } from './key-information.ts';
-import type { HoldsView } from './key-information.ts';
-import { resourceIn, viewOf } from './resource-view.ts';
-import type { ReadView } from './resource-view.ts';
+import { buildKeyInformationView } from './key-information.ts';
+import type { KeyInformationView } from './key-information.ts';
+import { parseRecordResource, resourceDisplayView } from './resource-view.ts';
+import type { ResourceDisplayView } from './resource-view.ts';
 
 /** A patient summary as a page shows it: the key information as of its day, and whatever else its writer put in. */
-export interface SummaryView extends Omit<HoldsView, 'proof'> {
+export interface SummaryView extends Omit<KeyInformationView, 'proof'> {
   /** When it was written; null when it does not say. */
   asOfMs: number | null;
-  others: ReadView[];
+  others: ResourceDisplayView[];
 }
 
 /** Of the document itself, and what its entries only refer to. */
 const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practitioner', 'PractitionerRole'];
 
 /** The summary in a FHIR document; undefined for any other record. */
-export function summaryIn(record: OpenedRecord): SummaryView | undefined {
-  const document = resourceIn(record);
+export function patientSummaryView(record: OpenedRecord): SummaryView | undefined {
+  const document = parseRecordResource(record);
   const entries = objectsOf(document?.['entry']).flatMap(({ fullUrl, resource }) =>
     isObject(resource) && typeof resource['resourceType'] === 'string'
       ? [{ url: textOf(fullUrl) ?? '', resource: resource as Resource }]
@@ -28,18 +28,18 @@ export function summaryIn(record: OpenedRecord): SummaryView | undefined {
   if (document?.resourceType !== 'Bundle' || composition === undefined) return undefined;
   const urls = new Map(entries.map(({ url, resource }) => [url, resource]));
   const known = urls.get(textOf(at(composition, 'subject', 'reference')) ?? '');
-  const ground = recordContextOf(
+  const ground = createRecordContext(
     entries.map(({ resource }) => resource),
     { nowMs: Date.now(), urls, ...(known === undefined ? {} : { known }) },
   );
   const asOfMs = Date.parse(textOf(composition['date']) ?? '');
-  const { held, ...holds } = holdsIn(ground, [], null);
+  const { held, ...holds } = buildKeyInformationView(ground, [], null);
   return {
     ...holds,
     asOfMs: Number.isNaN(asOfMs) ? null : asOfMs,
     others: entries
       .filter(({ resource }) => !held.has(resource) && !FRAME.includes(resource.resourceType))
-      .map(({ resource }) => viewOf(resource, ground))
+      .map(({ resource }) => resourceDisplayView(resource, ground))
       .filter(({ struck }) => struck === null),
   };
 }

@@ -10,22 +10,22 @@ import {
   textOf,
 } from '#client/clinical';
 import type { RecordContext, Resource } from '#client/clinical';
-import { namesOf } from '../directory.ts';
-import type { Self } from './chart-access.ts';
-import { hitsOf, openAll, openedOf } from './find-and-open.ts';
-import { groundFor, holdsFor } from './key-information.ts';
-import { proofOf } from './proof.ts';
+import { lookUpNames } from '../directory.ts';
+import type { ChartAccess } from './chart-access.ts';
+import { findHits, openHits, openedRecordCache } from './find-and-open.ts';
+import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
+import { searchProofView } from './proof.ts';
 import type { ProofView } from './proof.ts';
-import { resourceIn, viewOf } from './resource-view.ts';
-import { meantAmong, searchFor } from './search.ts';
-import type { Similar } from './search.ts';
-import { resultViews } from './measurements/lab-results.ts';
-import type { ResultView } from './measurements/lab-results.ts';
-import type { ReadView } from './resource-view.ts';
-import { wholeDays, withoutBegunDay } from './day-paging.ts';
+import { parseRecordResource, resourceDisplayView } from './resource-view.ts';
+import { filterExactMatches, searchChart } from './search.ts';
+import type { SpellingSuggestion } from './search.ts';
+import { labResultViews } from './measurements/lab-results.ts';
+import type { LabResultView } from './measurements/lab-results.ts';
+import type { ResourceDisplayView } from './resource-view.ts';
+import { takeWholeDays, dropPartialDay } from './day-paging.ts';
 
 /** One record as a list shows it. Ids are hex, times Unix milliseconds. */
-export interface RecordLine {
+export interface RecordListRow {
   id: string;
   header: string;
   writer: string;
@@ -40,16 +40,16 @@ export interface RecordLine {
   period: string;
   mediaType: string;
   /** Null when it is no FHIR resource. */
-  read: ReadView | null;
+  read: ResourceDisplayView | null;
   /** Of a row of measured values: the LOINC code under which its curve is, and how many there are. */
   row: { code: string; readings: number } | null;
 }
 
-export interface Chart {
+export interface RecordListView {
   /** Newest first. */
-  lines: RecordLine[];
+  lines: RecordListRow[];
   /** In a list of nothing but laboratory results: the newest of each test. */
-  results: ResultView[];
+  results: LabResultView[];
   /** Records of this list that are being opened. */
   coming: number;
   /** Older records that were found and are not among these lines. */
@@ -60,11 +60,11 @@ export interface Chart {
   /** The words were looked for by questions to the institution, which saw what matches. */
   wasAsked: boolean;
   /** Null unless a word stands nowhere as it was typed. */
-  similar: Similar | null;
+  similar: SpellingSuggestion | null;
 }
 
 /** What to list of a whole life. */
-export interface ListInput {
+export interface RecordListInput {
   categories?: readonly string[];
   keywords?: readonly string[];
   /** How many records to open at least; what is older waits until somebody asks for it. */
@@ -79,63 +79,64 @@ const SHOWN_MIN = 200;
  * Finds everything with proofs, opens the newest months, and reads them.
  * @param onPart gets the list as it grows: nobody waits for the last record to read the first
  */
-export async function chartOf(
-  self: Self,
-  { categories = [], keywords = [], count }: ListInput,
-  onPart?: (chart: Chart) => void,
-): Promise<Chart> {
+export async function buildRecordList(
+  self: ChartAccess,
+  { categories = [], keywords = [], count }: RecordListInput,
+  onPart?: (chart: RecordListView) => void,
+): Promise<RecordListView> {
   const { client, options } = self;
   const init = categories.length === 0 ? {} : { categories };
   const { similar, ...found } =
     keywords.length === 0
-      ? { ...(await hitsOf(self, init)), similar: null }
-      : await searchFor(self, init, keywords);
+      ? { ...(await findHits(self, init)), similar: null }
+      : await searchChart(self, init, keywords);
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
   // Who looks for a day must find all of it.
-  const thinned = keywords.length === 0 ? await self.share?.thinned(found.hits, wanted, options) : undefined;
+  const thinned =
+    keywords.length === 0 ? await self.share?.limitDeviceHits(found.hits, wanted, options) : undefined;
   const hits = newestMonths(thinned ?? found.hits, wanted);
   const taken = new Set(thinned ?? found.hits);
   const devices = new Set(found.hits.filter((hit) => !taken.has(hit)).map(({ writer }) => toHex(writer)));
   const frame = {
     similar,
     left: found.hits.length - hits.length,
-    proof: await proofOf(client, found, options),
+    proof: await searchProofView(client, found, options),
     isComplete: found.complete,
     wasAsked: keywords.length > 0 && found.matched === 'questions',
   };
   const isLaboratory = categories.length === 1 && categories[0] === 'laboratory';
-  const listOf = async (): Promise<Pick<Chart, 'lines' | 'results' | 'left'>> => {
-    const ground = await groundFor(self, records);
-    const all = await linesOf(self, records, ground);
-    const lines = wholeDays(withoutBegunDay(all, devices), Math.max(wanted, SHOWN_MIN));
+  const listOf = async (): Promise<Pick<RecordListView, 'lines' | 'results' | 'left'>> => {
+    const ground = await loadDisplayContext(self, records);
+    const all = await recordRows(self, records, ground);
+    const lines = takeWholeDays(dropPartialDay(all, devices), Math.max(wanted, SHOWN_MIN));
     return {
       lines,
       left: frame.left + all.length - lines.length,
-      results: isLaboratory ? resultViews(records, ground) : [],
+      results: isLaboratory ? labResultViews(records, ground) : [],
     };
   };
   const records: OpenedRecord[] = [];
-  const parts = partsOf(hits, openedOf(self));
+  const parts = partsOf(hits, openedRecordCache(self));
   let coming = hits.length;
   for (const part of parts) {
     // Lines are read with the key information: it comes behind the first of them, and before the rest.
-    if (part === parts[1]) await holdsFor(self);
+    if (part === parts[1]) await loadKeyInformation(self);
     coming -= part.length;
-    records.push(...(await openMeant(self, part, keywords)));
+    records.push(...(await openExactMatches(self, part, keywords)));
     if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
   }
-  if (parts.length === 1) await holdsFor(self);
+  if (parts.length === 1) await loadKeyInformation(self);
   return { ...frame, ...(await listOf()), coming };
 }
 
 /** Opens hits, and leaves out those that a search for a range or a day found beside it. */
-export async function openMeant(
-  self: Self,
+export async function openExactMatches(
+  self: ChartAccess,
   hits: readonly Hit[],
   keywords: readonly string[],
 ): Promise<OpenedRecord[]> {
-  const opened = await openAll(self, hits);
-  return keywords.length === 0 ? opened : meantAmong(opened, keywords);
+  const opened = await openHits(self, hits);
+  return keywords.length === 0 ? opened : filterExactMatches(opened, keywords);
 }
 
 /** Opened one after the other: a few that are there at once, then as many as one line on the ledger names. */
@@ -171,24 +172,24 @@ function newestMonths(hits: readonly Hit[], count: number): Hit[] {
 }
 
 /** Records as lines, the newest first; what names no time comes last. */
-export async function linesOf(
-  { client, options }: Self,
+export async function recordRows(
+  { client, options }: ChartAccess,
   records: readonly OpenedRecord[],
   ground: RecordContext,
-): Promise<RecordLine[]> {
+): Promise<RecordListRow[]> {
   const writers = records.map(({ hit }) => toHex(hit.writer));
-  const names = await namesOf(client, writers, options);
-  const lines = records.map((record) => lineOf(client, { record, ground, names }));
-  const whenOf = ({ read }: RecordLine): number => Date.parse(read?.written ?? '') || 0;
+  const names = await lookUpNames(client, writers, options);
+  const lines = records.map((record) => recordRow(client, { record, ground, names }));
+  const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return lines.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
 }
 
-function lineOf(
+function recordRow(
   client: PhrClient,
   { record, ground, names }: { record: OpenedRecord; ground: RecordContext; names: Map<string, string> },
-): RecordLine {
+): RecordListRow {
   const { hit, mediaType } = record;
-  const resource = resourceIn(record);
+  const resource = parseRecordResource(record);
   const writer = toHex(hit.writer);
   return {
     id: toHex(hit.recordId),
@@ -202,13 +203,13 @@ function lineOf(
     category: hit.compartment.category,
     period: hit.compartment.period,
     mediaType,
-    read: resource === undefined ? null : viewOf(resource, ground, hit.amendedBy !== null),
+    read: resource === undefined ? null : resourceDisplayView(resource, ground, hit.amendedBy !== null),
     row: resource === undefined ? null : rowOf(resource),
   };
 }
 
 /** What devices measure by the minute is no line of a list: it has a curve. */
-function rowOf(resource: Resource): RecordLine['row'] {
+function rowOf(resource: Resource): RecordListRow['row'] {
   const parts = [resource, ...objectsOf(resource['component'])];
   const readings = Math.max(...parts.map(samplesOf));
   if (readings === 0) return null;

@@ -2,23 +2,23 @@ import type { JsonObject } from '#client/clinical';
 import { decodeRecordHeader, toHex } from '#crypto';
 import type { OpenedRecord } from '#client/sdk';
 import { PERIOD_ALL, objectsOf, textOf } from '#client/clinical';
-import { institutionsOf } from '../institutions.ts';
-import { recordsOf } from './find-and-open.ts';
-import { fileOf } from './stored-file.ts';
+import { currentInstitutions } from '../institutions.ts';
+import { findAndOpenRecords } from './find-and-open.ts';
+import { referencedFile } from './stored-file.ts';
 import type { FileView } from './stored-file.ts';
-import { groundFor, holdsFor } from './key-information.ts';
+import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
 import type { BannerView } from './key-information.ts';
-import { parseJson } from './json.ts';
-import { proofAt } from './proof.ts';
-import { summaryIn } from './patient-summary.ts';
+import { parseRecordJson } from './json.ts';
+import { proofAtHeight } from './proof.ts';
+import { patientSummaryView } from './patient-summary.ts';
 import type { SummaryView } from './patient-summary.ts';
 import type { ProofView } from './proof.ts';
-import { resourceIn, viewOf } from './resource-view.ts';
-import type { ReadView } from './resource-view.ts';
-import { attachmentIn, isShown, shownText } from './safe-content.ts';
-import type { Attachment } from './safe-content.ts';
-import { institutionName, namesOf } from '../directory.ts';
-import type { Self } from './chart-access.ts';
+import { parseRecordResource, resourceDisplayView } from './resource-view.ts';
+import type { ResourceDisplayView } from './resource-view.ts';
+import { decodeAttachment, isDisplayableType, resourceSourceText } from './safe-content.ts';
+import type { AttachmentView } from './safe-content.ts';
+import { institutionDisplayName, lookUpNames } from '../directory.ts';
+import type { ChartAccess } from './chart-access.ts';
 
 /** A record in full, as the page may show it. */
 export interface RecordView {
@@ -26,7 +26,7 @@ export interface RecordView {
   header: string;
   banner: BannerView;
   /** Null when it is no FHIR resource. */
-  read: ReadView | null;
+  read: ResourceDisplayView | null;
   writer: string;
   writerName: string;
   /** Empty for somebody unknown. */
@@ -45,14 +45,14 @@ export interface RecordView {
   /** What stands in it when it is a patient summary; else null. */
   summary: SummaryView | null;
   /** Its files, as far as they can be shown. */
-  attachments: Attachment[];
+  attachments: AttachmentView[];
   /** A file too large to be shown, which can be saved. */
   file: FileView | null;
   proof: ProofView;
 }
 
 /** What lies at the nodes of this record, and nothing else. */
-export interface NodeView {
+export interface EncryptedView {
   header: string;
   headerBytes: number;
   headerHex: string;
@@ -72,26 +72,27 @@ export interface NodeView {
 }
 
 /** A record that was opened, by its owner, a doctor in charge or a delegate. */
-export async function recordView(self: Self, opened: OpenedRecord): Promise<RecordView> {
+export async function recordView(self: ChartAccess, opened: OpenedRecord): Promise<RecordView> {
   const { hit, mediaType, resource } = opened;
-  const json = mediaType.includes('json') ? parseJson(resource) : undefined;
+  const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
-  const resourceHere = resourceIn(opened);
+  const resourceHere = parseRecordResource(opened);
   const [author, names, proof, { banner }, attachments] = await Promise.all([
     self.client.people.find(hit.writer, self.options),
-    namesOf(self.client, [writer], self.options),
-    proofAt(self.client, hit.height, self.options),
-    holdsFor(self),
+    lookUpNames(self.client, [writer], self.options),
+    proofAtHeight(self.client, hit.height, self.options),
+    loadKeyInformation(self),
     attachmentsOf(self, opened),
   ]);
-  const ground = await groundFor(self, [opened]);
+  const ground = await loadDisplayContext(self, [opened]);
   const isSummary = resourceHere?.resourceType === 'Bundle';
-  const summary = isSummary ? summaryIn(opened) : undefined;
+  const summary = isSummary ? patientSummaryView(opened) : undefined;
   return {
     id: toHex(hit.recordId),
     header: hit.header.toString(),
     banner,
-    read: resourceHere === undefined ? null : viewOf(resourceHere, ground, hit.amendedBy !== null),
+    read:
+      resourceHere === undefined ? null : resourceDisplayView(resourceHere, ground, hit.amendedBy !== null),
     writer,
     writerName: names.get(writer) || (writer === toHex(hit.patient) ? banner.name : ''),
     writerRole: author?.role ?? '',
@@ -103,13 +104,13 @@ export async function recordView(self: Self, opened: OpenedRecord): Promise<Reco
     mediaType,
     bytes: resource.length,
     amendedBy: hit.amendedBy === null ? '' : toHex(hit.amendedBy),
-    json: json === undefined ? null : shownText(json),
+    json: json === undefined ? null : resourceSourceText(json),
     summary: summary ?? null,
     attachments,
     file:
       json === undefined
         ? null
-        : fileOf(json, {
+        : referencedFile(json, {
             category: hit.compartment.category,
             month: hit.compartment.period,
             patient: toHex(hit.patient),
@@ -127,10 +128,11 @@ const FILES: readonly (readonly [member: string, inner?: string])[] = [
   ['photo'],
 ];
 
-async function attachmentsOf(self: Self, opened: OpenedRecord): Promise<Attachment[]> {
+async function attachmentsOf(self: ChartAccess, opened: OpenedRecord): Promise<AttachmentView[]> {
   const { mediaType, resource } = opened;
-  const json = resourceIn(opened);
-  if (json === undefined) return isShown(mediaType) ? [{ mediaType, title: '', bytes: resource }] : [];
+  const json = parseRecordResource(opened);
+  if (json === undefined)
+    return isDisplayableType(mediaType) ? [{ mediaType, title: '', bytes: resource }] : [];
   if (json.resourceType === 'Binary') return binaryOf(json, '');
   const files = FILES.flatMap(([member, inner]) =>
     objectsOf(json[member]).flatMap((one) => objectsOf(inner === undefined ? one : one[inner])),
@@ -139,24 +141,36 @@ async function attachmentsOf(self: Self, opened: OpenedRecord): Promise<Attachme
 }
 
 /** Inline, or in a Binary: of the same month where we wrote it, of none where it was imported, for it has no date. */
-async function attached(self: Self, { hit }: OpenedRecord, file: JsonObject): Promise<Attachment[]> {
+async function attached(
+  self: ChartAccess,
+  { hit }: OpenedRecord,
+  file: JsonObject,
+): Promise<AttachmentView[]> {
   const title = textOf(file['title'])?.trim() ?? '';
   const inline = textOf(file['data']);
-  if (inline !== undefined) return [attachmentIn(textOf(file['contentType']), inline, title) ?? []].flat();
+  if (inline !== undefined)
+    return [decodeAttachment(textOf(file['contentType']), inline, title) ?? []].flat();
   const name = textOf(file['url'])?.split('/').at(-1);
   if (name === undefined || name.startsWith('urn:')) return [];
   const { category, period } = hit.compartment;
   const months = [...new Set([period, PERIOD_ALL])];
-  const { records } = await recordsOf(self, { categories: [category], months, keywords: ['type:Binary'] });
-  const binary = records.map((each) => resourceIn(each)).find((each) => each?.['id'] === name);
+  const { records } = await findAndOpenRecords(self, {
+    categories: [category],
+    months,
+    keywords: ['type:Binary'],
+  });
+  const binary = records.map((each) => parseRecordResource(each)).find((each) => each?.['id'] === name);
   return binary === undefined ? [] : binaryOf(binary, title);
 }
 
-const binaryOf = (json: JsonObject, title: string): Attachment[] =>
-  [attachmentIn(textOf(json['contentType']), textOf(json['data']) ?? '', title) ?? []].flat();
+const binaryOf = (json: JsonObject, title: string): AttachmentView[] =>
+  [decodeAttachment(textOf(json['contentType']), textOf(json['data']) ?? '', title) ?? []].flat();
 
 /** What the nodes have of a record: they see no more than this, whoever asks. */
-export async function nodeViewOf({ client, options }: Self, { hit }: OpenedRecord): Promise<NodeView> {
+export async function encryptedView(
+  { client, options }: ChartAccess,
+  { hit }: OpenedRecord,
+): Promise<EncryptedView> {
   const headerBytes = await client.get(hit.header, options);
   const header = decodeRecordHeader(headerBytes);
   const body = await client.get(header.bodyCid, options);
@@ -172,10 +186,10 @@ export async function nodeViewOf({ client, options }: Self, { hit }: OpenedRecor
     sequence: header.sequence,
     writer: toHex(header.writer),
     patient: toHex(header.patient),
-    proof: { height: hit.height, signers: block.signers.length, total: institutionsOf(client).length },
+    proof: { height: hit.height, signers: block.signers.length, total: currentInstitutions(client).length },
     blockHash: toHex(block.hash),
     stateRoot: toHex(block.header.stateRoot),
-    signers: block.signers.map((id) => institutionName(client, id)),
+    signers: block.signers.map((id) => institutionDisplayName(client, id)),
     anchoredHeight: hit.height,
   };
 }

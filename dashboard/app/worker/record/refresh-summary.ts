@@ -1,15 +1,15 @@
 import { ClientError } from '#client/sdk';
 import { RecordsError } from '#client/clinical';
-import type { Self } from './chart-access.ts';
+import type { ChartAccess } from './chart-access.ts';
 
 /** Brings the emergency summary up to date in the background, for what a program wrote that does not do so itself. */
-export function keepSummary({ client, patient }: Self): void {
+export function refreshSummaryInBackground({ client, patient }: ChartAccess): void {
   const options = { signal: new AbortController().signal, onProgress: () => undefined };
-  void keep({ client, patient, options });
+  void tryRefreshSummary({ client, patient, options });
 }
 
 /** If this fails, the summary is marked as behind, and the next person who writes or looks tries again. */
-export async function keep({ client, patient, options }: Self): Promise<void> {
+export async function tryRefreshSummary({ client, patient, options }: ChartAccess): Promise<void> {
   try {
     await client.emergencies.refresh(patient, options);
   } catch (error) {

@@ -1,40 +1,43 @@
 import { equalBytes } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { requireInCharge, wardOf } from './doctor-access.ts';
-import { selfOf } from './chart-access.ts';
-import type { Self } from './chart-access.ts';
-import { underShare } from '../sharing/share-reader.ts';
+import { requireInCharge, patientChartAccess } from './doctor-access.ts';
+import { ownChartAccess } from './chart-access.ts';
+import type { ChartAccess } from './chart-access.ts';
+import { sharedChartAccess } from '../sharing/share-reader.ts';
 
 /** Whose record it is, in hex; empty for the reader's own. */
-export interface Whose {
+export interface ChartRef {
   patient: string;
   /** The share under which it is read, which says whose it is. */
   grant?: string;
 }
 
-export interface RecordPlace extends Whose {
+export interface RecordLocator extends ChartRef {
   /** Its id in hex. */
   record: string;
 }
 
 export const isDoctor = (context: WorkerContext): boolean => context.signedIn().person.role === 'doctor';
 
-/** As `ownerFor`, to read alone: a colleague with a share may too. */
-export async function readerFor(context: WorkerContext, { patient, grant }: Whose): Promise<Self> {
-  if (grant === undefined) return ownerFor(context, patient);
-  return underShare(context, grant);
+/** As `requireWriteAccess`, to read alone: a colleague with a share may too. */
+export async function requireReadAccess(
+  context: WorkerContext,
+  { patient, grant }: ChartRef,
+): Promise<ChartAccess> {
+  if (grant === undefined) return requireWriteAccess(context, patient);
+  return sharedChartAccess(context, grant);
 }
 
 /** @throws ClientError `no-access` unless the reader is the patient, a guardian or a doctor in charge */
-export async function ownerFor(context: WorkerContext, patient: string): Promise<Self> {
+export async function requireWriteAccess(context: WorkerContext, patient: string): Promise<ChartAccess> {
   if (isDoctor(context)) return requireInCharge(context, patient);
-  return patient === '' ? selfOf(context) : requireGuardian(context, patient);
+  return patient === '' ? ownChartAccess(context) : requireGuardian(context, patient);
 }
 
 /** @throws ClientError `no-access` unless two administrators made the reader her guardian, until later than now */
-async function requireGuardian(context: WorkerContext, patient: string): Promise<Self> {
-  const self = wardOf(context, patient);
+async function requireGuardian(context: WorkerContext, patient: string): Promise<ChartAccess> {
+  const self = patientChartAccess(context, patient);
   const { client, options } = self;
   const [all, head] = await Promise.all([client.guardians.of(self.patient, options), client.head(options)]);
   const mine = all.find(({ guardian }) => equalBytes(guardian, client.keys.id));

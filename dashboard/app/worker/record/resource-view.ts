@@ -2,23 +2,23 @@ import type { OpenedRecord } from '#client/sdk';
 import {
   headPhrase,
   isObject,
-  parseWritten,
+  parseJsonKeepingDecimals,
   performerOf,
-  readingOf,
-  recordContextOf,
+  displayResource,
+  createRecordContext,
   timePhrase,
   valuePhrase,
 } from '#client/clinical';
-import type { Flag, Phrase, ReadPart, RecordContext, Resource } from '#client/clinical';
+import type { ResultFlag, Phrase, DisplayPart, RecordContext, Resource } from '#client/clinical';
 
 /** A resource as a page prints it: phrases become text there, in the language of the page. */
-export interface ReadView {
+export interface ResourceDisplayView {
   /** FHIR type. */
   type: string;
   head: Phrase;
   value: Phrase;
-  parts: readonly ReadPart[];
-  flags: readonly Flag[];
+  parts: readonly DisplayPart[];
+  flags: readonly ResultFlag[];
   time: Phrase;
   /** The date as it was written, as precise as that; empty when it does not say. */
   written: string;
@@ -33,7 +33,7 @@ export interface ReadView {
 const parsed = new WeakMap<Uint8Array, Resource | null>();
 
 /** The FHIR resource in a record, with its numbers as they were written; undefined when it is none. */
-export function resourceIn({ mediaType, resource }: OpenedRecord): Resource | undefined {
+export function parseRecordResource({ mediaType, resource }: OpenedRecord): Resource | undefined {
   const known = parsed.get(resource);
   if (known !== undefined) return known ?? undefined;
   const found = mediaType.includes('json') ? parse(resource) : undefined;
@@ -43,7 +43,7 @@ export function resourceIn({ mediaType, resource }: OpenedRecord): Resource | un
 
 function parse(bytes: Uint8Array): Resource | undefined {
   try {
-    const value = parseWritten(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+    const value = parseJsonKeepingDecimals(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
     return isObject(value) && typeof value['resourceType'] === 'string' ? (value as Resource) : undefined;
   } catch {
     return undefined;
@@ -51,18 +51,25 @@ function parse(bytes: Uint8Array): Resource | undefined {
 }
 
 /** What stands around a resource when it is read: the newest versions of everything that was opened with it. */
-export function groundOf(records: readonly OpenedRecord[], known: Resource | undefined): RecordContext {
+export function buildDisplayContext(
+  records: readonly OpenedRecord[],
+  known: Resource | undefined,
+): RecordContext {
   const current = records.filter(({ hit }) => hit.amendedBy === null);
   const byHeight = current.toSorted((a, b) => a.hit.height - b.hit.height || a.hit.sequence - b.hit.sequence);
-  return recordContextOf(
-    byHeight.flatMap((record) => resourceIn(record) ?? []),
+  return createRecordContext(
+    byHeight.flatMap((record) => parseRecordResource(record) ?? []),
     { nowMs: Date.now(), ...(known === undefined ? {} : { known }) },
   );
 }
 
 /** `isAmended`: its writer or somebody else put a newer version in its place. */
-export function viewOf(resource: Resource, ground: RecordContext, isAmended = false): ReadView {
-  const reading = readingOf(resource, ground);
+export function resourceDisplayView(
+  resource: Resource,
+  ground: RecordContext,
+  isAmended = false,
+): ResourceDisplayView {
+  const reading = displayResource(resource, ground);
   const isVoid = reading.standing === 'void' || isAmended;
   const [why = { word: 'older-version' } as const] = reading.standing === 'void' ? reading.labels : [];
   return {

@@ -1,7 +1,7 @@
 import type { JsonObject } from '#client/clinical';
 
 /** A file out of a record, with a type from our own list. */
-export interface Attachment {
+export interface AttachmentView {
   mediaType: string;
   title: string;
   bytes: Uint8Array;
@@ -19,10 +19,10 @@ const SHOWN_TYPES = new Set([
 /** Longer rows of base64 are bytes for a machine, not something to read. */
 const DATA_SHOWN_MAX = 200;
 
-export const isShown = (mediaType: string): boolean => SHOWN_TYPES.has(mediaType);
+export const isDisplayableType = (mediaType: string): boolean => SHOWN_TYPES.has(mediaType);
 
 /** A resource as indented text, without narratives, whose markup somebody else made, and without long base64. */
-export function shownText(resource: JsonObject): string {
+export function resourceSourceText(resource: JsonObject): string {
   const replace = (member: string, value: unknown): unknown => {
     if (member === 'div') return undefined;
     const isLong = member === 'data' && typeof value === 'string' && value.length > DATA_SHOWN_MAX;
@@ -32,13 +32,13 @@ export function shownText(resource: JsonObject): string {
 }
 
 /** The file in base64, text in UTF-8; null when its type is none of ours or it is not base64. */
-export function attachmentIn(
+export function decodeAttachment(
   contentType: string | undefined,
   base64: string,
   title: string,
-): Attachment | null {
+): AttachmentView | null {
   const [type = '', ...parameters] = (contentType ?? '').split(';').map((part) => part.trim().toLowerCase());
-  if (!isShown(type)) return null;
+  if (!isDisplayableType(type)) return null;
   try {
     const bytes = Uint8Array.from(atob(base64), (char) => char.codePointAt(0) ?? 0);
     const charset = parameters

@@ -22,7 +22,7 @@ export interface FileView {
 }
 
 /** The file that a DocumentReference names; null when it names none. */
-export function fileOf(
+export function referencedFile(
   resource: JsonObject,
   place: Pick<FileView, 'category' | 'month' | 'patient' | 'grant'>,
 ): FileView | null {
@@ -38,13 +38,13 @@ export function fileOf(
   };
 }
 
-export interface SaveInput extends FileView {
+export interface SaveFileInput extends FileView {
   /** Where the person wants it; without one the bytes come back as a Blob, which the browser keeps on its disk. */
   target?: FileSystemFileHandle | undefined;
 }
 
 /** Opens a file part by part; each part is verified before it goes anywhere, and a target gets all of it or nothing. */
-export async function saveStoredFile(context: WorkerContext, input: SaveInput): Promise<Blob | null> {
+export async function saveStoredFile(context: WorkerContext, input: SaveFileInput): Promise<Blob | null> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, patienceMs: PATIENCE_MS };
   const { file, category, month, patient, grant, target } = input;

@@ -12,14 +12,14 @@ import {
   measureBloodPressure,
   measuredSignOf,
 } from '#client/clinical';
-import { institutionsOf } from '../institutions.ts';
+import { currentInstitutions } from '../institutions.ts';
 import { saveForm } from './save-form.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf, subjectOf } from './chart-access.ts';
-import type { Self } from './chart-access.ts';
+import { ownChartAccess, patientReference } from './chart-access.ts';
+import type { ChartAccess } from './chart-access.ts';
 
 /** What became of something that was written. */
-export interface Written {
+export interface WriteResult {
   id: string;
   height: number;
   /** Institutions that signed that they hold it, of how many; null when it was there before. */
@@ -27,7 +27,7 @@ export interface Written {
   institutions: number;
 }
 
-export interface ReadingInput {
+export interface MeasurementInput {
   /** LOINC; `85354-9` takes both pressures. */
   code: string;
   value: number;
@@ -38,18 +38,18 @@ export interface ReadingInput {
   effective: string;
 }
 
-export async function addReading(context: WorkerContext, input: ReadingInput): Promise<Written> {
-  const self = selfOf(context);
+export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<WriteResult> {
+  const self = ownChartAccess(context);
   const make = (): UploadRecord[] => {
-    const resource = readingOf(self, input);
-    return [prepared(self, { bytes: encodeResource(resource), resource })];
+    const resource = measurementResource(self, input);
+    return [toUploadRecord(self, { bytes: encodeResource(resource), resource })];
   };
   const [written] = await saveForm(self.client, { patient: self.patient, input }, make, self.options);
-  return writtenOf(self, written);
+  return toWriteResult(self, written);
 }
 
-function readingOf(self: Self, input: ReadingInput) {
-  const subject = subjectOf(self);
+function measurementResource(self: ChartAccess, input: MeasurementInput) {
+  const subject = patientReference(self);
   const id = crypto.randomUUID();
   const init = { id, subject, effective: input.effective, performer: subject };
   if (input.code === '85354-9')
@@ -60,14 +60,14 @@ function readingOf(self: Self, input: ReadingInput) {
 }
 
 const FILE_TYPES = new Set(['application/pdf', 'image/png', 'image/jpeg', 'text/plain']);
-export const SHOWN_BYTES_MAX = 8_000_000;
+export const INLINE_DOCUMENT_BYTES_MAX = 8_000_000;
 
 /** Whether a document is one record, which the page can show as it is. */
-export const isShownWhole = ({ type, size }: File): boolean =>
-  FILE_TYPES.has(type) && size <= SHOWN_BYTES_MAX;
+export const isInlineDocument = ({ type, size }: File): boolean =>
+  FILE_TYPES.has(type) && size <= INLINE_DOCUMENT_BYTES_MAX;
 
 /** Of a document only its day was asked: FHIR wants a time of its own besides, which nobody said. */
-export function dayOf(date: string): { start: string; end: string } {
+export function singleDayPeriod(date: string): { start: string; end: string } {
   const day = date.slice(0, 10);
   return { start: day, end: day };
 }
@@ -76,35 +76,35 @@ export function dayOf(date: string): { start: string; end: string } {
 export async function addDocument(
   context: WorkerContext,
   input: { file: File; title: string; date: string },
-): Promise<Written> {
-  const self = selfOf(context);
+): Promise<WriteResult> {
+  const self = ownChartAccess(context);
   const { file, title, date } = input;
   if (!FILE_TYPES.has(file.type)) throw new ClientError('input-invalid', { what: 'type of the file' });
   const bytes = new Uint8Array(await file.arrayBuffer());
   const make = (): UploadRecord[] => {
     const { reference, binary } = attach({
       id: crypto.randomUUID(),
-      subject: subjectOf(self),
+      subject: patientReference(self),
       contentType: file.type,
       title,
       bytes,
       date,
-      period: dayOf(date),
+      period: singleDayPeriod(date),
     });
     const month = clinicalMonthOf(reference);
     return [
-      prepared(self, { bytes: encodeResource(reference), resource: reference, month }),
-      prepared(self, { bytes: encodeResource(binary), resource: binary, month }),
+      toUploadRecord(self, { bytes: encodeResource(reference), resource: reference, month }),
+      toUploadRecord(self, { bytes: encodeResource(binary), resource: binary, month }),
     ];
   };
   const form = { title, date, name: file.name, size: file.size, changed: file.lastModified };
   const [written] = await saveForm(self.client, { patient: self.patient, input: form }, make, self.options);
-  return writtenOf(self, written);
+  return toWriteResult(self, written);
 }
 
 /** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */
-export function prepared(
-  self: Self,
+export function toUploadRecord(
+  self: ChartAccess,
   init: { bytes: Uint8Array; resource: unknown; month?: string; words?: readonly string[] },
 ): UploadRecord {
   const category = categoryOf(init.resource);
@@ -115,8 +115,8 @@ export function prepared(
 }
 
 /** Leaves out what is in the record already, byte for byte; its progress is that of the whole file, not of a batch. */
-export async function uploadOnce(
-  self: Self,
+export async function uploadSkippingDuplicates(
+  self: ChartAccess,
   records: readonly UploadRecord[],
   isRestoring = false,
 ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
@@ -125,12 +125,12 @@ export async function uploadOnce(
   return await client.records.uploadOnce(init, { signal: options.signal, summary: 'later' });
 }
 
-export function writtenOf({ client }: Self, written: UploadedRecord | undefined): Written {
+export function toWriteResult({ client }: ChartAccess, written: UploadedRecord | undefined): WriteResult {
   if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
   return {
     id: toHex(written.recordId),
     height: written.height,
     holders: written.holders,
-    institutions: institutionsOf(client).length,
+    institutions: currentInstitutions(client).length,
   };
 }

@@ -1,10 +1,10 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { institutionsOf } from '../institutions.ts';
-import { studies } from './studies.ts';
+import { currentInstitutions } from '../institutions.ts';
+import { listStudies } from './studies.ts';
 
 /** One line that this researcher left in a patient's list. */
-export interface AccessLine {
+export interface ResearcherAuditEntry {
   transaction: string;
   kind: string;
   patient: string;
@@ -15,12 +15,12 @@ export interface AccessLine {
 }
 
 /** What the patients see of this researcher: read from the newest `limit` lines of their proven lists, newest first. */
-export async function accesses(
+export async function listResearcherAccesses(
   client: PhrClient,
   options: CallOptions,
   { limit }: { limit: number },
-): Promise<{ lines: AccessLine[]; older: number; height: number; signers: number; total: number }> {
-  const views = await studies(client, options);
+): Promise<{ lines: ResearcherAuditEntry[]; older: number; height: number; signers: number; total: number }> {
+  const views = await listStudies(client, options);
   const protocolOf = new Map(
     views.flatMap(({ protocol, shared }) => shared.map(({ grant }) => [grant, protocol] as const)),
   );
@@ -51,6 +51,6 @@ export async function accesses(
     older: lists.reduce((sum, { older }) => sum + older, 0),
     height: lists.length === 0 ? 0 : height,
     signers,
-    total: institutionsOf(client).length,
+    total: currentInstitutions(client).length,
   };
 }

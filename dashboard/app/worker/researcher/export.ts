@@ -3,8 +3,8 @@ import type { CallOptions, OpenedRecord, PhrClient } from '#client/sdk';
 import { ClientError } from '#client/sdk';
 import { cohortTable, exportForResearch, parseResource } from '#client/clinical';
 import type { CohortRow, Resource } from '#client/clinical';
-import { everyInstitution } from '../institutions.ts';
-import { studies } from './studies.ts';
+import { allInstitutions } from '../institutions.ts';
+import { listStudies } from './studies.ts';
 
 const FHIR = 'application/fhir+json';
 
@@ -15,7 +15,7 @@ export interface StudyExportInput {
 }
 
 /** What left for research, and what did not. */
-export interface StudyExport {
+export interface StudyExportResult {
   name: string;
   bytes: Uint8Array;
   /** The measured numbers of it: summed up, and one by one as CSV. */
@@ -50,8 +50,8 @@ export async function exportStudy(
   client: PhrClient,
   options: CallOptions,
   { protocol, dates = 'years' }: StudyExportInput,
-): Promise<StudyExport> {
-  const study = (await studies(client, options)).find((one) => one.protocol === protocol);
+): Promise<StudyExportResult> {
+  const study = (await listStudies(client, options)).find((one) => one.protocol === protocol);
   const live = study?.shared.filter(({ state }) => state === 'live') ?? [];
   if (live.length === 0) throw new ClientError('no-access', { what: 'nothing is shared now' });
   const opened: { patient: string; record: OpenedRecord }[] = [];
@@ -94,7 +94,7 @@ export async function exportStudy(
     k: report.k,
     accesses,
     incomplete,
-    withoutNodes: everyInstitution(client).flatMap(({ id, name }) => (refusals.has(toHex(id)) ? [name] : [])),
+    withoutNodes: allInstitutions(client).flatMap(({ id, name }) => (refusals.has(toHex(id)) ? [name] : [])),
   };
 }
 

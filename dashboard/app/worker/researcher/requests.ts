@@ -2,10 +2,10 @@ import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { CallOptions, PhrClient } from '#client/sdk';
 import { isProtocol, studyPurpose } from '#client/clinical';
-import { idOf, namesOf } from '../directory.ts';
+import { parseHexId, lookUpNames } from '../directory.ts';
 
 /** A request that this researcher sent. */
-export interface SentLine {
+export interface SentRequestRow {
   id: string;
   patient: string;
   /** Who was asked: the patient, or the doctor in charge. */
@@ -28,15 +28,15 @@ interface AskInput {
   message: string;
 }
 
-export async function sentRequests(client: PhrClient, options: CallOptions): Promise<SentLine[]> {
+export async function listSentRequests(client: PhrClient, options: CallOptions): Promise<SentRequestRow[]> {
   const requests = await client.sharing.sent(options);
-  const names = await namesOf(
+  const names = await lookUpNames(
     client,
     requests.map(({ to }) => toHex(to)),
     options,
   );
   const lines = await Promise.all(
-    requests.map(async (request): Promise<SentLine> => {
+    requests.map(async (request): Promise<SentRequestRow> => {
       const [patient, to] = [toHex(request.patient), toHex(request.to)];
       return {
         id: toHex(request.id),
@@ -55,15 +55,15 @@ export async function sentRequests(client: PhrClient, options: CallOptions): Pro
 }
 
 /** The message begins with the study, so that whoever answers can name it in the grant. */
-export async function ask(
+export async function sendStudyRequest(
   client: PhrClient,
   options: CallOptions,
   input: AskInput,
 ): Promise<{ height: number }> {
   const { protocol, title } = input;
   if (!isProtocol(protocol)) throw new ClientError('input-invalid', { what: 'protocol' });
-  const patient = idOf(input.patient);
-  const to = input.to === '' ? patient : idOf(input.to);
+  const patient = parseHexId(input.patient);
+  const to = input.to === '' ? patient : parseHexId(input.to);
   const message = `${studyPurpose({ protocol, title })}: ${input.message.trim()}`;
   const { height } = await client.sharing.requestAccess({ patient, to, message }, options);
   return { height };

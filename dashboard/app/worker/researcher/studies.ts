@@ -5,7 +5,7 @@ import type { CallOptions, PhrClient } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
 
 /** A grant for research as its delegate sees it. Patients are pseudonyms here; ids are hex. */
-export interface SharedLine {
+export interface StudyShareRow {
   grant: string;
   patient: string;
   categories: string[];
@@ -26,13 +26,13 @@ export interface StudyView {
   title: string;
   /** v3-ActReason. */
   code: string;
-  shared: SharedLine[];
+  shared: StudyShareRow[];
 }
 
 /** Everything that was ever shared with this researcher, by study; live ones first. */
-export async function studies(client: PhrClient, options: CallOptions): Promise<StudyView[]> {
+export async function listStudies(client: PhrClient, options: CallOptions): Promise<StudyView[]> {
   const grants = await client.sharing.received(options);
-  const lines = await Promise.all(grants.map((grant) => lineOf(client, grant, options)));
+  const lines = await Promise.all(grants.map((grant) => studyShareRow(client, grant, options)));
   const byStudy = Map.groupBy(lines, ({ code, protocol, title }) => `${code} ${protocol} ${title}`);
   const views = [...byStudy.values()].flatMap((group) => {
     const [first] = group;
@@ -46,9 +46,9 @@ export async function studies(client: PhrClient, options: CallOptions): Promise<
   return views.toSorted((a, b) => (a.protocol < b.protocol ? -1 : 1));
 }
 
-const rank = ({ state }: SharedLine): number => (state === 'live' ? 0 : 1);
+const rank = ({ state }: StudyShareRow): number => (state === 'live' ? 0 : 1);
 
-async function lineOf(client: PhrClient, grant: Grant, options: CallOptions) {
+async function studyShareRow(client: PhrClient, grant: Grant, options: CallOptions) {
   const base = {
     grant: toHex(grant.id),
     patient: toHex(grant.patient),
@@ -63,7 +63,7 @@ async function lineOf(client: PhrClient, grant: Grant, options: CallOptions) {
     const { terms } = await client.sharing.open(grant.id, options);
     const names = terms.compartments.map(({ compartment: { name } }) => name);
     const purpose = purposeOf(terms.purpose);
-    const line: SharedLine = {
+    const line: StudyShareRow = {
       ...base,
       categories: [...new Set(names.map(({ category }) => category))],
       months: [...new Set(names.map(({ period }) => period))].toSorted(),
@@ -73,7 +73,7 @@ async function lineOf(client: PhrClient, grant: Grant, options: CallOptions) {
     return { line, code: purpose?.code ?? '', protocol, title };
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-    const line: SharedLine = { ...base, categories: [], months: [], state: over ?? 'unreadable' };
+    const line: StudyShareRow = { ...base, categories: [], months: [], state: over ?? 'unreadable' };
     return { line, code: '', protocol: '', title: '' };
   }
 }

@@ -1,14 +1,14 @@
-import { hasWord, t } from '../../i18n/translate.ts';
-import type { Facts, WireError } from './protocol.ts';
+import { hasTranslation, t } from '../../i18n/translate.ts';
+import type { ErrorDetails, SerializedError } from './protocol.ts';
 
 /** A call that failed, in words for a person: what happened, what is safe, what to do. */
 export class CallError extends Error {
   override readonly name = 'CallError';
   readonly code: string;
-  readonly facts: Facts;
-  readonly #api: WireError['api'];
+  readonly facts: ErrorDetails;
+  readonly #api: SerializedError['api'];
 
-  constructor(wire: WireError) {
+  constructor(wire: SerializedError) {
     super(wire.code);
     this.code = wire.code;
     this.facts = wire.facts;
@@ -25,7 +25,7 @@ export class CallError extends Error {
     const { refusal } = this;
     if (refusal !== undefined) {
       const key = `refusal.${refusal}`;
-      if (hasWord(key)) return t(key);
+      if (hasTranslation(key)) return t(key);
     }
     return this.#words('message');
   }
@@ -36,7 +36,7 @@ export class CallError extends Error {
 
   get action(): string {
     const key = `refusal.${this.refusal ?? ''}.action`;
-    if (this.refusal !== undefined && hasWord(key)) return t(key);
+    if (this.refusal !== undefined && hasTranslation(key)) return t(key);
     return this.#words('action');
   }
 
@@ -44,9 +44,9 @@ export class CallError extends Error {
   #words(part: 'message' | 'safe' | 'action'): string {
     const { what } = this.facts;
     const narrower = `error.${this.code}.${typeof what === 'string' ? what : ''}.${part}`;
-    if (hasWord(narrower)) return t(narrower);
+    if (hasTranslation(narrower)) return t(narrower);
     const key = `error.${this.code}.${part}`;
-    if (hasWord(key)) return t(key);
+    if (hasTranslation(key)) return t(key);
     return this.#api?.[part] ?? t(`error.unforeseen.${part}`);
   }
 }

@@ -1,27 +1,27 @@
 import { session } from '../../state/session.ts';
-import { scriptUrl } from '../../trusted-types.ts';
+import { trustedScriptUrl } from '../../trusted-types.ts';
 import { CallError } from './call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../calls.ts';
-import type { FromWorker, Step, ToWorker } from './protocol.ts';
+import type { FromWorker, ProgressStep, ToWorker } from './protocol.ts';
 // The bundler makes the address of the built worker of it.
 // oxlint-disable-next-line import/default
 import workerUrl from '../worker.ts?worker&url';
 
 export interface CallInit<T = never> {
   signal?: AbortSignal;
-  onProgress?: (step: Step) => void;
+  onProgress?: (step: ProgressStep) => void;
   /** Gets what there is of a long answer, before all of it is there. */
   onPart?: (output: T) => void;
 }
 
-interface Waiting {
+interface PendingCall {
   resolve: (output: unknown) => void;
   reject: (error: CallError) => void;
-  onProgress: ((step: Step) => void) | undefined;
+  onProgress: ((step: ProgressStep) => void) | undefined;
   onPart: ((output: never) => void) | undefined;
 }
 
-const waiting = new Map<number, Waiting>();
+const pendingCalls = new Map<number, PendingCall>();
 let worker: Worker | undefined;
 let lastId = 0;
 
@@ -38,13 +38,13 @@ export function call<N extends CallName>(
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   const id = ++lastId;
   if (init.signal?.aborted === true) return Promise.reject(new CallError({ code: 'aborted', facts: {} }));
-  waiting.set(id, { resolve, reject, onProgress: init.onProgress, onPart: init.onPart });
+  pendingCalls.set(id, { resolve, reject, onProgress: init.onProgress, onPart: init.onPart });
   init.signal?.addEventListener('abort', () => send({ kind: 'abort', id }), { once: true });
   send({ kind: 'call', id, name, input });
   return promise as Promise<OutputOf<N>>;
 }
 
-export const isAsking = (): boolean => waiting.size > 0;
+export const hasPendingCalls = (): boolean => pendingCalls.size > 0;
 
 /** Starts the worker unless it is running. The first call does this too, but then has to wait for the script. */
 export function startWorker(): Worker {
@@ -56,11 +56,15 @@ function send(message: ToWorker): void {
 }
 
 function start(): Worker {
-  const started = new Worker(scriptUrl(workerUrl) as unknown as URL, { type: 'module', name: 'phr-keys' });
+  const started = new Worker(trustedScriptUrl(workerUrl) as unknown as URL, {
+    type: 'module',
+    name: 'phr-keys',
+  });
   started.addEventListener('message', ({ data }: MessageEvent<FromWorker>) => receive(data));
   started.addEventListener('error', () => {
-    for (const each of waiting.values()) each.reject(new CallError({ code: 'worker-failed', facts: {} }));
-    waiting.clear();
+    for (const each of pendingCalls.values())
+      each.reject(new CallError({ code: 'worker-failed', facts: {} }));
+    pendingCalls.clear();
     session.value = { kind: 'signed-out' };
     worker = undefined;
     started.terminate();
@@ -73,7 +77,7 @@ function receive(message: FromWorker): void {
     session.value = message.session;
     return;
   }
-  const asked = waiting.get(message.id);
+  const asked = pendingCalls.get(message.id);
   if (message.kind === 'progress') {
     asked?.onProgress?.(message.step);
     return;
@@ -82,7 +86,7 @@ function receive(message: FromWorker): void {
     asked?.onPart?.(message.output as never);
     return;
   }
-  waiting.delete(message.id);
+  pendingCalls.delete(message.id);
   if (message.kind === 'done') asked?.resolve(message.output);
   else asked?.reject(new CallError(message.error));
 }

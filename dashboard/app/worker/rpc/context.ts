@@ -1,11 +1,11 @@
 import type { PhrClient } from '#client/sdk';
 import type { AccountState } from '../account/state.ts';
-import type { PersonView, Step } from './protocol.ts';
+import type { SessionPerson, ProgressStep } from './protocol.ts';
 
 /** The person whose keys this worker holds now, with the verified client that uses them. */
 export interface SignedIn {
   client: PhrClient;
-  person: PersonView;
+  person: SessionPerson;
 }
 
 /**
@@ -18,7 +18,7 @@ export interface WorkerContext {
   readonly account: AccountState;
   /** Aborted when the page does not want the answer any more. */
   readonly signal: AbortSignal;
-  progress(step: Step): void;
+  progress(step: ProgressStep): void;
   /** Shows what there is of the answer so far, in its own shape. */
   readonly part: (output: unknown) => void;
 }

@@ -6,7 +6,7 @@ export type SessionView =
   /** The page was just loaded, and what another one kept is being opened. */
   | { kind: 'returning' }
   | { kind: 'locked'; name: string; reason: LockReason }
-  | { kind: 'signed-in'; person: PersonView };
+  | { kind: 'signed-in'; person: SessionPerson };
 
 /**
  * Nobody touched it; the node ended the session; the account is closed, or has other keys; somebody else signed in, in
@@ -14,7 +14,7 @@ export type SessionView =
  */
 export type LockReason = 'idle' | 'ended' | 'closed' | 'other-person';
 
-export interface PersonView {
+export interface SessionPerson {
   /** Hex. */
   id: string;
   role: PersonRole;
@@ -25,7 +25,7 @@ export interface PersonView {
 }
 
 /** One step of a long work: `done` of `total` units of `what`. */
-export interface Step {
+export interface ProgressStep {
   done: number;
   total: number;
   what: string;
@@ -36,12 +36,12 @@ export interface Step {
   file?: string;
 }
 
-export type Facts = Readonly<Record<string, string | number | boolean | null>>;
+export type ErrorDetails = Readonly<Record<string, string | number | boolean | null>>;
 
 /** An error on its way out of the worker. `api` holds the words of the node when it was the node that refused. */
-export interface WireError {
+export interface SerializedError {
   code: string;
-  facts: Facts;
+  facts: ErrorDetails;
   api?: { code: string; message: string; safe: string; action: string };
 }
 
@@ -51,8 +51,8 @@ export type ToWorker =
 
 export type FromWorker =
   | { kind: 'done'; id: number; output: unknown }
-  | { kind: 'failed'; id: number; error: WireError }
+  | { kind: 'failed'; id: number; error: SerializedError }
   /** What there is of an answer so far. */
   | { kind: 'part'; id: number; output: unknown }
-  | { kind: 'progress'; id: number; step: Step }
+  | { kind: 'progress'; id: number; step: ProgressStep }
   | { kind: 'session'; session: SessionView };

@@ -1,10 +1,10 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
 import { CONSENT_CATEGORY, at, objectsOf, textOf } from '#client/clinical';
-import { parseJson } from '../record/json.ts';
-import { recordsOf } from '../record/find-and-open.ts';
-import type { Self } from '../record/chart-access.ts';
-import { idOf } from '../directory.ts';
+import { parseRecordJson } from '../record/json.ts';
+import { findAndOpenRecords } from '../record/find-and-open.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { parseHexId } from '../directory.ts';
 
 /** A share as whoever gave it sees it. */
 export interface GivenShare {
@@ -26,9 +26,9 @@ export interface GivenShare {
 export type ShareState = 'running' | 'over' | 'revoked';
 
 /** Of these grants those that stand for a share. `names`: by id, hex. `running`: see `Sharing.running`. */
-export const sharesIn = (
+export const groupGrantsIntoShares = (
   grants: readonly Grant[],
-  terms: ReadonlyMap<string, Terms>,
+  terms: ReadonlyMap<string, RecordedShareTerms>,
   names: ReadonlyMap<string, string>,
   running: readonly Uint8Array[],
 ): GivenShare[] =>
@@ -43,7 +43,7 @@ export const sharesIn = (
         delegateName: names.get(toHex(grant.delegate)) ?? '',
         createdMs: grant.timeMs,
         expiresAtMs: grant.expiresAtMs,
-        state: stateOf(grant),
+        state: shareState(grant),
         includesNew: running.some((id) => equalBytes(id, grant.id)),
         categories,
         months,
@@ -51,10 +51,10 @@ export const sharesIn = (
       };
     });
 
-export const stateOf = ({ revokedHeight, expiresAtMs }: Grant): ShareState =>
+export const shareState = ({ revokedHeight, expiresAtMs }: Grant): ShareState =>
   revokedHeight !== null ? 'revoked' : expiresAtMs <= Date.now() ? 'over' : 'running';
 
-export interface Terms {
+export interface RecordedShareTerms {
   /** The grants of the share, in hex: several when it was too large for one. */
   grants: string[];
   categories: string[];
@@ -63,12 +63,12 @@ export interface Terms {
 }
 
 /** Copies of the terms that this app put into the patient's own record when she signed. */
-export async function termsOnRecord(self: Self): Promise<Map<string, Terms>> {
+export async function loadRecordedTerms(self: ChartAccess): Promise<Map<string, RecordedShareTerms>> {
   const init = { categories: [CONSENT_CATEGORY], months: ['all'], keywords: ['type:Consent'] };
-  const { records } = await recordsOf(self, init);
-  const found = new Map<string, Terms>();
+  const { records } = await findAndOpenRecords(self, init);
+  const found = new Map<string, RecordedShareTerms>();
   for (const { resource } of records) {
-    const json = parseJson(resource);
+    const json = parseRecordJson(resource);
     const grants = objectsOf(json?.['identifier']).flatMap(({ value }) => textOf(value) ?? []);
     const codes = objectsOf(at(json, 'provision'))[0]?.['code'];
     const terms = {
@@ -85,16 +85,16 @@ export async function termsOnRecord(self: Self): Promise<Map<string, Terms>> {
 }
 
 /** The first grant of the share to which this one belongs, which stands for all of them. */
-const shareOf = (terms: ReadonlyMap<string, Terms>, grant: Uint8Array): string =>
+const shareOf = (terms: ReadonlyMap<string, RecordedShareTerms>, grant: Uint8Array): string =>
   terms.get(toHex(grant))?.grants[0] ?? toHex(grant);
 
 /** Ends a share, in however many grants it was given. */
-export async function revokeShare(self: Self, grant: string): Promise<{ height: number }> {
+export async function revokeShare(self: ChartAccess, grant: string): Promise<{ height: number }> {
   const { client, patient, options } = self;
   const [all, terms] = await Promise.all([
     client.sharing.grantsOf(patient, options),
     // Taking back does not wait for a record that can not be read.
-    termsOnRecord(self).catch(() => undefined),
+    loadRecordedTerms(self).catch(() => undefined),
   ]);
   const head = all.find(({ id }) => toHex(id) === grant);
   const isPart = (one: Grant): boolean =>
@@ -102,8 +102,8 @@ export async function revokeShare(self: Self, grant: string): Promise<{ height: 
       ? one.expiresAtMs === head?.expiresAtMs && equalBytes(one.delegate, head.delegate)
       : shareOf(terms, one.id) === grant;
   const others = all
-    .filter((one) => one !== head && stateOf(one) === 'running' && isPart(one))
+    .filter((one) => one !== head && shareState(one) === 'running' && isPart(one))
     .map(({ id }) => id);
-  const { height } = await client.sharing.revoke(idOf(grant), { ...options, others });
+  const { height } = await client.sharing.revoke(parseHexId(grant), { ...options, others });
   return { height };
 }

@@ -2,12 +2,16 @@ import { toHex } from '#crypto';
 import { monthsUntil } from '#client/sdk';
 import type { CoveringLetter } from '#client/sdk';
 import { consentRecord, studyPurpose } from '#client/clinical';
-import { idOf } from '../directory.ts';
-import type { Self } from '../record/chart-access.ts';
-import { studyAskedIn } from './study-request.ts';
-import { holdingRecords, holdsIn, ownerOf } from '../record/key-information.ts';
-import { personOrNothing } from '../record/patient-identity.ts';
-import { groundOf, resourceIn } from '../record/resource-view.ts';
+import { parseHexId } from '../directory.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { requestedStudy } from './study-request.ts';
+import {
+  keyInformationRecords,
+  buildKeyInformationView,
+  patientIdentity,
+} from '../record/key-information.ts';
+import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
+import { buildDisplayContext, parseRecordResource } from '../record/resource-view.ts';
 import { grantParts } from './split-share.ts';
 import type { SharePart } from './split-share.ts';
 
@@ -30,8 +34,8 @@ export interface ShareInput {
  * FHIR Consent, where the lists of shares find it. The share stands whether its copy does or not: what is missing then is only
  * the words of it in the lists.
  */
-export async function grantOnRecord(
-  self: Self,
+export async function grantAndRecordShare(
+  self: ChartAccess,
   input: ShareInput,
 ): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
   const { client, patient, options } = self;
@@ -41,14 +45,21 @@ export async function grantOnRecord(
   const further = purpose === 'HRESCH' ? [] : await heldBefore(self, { ...input, months });
   // The researcher's pages list and export a share under the study that its purpose names.
   const study =
-    purpose === 'HRESCH' && request !== undefined ? await studyAskedIn(client, request, options) : null;
+    purpose === 'HRESCH' && request !== undefined ? await requestedStudy(client, request, options) : null;
   const why = study === null ? purpose : studyPurpose(study);
   const share = { name: toHex(patient) + JSON.stringify(input), categories, months, further, includeNew };
   const signed = await grantParts(client, share, async (part, first) => {
-    const init = { patient, delegate: idOf(input.delegate), ...part, purpose: why, expiresAtMs, includeNew };
+    const init = {
+      patient,
+      delegate: parseHexId(input.delegate),
+      ...part,
+      purpose: why,
+      expiresAtMs,
+      includeNew,
+    };
     if (first !== undefined)
       return await client.sharing.grant({ ...init, letter: { partOf: toHex(first.grant) } }, options);
-    const answered = request === undefined ? {} : { request: idOf(request) };
+    const answered = request === undefined ? {} : { request: parseHexId(request) };
     return await client.sharing.grant({ ...init, ...answered, letter }, options);
   });
   const [grant = '', ...parts] = signed.map((one) => toHex(one.grant));
@@ -77,13 +88,17 @@ const KEY_CATEGORIES = new Set(['allergy', 'condition', 'medication', 'immunizat
  * Of the key information in the chosen categories whatever holds today, in the months before: an allergy of 1961 is as
  * dangerous as one of this year.
  */
-async function heldBefore(self: Self, { categories, months }: ShareInput): Promise<SharePart[]> {
+async function heldBefore(self: ChartAccess, { categories, months }: ShareInput): Promise<SharePart[]> {
   const chosen = categories.filter((category) => KEY_CATEGORIES.has(category));
   if (chosen.length === 0) return [];
-  const { records } = await holdingRecords(self);
-  const { held } = holdsIn(groundOf(records, await ownerOf(self, records)), records, null);
+  const { records } = await keyInformationRecords(self);
+  const { held } = buildKeyInformationView(
+    buildDisplayContext(records, await patientIdentity(self, records)),
+    records,
+    null,
+  );
   const places = records.flatMap((record) => {
-    const resource = resourceIn(record);
+    const resource = parseRecordResource(record);
     return resource !== undefined && held.has(resource) ? [record.hit.compartment] : [];
   });
   return chosen.flatMap((category) => {
@@ -95,11 +110,11 @@ async function heldBefore(self: Self, { categories, months }: ShareInput): Promi
 }
 
 /** A doctor who works in somebody's place must know whose place that is; research must not. */
-async function letterFor(self: Self, input: ShareInput): Promise<Partial<CoveringLetter>> {
+async function letterFor(self: ChartAccess, input: ShareInput): Promise<Partial<CoveringLetter>> {
   const { client, options } = self;
   const message = input.message.trim();
-  const delegate = await client.people.find(idOf(input.delegate), options);
+  const delegate = await client.people.find(parseHexId(input.delegate), options);
   if (delegate?.role !== 'doctor' || input.purpose === 'HRESCH') return { message };
-  const { name, born } = await personOrNothing(self);
+  const { name, born } = await tryLoadPatientIdentity(self);
   return { message, patient: name, born };
 }

@@ -3,15 +3,15 @@ import { readRequest, stateKeys } from '#consensus/ledger';
 import type { GrantRequest } from '#consensus/ledger';
 import { ClientError } from '#client/sdk';
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { idOf } from '../directory.ts';
+import { parseHexId } from '../directory.ts';
 
 /** One request to the reader, by the id that the page has of it. @throws ClientError `not-found` */
-export async function requestToMe(
+export async function getIncomingRequest(
   client: PhrClient,
   id: string,
   options: CallOptions,
 ): Promise<GrantRequest> {
-  const key = idOf(id);
+  const key = parseHexId(id);
   const { get } = await client.read([stateKeys.request(key)], options);
   const found = readRequest(get, key);
   if (found === undefined || !equalBytes(found.to, client.keys.id))
@@ -23,7 +23,7 @@ export async function requestToMe(
 const REQUESTS_LOOKED_AT = 128;
 
 /** How many of the newest requests to this person wait for an answer. */
-export async function openRequests(client: PhrClient, options: CallOptions): Promise<number> {
+export async function countOpenRequests(client: PhrClient, options: CallOptions): Promise<number> {
   const { entries } = await client.sharing.newestRequests('received', {
     ...options,
     limit: REQUESTS_LOOKED_AT,

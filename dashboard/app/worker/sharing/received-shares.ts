@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import type { GrantTerms } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import { ClientError, letterIn } from '#client/sdk';
+import { ClientError, parseCoveringLetter } from '#client/sdk';
 import type { CallOptions, CoveringLetter, PhrClient } from '#client/sdk';
 
 /** A share as its delegate has it: one grant, or several where it was too large for one. */
-export interface Received {
+export interface ReceivedShare {
   /** The first grant, which names the share. */
   readonly grant: Grant;
   readonly parts: readonly Grant[];
@@ -21,7 +21,7 @@ interface Opened {
 }
 
 /** Everything that was ever shared with the reader. */
-export async function receivedShares(client: PhrClient, options: CallOptions): Promise<Received[]> {
+export async function receivedShares(client: PhrClient, options: CallOptions): Promise<ReceivedShare[]> {
   return together(client, await client.sharing.received(options), options);
 }
 
@@ -30,7 +30,7 @@ export async function receivedShare(
   client: PhrClient,
   grant: Uint8Array,
   options: CallOptions,
-): Promise<Received> {
+): Promise<ReceivedShare> {
   const all = await client.sharing.received(options);
   const head = all.find(({ id }) => equalBytes(id, grant));
   if (head === undefined) throw new ClientError('not-found', { what: 'grant' });
@@ -51,7 +51,7 @@ async function together(
   client: PhrClient,
   grants: readonly Grant[],
   options: CallOptions,
-): Promise<Received[]> {
+): Promise<ReceivedShare[]> {
   const opened = await Promise.all(grants.map((grant) => openedOf(client, grant, options)));
   const names = new Set(grants.map(({ id }) => toHex(id)));
   const headOf = ({ grant, letter }: Opened): string =>
@@ -74,9 +74,9 @@ async function together(
 async function openedOf(client: PhrClient, grant: Grant, options: CallOptions): Promise<Opened> {
   try {
     const { terms } = await client.sharing.open(grant.id, options);
-    return { grant, terms, letter: letterIn(terms.keywords) };
+    return { grant, terms, letter: parseCoveringLetter(terms.keywords) };
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-    return { grant, terms: undefined, letter: letterIn([]) };
+    return { grant, terms: undefined, letter: parseCoveringLetter([]) };
   }
 }

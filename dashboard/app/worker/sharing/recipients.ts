@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import { mapConcurrently } from '#client/sdk';
-import { institutionName, profileOf } from '../directory.ts';
-import { everyInstitution } from '../institutions.ts';
+import { institutionDisplayName, readableProfile } from '../directory.ts';
+import { allInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { selfOf } from '../record/chart-access.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
 
-export interface Recipient {
+export interface ShareRecipient {
   id: string;
   name: string;
   role: string;
@@ -14,17 +14,17 @@ export interface Recipient {
 }
 
 /** Doctors and researchers to whom something can be shared: active ones, by the names that they practise under. */
-export async function recipients(context: WorkerContext): Promise<Recipient[]> {
-  const { client, patient, options } = selfOf(context);
-  const homes = everyInstitution(client).map(({ id }) => id);
+export async function listShareRecipients(context: WorkerContext): Promise<ShareRecipient[]> {
+  const { client, patient, options } = ownChartAccess(context);
+  const homes = allInstitutions(client).map(({ id }) => id);
   const { entries } = await client.people.listed(homes, ['doctor', 'researcher'], options);
   const active = entries.filter(
     ({ person: { id, status } }) => status === 'active' && !equalBytes(id, patient),
   );
-  const found = await mapConcurrently(active, async ({ person }): Promise<Recipient> => {
-    const profile = await profileOf(client, person, options);
+  const found = await mapConcurrently(active, async ({ person }): Promise<ShareRecipient> => {
+    const profile = await readableProfile(client, person, options);
     const name = profile === null ? '' : `${profile.given} ${profile.family}`;
-    const home = institutionName(client, person.home);
+    const home = institutionDisplayName(client, person.home);
     return { id: toHex(person.id), name, role: person.role, speciality: profile?.speciality ?? '', home };
   });
   return found.toSorted((a, b) => a.name.localeCompare(b.name));

@@ -1,31 +1,31 @@
 import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { CallOptions, Hit, OpenedRecord, PhrClient, SharedOpening } from '#client/sdk';
-import { optionsOf } from '../rpc/call-options.ts';
+import { callOptions } from '../rpc/call-options.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { idOf } from '../directory.ts';
+import { parseHexId } from '../directory.ts';
 import { receivedShare } from './received-shares.ts';
-import type { Received } from './received-shares.ts';
-import type { Self } from '../record/chart-access.ts';
-import type { ChartInit, Found } from '../record/find-and-open.ts';
+import type { ReceivedShare } from './received-shares.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import type { ChartQuery, ChartHits } from '../record/find-and-open.ts';
 import type { BannerView } from '../record/key-information.ts';
-import { bannerFor } from '../record/patient-identity.ts';
-import { stateOf } from './given-shares.ts';
+import { identityBanner } from '../record/patient-identity.ts';
+import { shareState } from './given-shares.ts';
 
 /** Of this sign-in, by share. */
 const readers = new WeakMap<PhrClient, Map<string, ShareReader>>();
 
 /** @throws ClientError `not-found`; `no-access` once the share is over: then what was opened is forgotten */
-export async function underShare(
+export async function sharedChartAccess(
   context: WorkerContext,
   grant: string,
-): Promise<Self & { share: ShareReader }> {
+): Promise<ChartAccess & { share: ShareReader }> {
   const { client } = context.signedIn();
-  const options = optionsOf(context);
-  const received = await receivedShare(client, idOf(grant), options);
+  const options = callOptions(context);
+  const received = await receivedShare(client, parseHexId(grant), options);
   const mine = readers.get(client) ?? new Map<string, ShareReader>();
   readers.set(client, mine);
-  if (!received.parts.some((part) => stateOf(part) === 'running')) {
+  if (!received.parts.some((part) => shareState(part) === 'running')) {
     mine.delete(grant);
     throw new ClientError('no-access', { what: 'share is over' });
   }
@@ -38,7 +38,7 @@ export async function underShare(
 
 /** Finds and opens in all grants of a share as one. Each opening is a line for the patient first, and leaves a receipt. */
 export class ShareReader {
-  received: Received;
+  received: ReceivedShare;
   /** By id, hex. */
   readonly opened = new Map<string, OpenedRecord>();
   readonly openings: SharedOpening[] = [];
@@ -48,7 +48,7 @@ export class ShareReader {
   readonly #grants = new Map<string, Uint8Array>();
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(client: PhrClient, received: Received) {
+  constructor(client: PhrClient, received: ReceivedShare) {
     this.#client = client;
     this.received = received;
   }
@@ -62,10 +62,10 @@ export class ShareReader {
   }
 
   /** Who it is about was said by whoever shares it, also where her personal details are not shared. */
-  named(banner: BannerView): BannerView {
+  withPatientName(banner: BannerView): BannerView {
     if (banner.name !== '') return banner;
     const { patient: name, born } = this.received.letter;
-    return { ...banner, name, identity: bannerFor({ name, born }).identity };
+    return { ...banner, name, identity: identityBanner({ name, born }).identity };
   }
 
   /** The grant (hex) that opens a record which was found. */
@@ -74,7 +74,7 @@ export class ShareReader {
   }
 
   /** @throws ClientError `no-access` when none of these categories and months is shared */
-  async search(init: ChartInit & { keywords: readonly string[] }, options: CallOptions): Promise<Found> {
+  async search(init: ChartQuery & { keywords: readonly string[] }, options: CallOptions): Promise<ChartHits> {
     const searches = this.received.parts.map(async ({ id: grant }) => {
       try {
         const found = await this.#client.sharing.search({ ...init, grant }, options);
@@ -104,11 +104,11 @@ export class ShareReader {
    * Of what a device wrote only the newest `count`: each record takes all institutions, and a wearable writes hundreds.
    * @param hits the newest first
    */
-  async thinned(hits: readonly Hit[], count: number, options: CallOptions): Promise<Hit[]> {
+  async limitDeviceHits(hits: readonly Hit[], count: number, options: CallOptions): Promise<Hit[]> {
     const lanes = Map.groupBy(hits, ({ writer }) => toHex(writer));
     const kept = await Promise.all(
       [...lanes].map(async ([writer, lane]) => {
-        const person = await this.#client.people.find(idOf(writer), options);
+        const person = await this.#client.people.find(parseHexId(writer), options);
         return person?.role === 'device' ? lane.slice(0, count) : lane;
       }),
     );
@@ -126,7 +126,7 @@ export class ShareReader {
   async #open(wanted: readonly Hit[], options: CallOptions): Promise<void> {
     const fresh = wanted.filter(({ recordId }) => !this.opened.has(toHex(recordId)));
     for (const [grant, hits] of Map.groupBy(fresh, (hit) => this.grantOf(hit))) {
-      const opening = await this.#client.sharing.openShared({ grant: idOf(grant), hits }, options);
+      const opening = await this.#client.sharing.openShared({ grant: parseHexId(grant), hits }, options);
       for (const record of opening.records) this.opened.set(toHex(record.hit.recordId), record);
       this.openings.push(opening);
       for (const tell of this.watchers) tell();

@@ -17,7 +17,7 @@ const sizeOf = ({ categories, months, further = [] }: SharePart): number =>
   further.reduce((sum, one) => sum + sizeOf(one), categories.length * months.length);
 
 /** A share as grants that hold it. */
-export function partsOf({ further = [], ...share }: SharePart): SharePart[] {
+export function splitShare({ further = [], ...share }: SharePart): SharePart[] {
   const parts = chunksOf(share);
   for (const one of further.flatMap(chunksOf)) {
     const roomy = parts.findIndex((part) => sizeOf(part) + sizeOf(one) <= COMPARTMENTS_MAX);
@@ -62,7 +62,7 @@ export async function grantParts(
   const granted: Granted[] = [];
   const keys: string[] = [];
   // A grant that follows the keys has room for all of it. Under older rules it is found too large below, and split.
-  const waiting = includeNew ? [share] : partsOf(share);
+  const waiting = includeNew ? [share] : splitShare(share);
   for (let part = waiting.shift(); part !== undefined; part = waiting.shift()) {
     const key = JSON.stringify([name, part]);
     keys.push(key);
@@ -71,7 +71,7 @@ export async function grantParts(
       done.set(key, one);
       granted.push(one);
     } catch (error) {
-      const halves = part === share && sizeOf(share) > COMPARTMENTS_MAX ? partsOf(share) : halvesOf(part);
+      const halves = part === share && sizeOf(share) > COMPARTMENTS_MAX ? splitShare(share) : halvesOf(part);
       if (isTooLarge(error) && halves.length > 0) waiting.unshift(...halves);
       // Nothing was ever written there, so there are no keys yet.
       else if (!hasNoKeys(error) || (waiting.length === 0 && granted.length === 0)) throw error;

@@ -1,10 +1,10 @@
 import type { CallOptions, PhrClient } from '#client/sdk';
 import { purposeOf, studyPurpose } from '#client/clinical';
 import type { Study } from '#client/clinical';
-import { requestToMe } from './incoming-requests.ts';
+import { getIncomingRequest } from './incoming-requests.ts';
 
 /** The message of a request, apart from the study that a researcher's program puts in front of it. */
-export function studyAndMessage(text: string): { study: Study | null; message: string } {
+export function splitStudyMessage(text: string): { study: Study | null; message: string } {
   const [head = '', ...rest] = text.split(': ');
   const study = purposeOf(head)?.study ?? null;
   // Nothing that somebody wrote is dropped: what is not exactly a study stays in the message.
@@ -14,11 +14,11 @@ export function studyAndMessage(text: string): { study: Study | null; message: s
 }
 
 /** The study for which a request to the reader asks. @throws ClientError `not-found` */
-export async function studyAskedIn(
+export async function requestedStudy(
   client: PhrClient,
   request: string,
   options: CallOptions,
 ): Promise<Study | null> {
-  const found = await requestToMe(client, request, options);
-  return studyAndMessage((await client.sharing.message(found, options)) ?? '').study;
+  const found = await getIncomingRequest(client, request, options);
+  return splitStudyMessage((await client.sharing.message(found, options)) ?? '').study;
 }

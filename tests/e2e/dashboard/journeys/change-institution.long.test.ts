@@ -1,44 +1,46 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { objections } from '../support/dashboard-fixture.ts';
+import { axeViolations } from '../support/dashboard-fixture.ts';
 import { NODE_NAMES } from '../../support/four-nodes.ts';
-import { idOf, MovedTime } from '../support/clock-fixture.ts';
-import { arrive, enter, press } from '../support/journey-steps.ts';
-import { activate, tick, type } from '../support/keyboard.ts';
-import { say } from '../support/ui-text.ts';
+import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
+import { navigateAndWait, signInToHome, press } from '../support/journey-steps.ts';
+import { activate, tickCheckbox, typeInto } from '../support/keyboard.ts';
+import { uiText } from '../support/ui-text.ts';
 
 /** A patient moves to another institution; the three days in which her home can stop it pass in a moment. */
 
 const DAY_MS = 24 * 3_600_000;
 const AGREED = /Agreed by the institutions/;
 
-let time: MovedTime;
+let time: ClockFixture;
 let number = '';
 let official = '';
 
 beforeAll(async () => {
-  time = await MovedTime.open('journey move', 25_300);
+  time = await ClockFixture.open('journey move', 25_300);
   for (const name of NODE_NAMES) await time.nodes.administrators(name)[0].identities.publishKey();
-  number = idOf(await time.admit('pia', { role: 'patient', family: 'Keller', given: 'Pia', at: 'north' }));
+  number = clientIdHex(
+    await time.admit('pia', { role: 'patient', family: 'Keller', given: 'Pia', at: 'north' }),
+  );
   official = await time.administrator('south', 0);
 });
 afterAll(async () => time?.close());
 
 async function ask(page: Page): Promise<void> {
-  await press(page, say('ties.moving.begin'));
-  await press(page, say('design.continue'));
-  await page.getByRole('link', { name: say('ties.moving.choose.missing') }).waitFor();
-  await tick(page.getByLabel('south', { exact: true }));
-  await press(page, say('design.continue'));
+  await press(page, uiText('ties.moving.begin'));
+  await press(page, uiText('design.continue'));
+  await page.getByRole('link', { name: uiText('ties.moving.choose.missing') }).waitFor();
+  await tickCheckbox(page.getByLabel('south', { exact: true }));
+  await press(page, uiText('design.continue'));
   // What her present home knows of her is not typed again.
-  await expect.poll(() => page.getByLabel(say('public.register.family')).inputValue()).toBe('Keller');
-  await press(page, say('design.continue'));
-  await type(page.getByLabel(say('public.register.birth-date'), { exact: true }), '1971-03-09');
-  await tick(page.getByLabel(say('public.register.sex.female')));
-  await press(page, say('design.continue'));
-  await press(page, say('design.continue'));
+  await expect.poll(() => page.getByLabel(uiText('public.register.family')).inputValue()).toBe('Keller');
+  await press(page, uiText('design.continue'));
+  await typeInto(page.getByLabel(uiText('public.register.birth-date'), { exact: true }), '1971-03-09');
+  await tickCheckbox(page.getByLabel(uiText('public.register.sex.female')));
+  await press(page, uiText('design.continue'));
+  await press(page, uiText('design.continue'));
   await page.getByText('Only you and the administrators of').waitFor();
-  await press(page, say('ties.moving.submit'));
+  await press(page, uiText('ties.moving.submit'));
   await page.getByText(AGREED).waitFor();
   await page.getByRole('heading', { name: /You ask .*south.* to receive you/ }).waitFor();
 }
@@ -46,15 +48,15 @@ async function ask(page: Page): Promise<void> {
 describe('a patient who moves', () => {
   it('asks another institution, takes it back, and asks again, each agreed', async () => {
     const page = await time.window('north');
-    await enter(page, 'pia', 'patient');
-    await arrive(page, '/account');
-    await activate(page.getByRole('link', { name: say('account.institution.title') }));
+    await signInToHome(page, 'pia', 'patient');
+    await navigateAndWait(page, '/account');
+    await activate(page.getByRole('link', { name: uiText('account.institution.title') }));
     await page.locator('.summary').getByText('north').waitFor();
     await ask(page);
-    expect(await objections(page)).toEqual([]);
-    await press(page, say('patient.emergency.take'));
+    expect(await axeViolations(page)).toEqual([]);
+    await press(page, uiText('patient.emergency.take'));
     await press(page.getByRole('dialog'), 'Sign and stay');
-    await page.getByRole('button', { name: say('ties.moving.begin') }).waitFor();
+    await page.getByRole('button', { name: uiText('ties.moving.begin') }).waitFor();
     await page.getByText(AGREED).waitFor();
     await ask(page);
     await page.context().close();
@@ -62,21 +64,21 @@ describe('a patient who moves', () => {
 
   it('is on the lists of both institutions, and nobody can receive her before the three days are over', async () => {
     const page = await time.window('south');
-    await enter(page, official, 'administrator');
-    await arrive(page, '/administrator/moves');
-    const coming = page.getByRole('region', { name: say('administrator.moves.coming') });
+    await signInToHome(page, official, 'administrator');
+    await navigateAndWait(page, '/administrator/moves');
+    const coming = page.getByRole('region', { name: uiText('administrator.moves.coming') });
     await coming.getByRole('cell', { name: 'north' }).waitFor();
-    expect(await objections(page)).toEqual([]);
+    expect(await axeViolations(page)).toEqual([]);
     await activate(coming.getByRole('link', { name: 'KELLER, Pia' }));
-    await page.getByText(say('administrator.move.early')).waitFor();
-    expect(await page.getByRole('button', { name: say('administrator.move.submit') }).count()).toBe(0);
-    expect(await objections(page)).toEqual([]);
+    await page.getByText(uiText('administrator.move.early')).waitFor();
+    expect(await page.getByRole('button', { name: uiText('administrator.move.submit') }).count()).toBe(0);
+    expect(await axeViolations(page)).toEqual([]);
     await page.context().close();
 
     const former = await time.window('north');
-    await enter(former, await time.administrator('north', 0), 'administrator');
-    await arrive(former, '/administrator/moves');
-    const leaving = former.getByRole('region', { name: say('administrator.moves.leaving') });
+    await signInToHome(former, await time.administrator('north', 0), 'administrator');
+    await navigateAndWait(former, '/administrator/moves');
+    const leaving = former.getByRole('region', { name: uiText('administrator.moves.leaving') });
     await leaving.getByRole('link', { name: 'KELLER, Pia' }).waitFor();
     await leaving.getByRole('cell', { name: 'south' }).waitFor();
     await former.context().close();
@@ -85,21 +87,21 @@ describe('a patient who moves', () => {
   it('is received after a look for other registrations, and belongs there from that block on', async () => {
     time.nodes.pass(3 * DAY_MS + 60_000);
     const page = await time.window('south');
-    await enter(page, official, 'administrator');
-    await arrive(page, `/administrator/moves/${number}`);
-    const receive = page.getByRole('button', { name: say('administrator.move.submit') });
+    await signInToHome(page, official, 'administrator');
+    await navigateAndWait(page, `/administrator/moves/${number}`);
+    const receive = page.getByRole('button', { name: uiText('administrator.move.submit') });
     expect(await receive.isDisabled()).toBe(true);
-    await press(page, say('administrator.move.look'));
-    await page.getByText(say('administrator.move.clear')).waitFor();
+    await press(page, uiText('administrator.move.look'));
+    await page.getByText(uiText('administrator.move.clear')).waitFor();
     await activate(receive);
     await page.getByText(AGREED).waitFor();
-    await activate(page.getByRole('link', { name: say('administrator.move.done.person') }));
-    await page.getByRole('link', { name: say('administrator.assign.title') }).waitFor();
+    await activate(page.getByRole('link', { name: uiText('administrator.move.done.person') }));
+    await page.getByRole('link', { name: uiText('administrator.assign.title') }).waitFor();
     await page.context().close();
 
     const hers = await time.window('north');
-    await enter(hers, 'pia', 'patient');
-    await arrive(hers, '/account/institution');
+    await signInToHome(hers, 'pia', 'patient');
+    await navigateAndWait(hers, '/account/institution');
     await hers.locator('.summary').getByText('south').waitFor();
     expect(time.complaints).toEqual([]);
   });

@@ -1,18 +1,18 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
-import { objections } from '../support/dashboard-fixture.ts';
-import { idOf, MovedTime } from '../support/clock-fixture.ts';
-import { arrive, enter, PASSPHRASE, press } from '../support/journey-steps.ts';
-import { activate, keyboardOf, tick, type } from '../support/keyboard.ts';
-import { say } from '../support/ui-text.ts';
+import { axeViolations } from '../support/dashboard-fixture.ts';
+import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
+import { navigateAndWait, signInToHome, JOURNEY_PASSPHRASE, press } from '../support/journey-steps.ts';
+import { activate, keyboardUser, tickCheckbox, typeInto } from '../support/keyboard.ts';
+import { uiText } from '../support/ui-text.ts';
 
 /** Night: a patient of north lies unconscious at east, and the node of west is dead. */
 
 const HOUR_MS = 3_600_000;
 const REASON = 'Found unconscious, nobody can be asked.';
 
-let time: MovedTime;
+let time: ClockFixture;
 let maria: PhrClient;
 let [bob, vouching]: Page[] = [];
 
@@ -29,7 +29,7 @@ const LATEX = {
 };
 
 beforeAll(async () => {
-  time = await MovedTime.open('journey emergency', 24_700);
+  time = await ClockFixture.open('journey emergency', 24_700);
   maria = await time.admit('maria', { role: 'patient', family: 'Keller', given: 'Maria', at: 'north' });
   await time.admit('bob', { role: 'doctor', family: 'Whitfield', given: 'Bob', at: 'east' });
   const resource = new TextEncoder().encode(JSON.stringify(LATEX));
@@ -43,82 +43,84 @@ afterAll(async () => time?.close());
 describe('an emergency at night, with one node dead', () => {
   it('begins at a record that is refused, which names the way', async () => {
     bob = await time.window('east');
-    await enter(bob, 'bob', 'doctor');
-    await arrive(bob, `/doctor/patients/${idOf(maria)}`);
-    await bob.getByText(say('error.no-access.message')).waitFor();
-    expect(await objections(bob)).toEqual([]);
-    await activate(bob.getByRole('main').getByRole('link', { name: say('patient.emergency.title') }));
-    expect(await bob.getByLabel(say('doctor.request.patient')).inputValue()).toBe(idOf(maria));
+    await signInToHome(bob, 'bob', 'doctor');
+    await navigateAndWait(bob, `/doctor/patients/${clientIdHex(maria)}`);
+    await bob.getByText(uiText('error.no-access.message')).waitFor();
+    expect(await axeViolations(bob)).toEqual([]);
+    await activate(bob.getByRole('main').getByRole('link', { name: uiText('patient.emergency.title') }));
+    expect(await bob.getByLabel(uiText('doctor.request.patient')).inputValue()).toBe(clientIdHex(maria));
   });
 
   it('takes a reason, words, and the doctor once more; and then waits for a second person', async () => {
     const page = of(bob);
-    await press(page, say('design.continue'));
-    await page.locator('.error-summary').getByText(say('doctor.emergency.reason.missing')).waitFor();
-    await type(page.getByLabel(say('doctor.emergency.name')), 'Maria Keller');
-    await tick(page.getByLabel(say('clinical.purpose.BTG')));
-    await type(page.getByLabel(say('doctor.emergency.text')), REASON);
-    await press(page, say('design.continue'));
-    await keyboardOf(page).hear('Maria Keller');
-    await type(page.getByLabel(say('account.confirm.passphrase')), `${PASSPHRASE}!`);
-    await press(page, say('account.mail.confirm'));
+    await press(page, uiText('design.continue'));
+    await page.locator('.error-summary').getByText(uiText('doctor.emergency.reason.missing')).waitFor();
+    await typeInto(page.getByLabel(uiText('doctor.emergency.name')), 'Maria Keller');
+    await tickCheckbox(page.getByLabel(uiText('clinical.purpose.BTG')));
+    await typeInto(page.getByLabel(uiText('doctor.emergency.text')), REASON);
+    await press(page, uiText('design.continue'));
+    await keyboardUser(page).hear('Maria Keller');
+    await typeInto(page.getByLabel(uiText('account.confirm.passphrase')), `${JOURNEY_PASSPHRASE}!`);
+    await press(page, uiText('account.mail.confirm'));
     await page
       .getByText(/No account opens with this here|does not open/)
       .first()
       .waitFor();
     expect(await maria.emergencies.of(maria.keys.id)).toEqual([]);
-    await type(page.getByLabel(say('account.confirm.passphrase')), PASSPHRASE);
-    await press(page, say('account.mail.confirm'));
-    await page.getByText(say('doctor.request.done')).waitFor();
-    await page.getByText(say('sharing.emergency.phase.waiting')).waitFor();
+    await typeInto(page.getByLabel(uiText('account.confirm.passphrase')), JOURNEY_PASSPHRASE);
+    await press(page, uiText('account.mail.confirm'));
+    await page.getByText(uiText('doctor.request.done')).waitFor();
+    await page.getByText(uiText('sharing.emergency.phase.waiting')).waitFor();
     await page.getByText(REASON).waitFor();
-    expect(await page.getByRole('button', { name: say('doctor.emergency.open') }).count()).toBe(0);
+    expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
   });
 
   it('is vouched for by an administrator of the same house; the doctor’s page hears of it by itself', async () => {
     const name = await time.administrator('east', 0);
     vouching = await time.window('east');
-    await enter(vouching, name, 'administrator');
-    await activate(vouching.getByRole('link', { name: say('administrator.home.countersign') }));
+    await signInToHome(vouching, name, 'administrator');
+    await activate(vouching.getByRole('link', { name: uiText('administrator.home.countersign') }));
     await vouching.getByText('Bob Whitfield').first().waitFor();
     // Who vouches and who judges read why, before they do.
     await vouching.getByText(REASON, { exact: true }).waitFor();
     await vouching.getByRole('heading', { name: /Bob Whitfield.*Maria Keller/ }).waitFor();
-    await press(vouching, say('administrator.emergency.countersign'));
+    await press(vouching, uiText('administrator.emergency.countersign'));
     await press(vouching.getByRole('dialog'), 'Vouch for it');
-    await of(bob).getByText(say('doctor.emergency.running')).waitFor();
+    await of(bob).getByText(uiText('doctor.emergency.running')).waitFor();
     await of(bob)
-      .getByText(say('doctor.emergency.left.hours', { count: 4 }))
+      .getByText(uiText('doctor.emergency.left.hours', { count: 4 }))
       .waitFor();
   });
 
   it('opens the summary through three institutions, and says which one was missing', async () => {
     const page = of(bob);
-    await press(page, say('doctor.emergency.open'));
+    await press(page, uiText('doctor.emergency.open'));
     await page.getByText('Latex, severe').first().waitFor();
-    expect(await page.getByText(say('doctor.opened.refusals')).first().locator('..').innerText()).toContain(
-      'west',
+    expect(
+      await page.getByText(uiText('doctor.opened.refusals')).first().locator('..').innerText(),
+    ).toContain('west');
+    await activate(page.getByText(uiText('doctor.opened.details')));
+    expect(await page.getByRole('button', { name: uiText('doctor.opened.receipt') }).count()).toBeGreaterThan(
+      0,
     );
-    await activate(page.getByText(say('doctor.opened.details')));
-    expect(await page.getByRole('button', { name: say('doctor.opened.receipt') }).count()).toBeGreaterThan(0);
   });
 
   it('is the first thing that the patient is told, with reason, doctor and end', async () => {
     const page = await time.window('north');
-    await enter(page, 'maria', 'patient');
+    await signInToHome(page, 'maria', 'patient');
     await page.getByText('An emergency access to your record waits or is open').waitFor();
-    await arrive(page, '/patient/emergency');
-    const list = page.getByRole('region', { name: say('patient.emergency.list') });
+    await navigateAndWait(page, '/patient/emergency');
+    const list = page.getByRole('region', { name: uiText('patient.emergency.list') });
     expect(await list.innerText()).toContain('Bob Whitfield');
     expect(await list.innerText()).toContain('open');
     expect(await list.innerText()).toContain(REASON);
-    await arrive(page, '/patient/accesses');
-    await page.getByText(say('patient.act.emergency.request', { name: 'Bob Whitfield' })).waitFor();
-    await tick(page.getByLabel(say('patient.accesses.seen')));
+    await navigateAndWait(page, '/patient/accesses');
+    await page.getByText(uiText('patient.act.emergency.request', { name: 'Bob Whitfield' })).waitFor();
+    await tickCheckbox(page.getByLabel(uiText('patient.accesses.seen')));
     await page
-      .getByText(say('patient.act.emergency.countersign', { name: '', subject: 'Bob Whitfield' }))
+      .getByText(uiText('patient.act.emergency.countersign', { name: '', subject: 'Bob Whitfield' }))
       .waitFor();
-    await arrive(page, '/patient/sharing');
+    await navigateAndWait(page, '/patient/sharing');
     await page.getByText('An emergency access to your record waits or is open').waitFor();
     await page.context().close();
   });
@@ -127,30 +129,30 @@ describe('an emergency at night, with one node dead', () => {
     time.nodes.pass(4 * HOUR_MS + 60_000);
     const page = of(bob);
     await page.clock.fastForward('04:01:00');
-    const lock = page.getByRole('dialog', { name: say('shell.locked.title') });
+    const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
-    await type(lock.getByLabel(say('public.sign-in.name')), 'bob');
-    await type(lock.getByLabel(say('public.sign-in.passphrase')), PASSPHRASE);
-    await activate(lock.getByRole('button', { name: say('shell.locked.action') }));
+    await typeInto(lock.getByLabel(uiText('public.sign-in.name')), 'bob');
+    await typeInto(lock.getByLabel(uiText('public.sign-in.passphrase')), JOURNEY_PASSPHRASE);
+    await activate(lock.getByRole('button', { name: uiText('shell.locked.action') }));
     await lock.waitFor({ state: 'detached' });
-    await page.getByText(say('doctor.emergency.running')).waitFor({ state: 'detached' });
-    await page.getByText(say('sharing.emergency.phase.over'), { exact: true }).waitFor();
-    expect(await page.getByRole('button', { name: say('doctor.emergency.open') }).count()).toBe(0);
+    await page.getByText(uiText('doctor.emergency.running')).waitFor({ state: 'detached' });
+    await page.getByText(uiText('sharing.emergency.phase.over'), { exact: true }).waitFor();
+    expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
   });
 
   it('is judged by somebody who had no part in it, and the patient reads the verdict', async () => {
     const name = await time.administrator('north', 0);
     const page = await time.window('north');
-    await enter(page, name, 'administrator');
-    await activate(page.getByRole('link', { name: say('administrator.home.review') }));
+    await signInToHome(page, name, 'administrator');
+    await activate(page.getByRole('link', { name: uiText('administrator.home.review') }));
     await page.getByText(REASON).waitFor();
-    await press(page, say('administrator.emergency.justified'));
+    await press(page, uiText('administrator.emergency.justified'));
     await press(page.getByRole('dialog'), 'Justified');
     await page.getByText(/^Justified\. Reviewed by/).waitFor();
     const own = await time.window('north');
-    await enter(own, 'maria', 'patient');
-    await arrive(own, '/patient/emergency');
-    await own.getByText(say('sharing.emergency.verdict.justified')).waitFor();
+    await signInToHome(own, 'maria', 'patient');
+    await navigateAndWait(own, '/patient/emergency');
+    await own.getByText(uiText('sharing.emergency.verdict.justified')).waitFor();
     expect(time.complaints).toEqual([]);
   });
 });

@@ -1,22 +1,24 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
-import { objections } from '../support/dashboard-fixture.ts';
-import { idOf, MovedTime } from '../support/clock-fixture.ts';
-import { arrive, enter, press } from '../support/journey-steps.ts';
-import { activate, pick, type } from '../support/keyboard.ts';
-import { say } from '../support/ui-text.ts';
+import { axeViolations } from '../support/dashboard-fixture.ts';
+import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
+import { navigateAndWait, signInToHome, press } from '../support/journey-steps.ts';
+import { activate, pickOption, typeInto } from '../support/keyboard.ts';
+import { uiText } from '../support/ui-text.ts';
 
 /** Two administrators name a guardian; she opens the record in her care, and lays the office down. */
 
 const AGREED = /Agreed by the institutions/;
 
-let time: MovedTime;
+let time: ClockFixture;
 let ward = '';
 
 beforeAll(async () => {
-  time = await MovedTime.open('journey guardian', 25_700);
-  ward = idOf(await time.admit('pia', { role: 'patient', family: 'Keller', given: 'Pia', at: 'north' }));
+  time = await ClockFixture.open('journey guardian', 25_700);
+  ward = clientIdHex(
+    await time.admit('pia', { role: 'patient', family: 'Keller', given: 'Pia', at: 'north' }),
+  );
   await time.admit('gwen', { role: 'patient', family: 'Roth', given: 'Gwen', at: 'north' });
 });
 afterAll(async () => time?.close());
@@ -24,19 +26,19 @@ afterAll(async () => time?.close());
 /** Her keys begin with the first record: sealed to nobody else as long as nobody acts for her. */
 async function addReading(): Promise<void> {
   const page = await time.window('north');
-  await enter(page, 'pia', 'patient');
-  await arrive(page, '/patient/add');
-  await type(page.getByLabel(say('patient.reading.systolic')), '128');
-  await type(page.getByLabel(say('patient.reading.diastolic')), '82');
-  await press(page, say('patient.reading.add'));
-  await page.getByText(say('patient.reading.added')).waitFor();
+  await signInToHome(page, 'pia', 'patient');
+  await navigateAndWait(page, '/patient/add');
+  await typeInto(page.getByLabel(uiText('patient.reading.systolic')), '128');
+  await typeInto(page.getByLabel(uiText('patient.reading.diastolic')), '82');
+  await press(page, uiText('patient.reading.add'));
+  await page.getByText(uiText('patient.reading.added')).waitFor();
   await page.context().close();
 }
 
 async function officeOf(which: 0 | 1): Promise<Page> {
   const page = await time.window('north');
-  await enter(page, await time.administrator('north', which), 'administrator');
-  await arrive(page, '/administrator/guardians');
+  await signInToHome(page, await time.administrator('north', which), 'administrator');
+  await navigateAndWait(page, '/administrator/guardians');
   return page;
 }
 
@@ -44,18 +46,24 @@ describe('a guardian', () => {
   it('is proposed by one administrator and confirmed by another', async () => {
     await addReading();
     const first = await officeOf(0);
-    await press(first, say('ties.guardian.office.submit'));
-    await first.getByRole('link', { name: say('ties.guardian.office.patient.missing') }).waitFor();
-    await pick(first.getByLabel(say('shell.role.patient'), { exact: true }), 'KELLER, Pia');
-    await pick(first.getByLabel(say('ties.guardian.office.guardian'), { exact: true }), 'KELLER, Pia');
-    await press(first, say('ties.guardian.office.submit'));
-    await first.getByRole('link', { name: say('ties.guardian.office.same') }).waitFor();
-    await pick(first.getByLabel(say('ties.guardian.office.guardian'), { exact: true }), 'ROTH, Gwen');
-    await press(first, say('ties.guardian.office.submit'));
+    await press(first, uiText('ties.guardian.office.submit'));
+    await first.getByRole('link', { name: uiText('ties.guardian.office.patient.missing') }).waitFor();
+    await pickOption(first.getByLabel(uiText('shell.role.patient'), { exact: true }), 'KELLER, Pia');
+    await pickOption(
+      first.getByLabel(uiText('ties.guardian.office.guardian'), { exact: true }),
+      'KELLER, Pia',
+    );
+    await press(first, uiText('ties.guardian.office.submit'));
+    await first.getByRole('link', { name: uiText('ties.guardian.office.same') }).waitFor();
+    await pickOption(
+      first.getByLabel(uiText('ties.guardian.office.guardian'), { exact: true }),
+      'ROTH, Gwen',
+    );
+    await press(first, uiText('ties.guardian.office.submit'));
     await first.getByText(AGREED).waitFor();
-    await first.getByRole('cell', { name: say('ties.guardian.state.proposed') }).waitFor();
+    await first.getByRole('cell', { name: uiText('ties.guardian.state.proposed') }).waitFor();
     expect(await first.getByRole('button', { name: 'Confirm: KELLER, Pia' }).count()).toBe(0);
-    expect(await objections(first)).toEqual([]);
+    expect(await axeViolations(first)).toEqual([]);
     await first.context().close();
 
     const second = await officeOf(1);
@@ -68,52 +76,52 @@ describe('a guardian', () => {
 
   it('opens nothing before the patient has accepted her', async () => {
     const page = await time.window('north');
-    await enter(page, 'pia', 'patient');
-    await activate(page.getByRole('link', { name: say('shell.alerts.open') }));
-    await page.getByText(say('alerts.guardianship.from')).waitFor();
-    expect(await objections(page)).toEqual([]);
-    await arrive(page, '/patient/guardians');
-    const mine = page.getByRole('region', { name: say('ties.guardian.mine') });
+    await signInToHome(page, 'pia', 'patient');
+    await activate(page.getByRole('link', { name: uiText('shell.alerts.open') }));
+    await page.getByText(uiText('alerts.guardianship.from')).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+    await navigateAndWait(page, '/patient/guardians');
+    const mine = page.getByRole('region', { name: uiText('ties.guardian.mine') });
     await mine.getByText('ROTH, Gwen').waitFor();
-    await mine.getByText(say('ties.guardian.keys.none')).waitFor();
-    expect(await objections(page)).toEqual([]);
+    await mine.getByText(uiText('ties.guardian.keys.none')).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
 
     const hers = await time.window('north');
-    await enter(hers, 'gwen', 'patient');
-    await arrive(hers, '/patient/guardians');
-    const wards = hers.getByRole('region', { name: say('ties.guardian.wards') });
-    await wards.getByText(say('ties.guardian.ward.keys')).waitFor();
-    expect(await wards.getByRole('link', { name: say('patient.home.records') }).count()).toBe(0);
+    await signInToHome(hers, 'gwen', 'patient');
+    await navigateAndWait(hers, '/patient/guardians');
+    const wards = hers.getByRole('region', { name: uiText('ties.guardian.wards') });
+    await wards.getByText(uiText('ties.guardian.ward.keys')).waitFor();
+    expect(await wards.getByRole('link', { name: uiText('patient.home.records') }).count()).toBe(0);
 
-    await press(page, `${say('alerts.accept-guardian')}: ROTH, Gwen`);
-    await press(page.getByRole('dialog'), say('alerts.accept-guardian.action'));
+    await press(page, `${uiText('alerts.accept-guardian')}: ROTH, Gwen`);
+    await press(page.getByRole('dialog'), uiText('alerts.accept-guardian.action'));
     await page.getByText(AGREED).waitFor();
-    await arrive(hers, '/patient');
-    await arrive(hers, '/patient/guardians');
-    await activate(wards.getByRole('link', { name: say('patient.home.records') }));
+    await navigateAndWait(hers, '/patient');
+    await navigateAndWait(hers, '/patient/guardians');
+    await activate(wards.getByRole('link', { name: uiText('patient.home.records') }));
     await hers
       .getByRole('link', { name: /blood pressure/i })
       .first()
       .waitFor();
     // Who it is was put into the record with the keys.
     await hers.getByText('KELLER, Pia').first().waitFor();
-    expect(await objections(hers)).toEqual([]);
+    expect(await axeViolations(hers)).toEqual([]);
 
-    await arrive(page, '/patient/accesses');
+    await navigateAndWait(page, '/patient/accesses');
     // Who it is, and the reading: one visit, however many steps it took.
     await page
       .locator('.line-title', {
-        hasText: say('patient.act.access.report.open', { name: 'ROTH, Gwen', count: 2 }),
+        hasText: uiText('patient.act.access.report.open', { name: 'ROTH, Gwen', count: 2 }),
       })
       .waitFor();
     await page.context().close();
 
-    await arrive(hers, '/patient/guardians');
+    await navigateAndWait(hers, '/patient/guardians');
     await press(hers, 'Act no more: KELLER, Pia');
     await press(hers.getByRole('dialog'), 'Sign the end');
     await hers.getByText(AGREED).waitFor();
-    await arrive(hers, `/patient/wards/${ward}`);
-    await hers.getByText(say('ties.guardian.ward.not')).waitFor();
+    await navigateAndWait(hers, `/patient/wards/${ward}`);
+    await hers.getByText(uiText('ties.guardian.ward.not')).waitFor();
     expect(time.complaints).toEqual([]);
   });
 
@@ -124,15 +132,15 @@ describe('a guardian', () => {
     await second.guardians.confirm(patient, guardian);
     await first.people.suspend(patient);
     const page = await time.window('north');
-    await enter(page, 'pia', 'patient');
-    await page.getByText(say('alerts.suspended'), { exact: true }).waitFor();
+    await signInToHome(page, 'pia', 'patient');
+    await page.getByText(uiText('alerts.suspended'), { exact: true }).waitFor();
     await page.reload();
-    await page.getByText(say('alerts.guardianship.from')).waitFor();
-    expect(await objections(page)).toEqual([]);
-    expect(await page.getByRole('button', { name: say('alerts.accept-guardian') }).count()).toBe(0);
-    await activate(page.getByRole('button', { name: say('alerts.end-guardian') }));
-    await press(page.getByRole('dialog'), say('alerts.end-guardian.action'));
-    await page.getByText(say('alerts.none')).waitFor();
+    await page.getByText(uiText('alerts.guardianship.from')).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+    expect(await page.getByRole('button', { name: uiText('alerts.accept-guardian') }).count()).toBe(0);
+    await activate(page.getByRole('button', { name: uiText('alerts.end-guardian') }));
+    await press(page.getByRole('dialog'), uiText('alerts.end-guardian.action'));
+    await page.getByText(uiText('alerts.none')).waitFor();
     await expect.poll(() => first.guardians.of(patient)).toMatchObject([{ status: 'ended' }]);
     expect(time.complaints).toEqual([]);
   });

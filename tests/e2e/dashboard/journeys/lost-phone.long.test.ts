@@ -2,26 +2,26 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { objections } from '../support/dashboard-fixture.ts';
-import { MovedTime } from '../support/clock-fixture.ts';
+import { axeViolations } from '../support/dashboard-fixture.ts';
+import { ClockFixture } from '../support/clock-fixture.ts';
 import {
   applyAsPatient,
-  arrive,
-  enter,
-  enterOnceApproved,
-  PASSPHRASE,
+  navigateAndWait,
+  signInToHome,
+  waitForApproval,
+  JOURNEY_PASSPHRASE,
   press,
-  replaceKeys,
+  replaceKeysInBrowser,
 } from '../support/journey-steps.ts';
-import { activate, type } from '../support/keyboard.ts';
-import { say } from '../support/ui-text.ts';
+import { activate, typeInto } from '../support/keyboard.ts';
+import { uiText } from '../support/ui-text.ts';
 
 /** A phone is lost, then the paper too. The seven days in which a recovery can be stopped pass in a moment. */
 
 const DAY_MS = 24 * 3_600_000;
 const NEW_PASSPHRASE = 'eleven barges under the weir';
 
-let time: MovedTime;
+let time: ClockFixture;
 let [id, code, newCode] = ['', '', ''];
 let alice: PhrClient;
 let [first, second, owner]: Page[] = [];
@@ -32,7 +32,7 @@ const of = (page: Page | undefined): Page => {
 };
 
 beforeAll(async () => {
-  time = await MovedTime.open('journey phone', 24_900);
+  time = await ClockFixture.open('journey phone', 24_900);
   alice = await time.admit('alice', { role: 'doctor', family: 'Brunner', given: 'Alice', at: 'north' });
 });
 afterAll(async () => time?.close());
@@ -40,15 +40,15 @@ afterAll(async () => time?.close());
 /** Makes new keys at a device that knows nothing. @returns the file for the office, its letters, the code on paper */
 async function askForNewKeys(): Promise<{ file: string; letters: string; code: string }> {
   // The office finds her by name: nobody types the number of her account.
-  await arrive(of(first), '/administrator/people');
+  await navigateAndWait(of(first), '/administrator/people');
   await activate(of(first).getByRole('link', { name: 'KELLER, Maria' }));
-  await activate(of(first).getByText(say('administrator.lost.title')));
+  await activate(of(first).getByText(uiText('administrator.lost.title')));
   const link = await of(first).getByText('/recover/clinic#').innerText();
   const page = await time.window('north');
   await page.goto(link);
-  await press(page, say('public.recover.clinic.action'));
+  await press(page, uiText('public.recover.clinic.action'));
   const saving = page.waitForEvent('download');
-  await press(page, say('public.recover.clinic.save'));
+  await press(page, uiText('public.recover.clinic.save'));
   const file = await (await saving).path();
   const letters = (await page.locator('.summary code, .summary .code').first().innerText()).trim();
   const written = (await page.locator('#recovery-code span').allTextContents()).join('-');
@@ -57,12 +57,12 @@ async function askForNewKeys(): Promise<{ file: string; letters: string; code: s
 }
 
 async function startAt(page: Page, request: { file: string; letters: string }): Promise<void> {
-  await arrive(page, '/administrator/recovery');
-  await page.getByLabel(say('administrator.recovery.file')).setInputFiles(request.file);
+  await navigateAndWait(page, '/administrator/recovery');
+  await page.getByLabel(uiText('administrator.recovery.file')).setInputFiles(request.file);
   // The office and the person compare the same letters.
   await page.locator('.summary').getByText(request.letters).waitFor();
-  await press(page, say('administrator.recovery.submit'));
-  await page.getByText(say('design.commit.agreed')).waitFor();
+  await press(page, uiText('administrator.recovery.submit'));
+  await page.getByText(uiText('design.commit.agreed')).waitFor();
 }
 
 describe('a lost phone', () => {
@@ -71,34 +71,34 @@ describe('a lost phone', () => {
     const applied = await applyAsPatient(page, { account: 'maria', family: 'Keller', given: 'Maria' });
     ({ id, code } = applied);
     await time.nodes.administrators('north')[0].people.approve(fromHex(id));
-    await enterOnceApproved(page, 'patient');
-    await arrive(page, '/patient/add');
-    await type(page.getByLabel(say('patient.reading.systolic')), '128');
-    await type(page.getByLabel(say('patient.reading.diastolic')), '82');
-    await press(page, say('patient.reading.add'));
-    await page.getByText(say('patient.reading.added')).waitFor();
+    await waitForApproval(page, 'patient');
+    await navigateAndWait(page, '/patient/add');
+    await typeInto(page.getByLabel(uiText('patient.reading.systolic')), '128');
+    await typeInto(page.getByLabel(uiText('patient.reading.diastolic')), '82');
+    await press(page, uiText('patient.reading.add'));
+    await page.getByText(uiText('patient.reading.added')).waitFor();
     // A doctor in charge has her keys too.
     await time.nodes.administrators('north')[0].care.assign(fromHex(id), alice.keys.id);
-    await arrive(page, '/patient/doctors');
+    await navigateAndWait(page, '/patient/doctors');
     await press(page, 'Accept: Alice Brunner');
     await press(page.getByRole('dialog'), 'Accept');
     await page
       .getByText(/Agreed|agreed/)
       .first()
       .waitFor();
-    await arrive(page, '/account/recovery');
-    await type(
-      page.getByLabel(say('account.recovery.code')),
+    await navigateAndWait(page, '/account/recovery');
+    await typeInto(
+      page.getByLabel(uiText('account.recovery.code')),
       code.replace(/.$/, (last) => (last === '0' ? '1' : '0')),
     );
-    await press(page, say('account.recovery.practise.action'));
+    await press(page, uiText('account.recovery.practise.action'));
     await page
       .getByText(/does not open your account|This is not a recovery code/)
       .first()
       .waitFor();
-    await type(page.getByLabel(say('account.recovery.code')), code);
-    await press(page, say('account.recovery.practise.action'));
-    await page.getByText(say('account.recovery.good')).waitFor();
+    await typeInto(page.getByLabel(uiText('account.recovery.code')), code);
+    await press(page, uiText('account.recovery.practise.action'));
+    await page.getByText(uiText('account.recovery.good')).waitFor();
     // The phone is gone.
     await page.context().close();
   });
@@ -106,32 +106,32 @@ describe('a lost phone', () => {
   it('a new browser opens the record with the code alone, and gets new keys', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
-    await type(page.getByLabel(say('public.sheet.title'), { exact: true }), code.toLowerCase());
-    await press(page, say('public.recover.action'));
-    code = await replaceKeys(page, 'maria', NEW_PASSPHRASE);
-    await press(page, say('design.continue'));
-    await activate(page.getByRole('link', { name: say('patient.home.records') }));
+    await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), code.toLowerCase());
+    await press(page, uiText('public.recover.action'));
+    code = await replaceKeysInBrowser(page, 'maria', NEW_PASSPHRASE);
+    await press(page, uiText('design.continue'));
+    await activate(page.getByRole('link', { name: uiText('patient.home.records') }));
     await page.getByRole('link', { name: /Blood pressure\s*128\/82/ }).waitFor();
     await page.context().close();
   });
 
   it('somebody who claims to be her is stopped from her own window', async () => {
     first = await time.window('north');
-    await enter(first, await time.administrator('north', 0), 'administrator');
+    await signInToHome(first, await time.administrator('north', 0), 'administrator');
     // She is signed in before it begins.
     const page = await time.window('north');
-    await enter(page, 'maria', 'patient', NEW_PASSPHRASE);
+    await signInToHome(page, 'maria', 'patient', NEW_PASSPHRASE);
     await startAt(first, await askForNewKeys());
-    await activate(page.getByRole('link', { name: say('shell.alerts.open') }));
-    await page.getByText(say('alerts.recovery.own')).waitFor();
-    expect(await objections(page)).toEqual([]);
-    await activate(page.getByRole('button', { name: say('alerts.stop-recovery') }));
-    await press(page.getByRole('dialog'), say('alerts.stop-recovery.action'));
-    await page.getByText(say('alerts.none')).waitFor();
+    await activate(page.getByRole('link', { name: uiText('shell.alerts.open') }));
+    await page.getByText(uiText('alerts.recovery.own')).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+    await activate(page.getByRole('button', { name: uiText('alerts.stop-recovery') }));
+    await press(page.getByRole('dialog'), uiText('alerts.stop-recovery.action'));
+    await page.getByText(uiText('alerts.none')).waitFor();
     await page.context().close();
-    await arrive(of(first), '/administrator');
-    await arrive(of(first), '/administrator/recovery');
-    await of(first).getByText(say('administrator.recovery.none')).waitFor();
+    await navigateAndWait(of(first), '/administrator');
+    await navigateAndWait(of(first), '/administrator/recovery');
+    await of(first).getByText(uiText('administrator.recovery.none')).waitFor();
   });
 
   it('with everything lost, two administrators give the account to new keys, and not before seven days', async () => {
@@ -139,82 +139,87 @@ describe('a lost phone', () => {
     newCode = request.code;
     await startAt(of(first), request);
     second = await time.window('north');
-    await enter(second, await time.administrator('north', 1), 'administrator');
-    await arrive(second, '/administrator/recovery');
+    await signInToHome(second, await time.administrator('north', 1), 'administrator');
+    await navigateAndWait(second, '/administrator/recovery');
     await second.getByText(request.letters).waitFor();
-    expect(await second.getByRole('button', { name: say('administrator.recovery.finish') }).count()).toBe(0);
+    expect(await second.getByRole('button', { name: uiText('administrator.recovery.finish') }).count()).toBe(
+      0,
+    );
     await second.context().close();
 
     time.nodes.pass(7 * DAY_MS + 60_000);
     const name = 'north-admin-2';
     const later = await time.window('north');
-    await enter(later, name, 'administrator');
-    await arrive(later, '/administrator/recovery');
-    await press(later, say('administrator.recovery.finish'));
-    await later.getByText(say('administrator.recovery.none')).waitFor();
+    await signInToHome(later, name, 'administrator');
+    await navigateAndWait(later, '/administrator/recovery');
+    await press(later, uiText('administrator.recovery.finish'));
+    await later.getByText(uiText('administrator.recovery.none')).waitFor();
   });
 
   it('her new code alone opens the account, the old one does not, and what stays sealed is said in words', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
-    await type(page.getByLabel(say('public.sheet.title'), { exact: true }), code);
-    await press(page, say('public.recover.action'));
+    await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), code);
+    await press(page, uiText('public.recover.action'));
     await page
       .getByText(/The code is right, but the account does not open with it|No account opens/)
       .first()
       .waitFor();
-    await type(page.getByLabel(say('public.sheet.title'), { exact: true }), newCode);
-    await press(page, say('public.recover.action'));
-    await page.getByRole('heading', { level: 1, name: say('public.recover.inside') }).waitFor();
-    await type(page.getByLabel(say('public.sign-in.name')), 'maria-new');
-    await type(page.getByLabel(say('public.sign-in.passphrase'), { exact: true }), PASSPHRASE);
-    await type(page.getByLabel(say('public.passphrase.again')), PASSPHRASE);
-    await press(page, say('account.passphrase.title'));
-    await page.getByText(say('account.passphrase.changed')).waitFor();
-    await press(page, say('design.continue'));
-    await page.getByRole('heading', { level: 1, name: say('patient.home.hello') }).waitFor();
+    await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), newCode);
+    await press(page, uiText('public.recover.action'));
+    await page.getByRole('heading', { level: 1, name: uiText('public.recover.inside') }).waitFor();
+    await typeInto(page.getByLabel(uiText('public.sign-in.name')), 'maria-new');
+    await typeInto(page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }), JOURNEY_PASSPHRASE);
+    await typeInto(page.getByLabel(uiText('public.passphrase.again')), JOURNEY_PASSPHRASE);
+    await press(page, uiText('account.passphrase.title'));
+    await page.getByText(uiText('account.passphrase.changed')).waitFor();
+    await press(page, uiText('design.continue'));
+    await page.getByRole('heading', { level: 1, name: uiText('patient.home.hello') }).waitFor();
     // The right to sign is hers again. What was sealed to the lost keys is not, and the page says whom to ask.
     const failure = page.locator('main .failure').first();
-    await failure.getByText(say('error.record-invalid.keyring-shut.message')).waitFor();
+    await failure.getByText(uiText('error.record-invalid.keyring-shut.message')).waitFor();
     expect(await failure.innerText()).toContain('ask your doctor in charge');
     owner = page;
-    await activate(page.getByRole('link', { name: say('patient.sealed.link') }));
-    await page.getByText(say('sealed.what')).waitFor();
+    await activate(page.getByRole('link', { name: uiText('patient.sealed.link') }));
+    await page.getByText(uiText('sealed.what')).waitFor();
     // Who can open it is named; what would shut out her doctor is not offered.
     await page
-      .getByRole('region', { name: say('sealed.helpers') })
+      .getByRole('region', { name: uiText('sealed.helpers') })
       .getByText('Alice Brunner')
       .waitFor();
-    expect(await page.getByRole('button', { name: say('sealed.anew') }).count()).toBe(0);
-    expect(await objections(page)).toEqual([]);
+    expect(await page.getByRole('button', { name: uiText('sealed.anew') }).count()).toBe(0);
+    expect(await axeViolations(page)).toEqual([]);
     // A code that is well written and of other keys opens nothing.
-    await type(page.getByLabel(say('sealed.code.label'), { exact: true }), newCode);
-    await press(page, say('sealed.code.action'));
-    await page.locator('main .failure').getByText(say('error.record-invalid.former-keys.message')).waitFor();
+    await typeInto(page.getByLabel(uiText('sealed.code.label'), { exact: true }), newCode);
+    await press(page, uiText('sealed.code.action'));
+    await page
+      .locator('main .failure')
+      .getByText(uiText('error.record-invalid.former-keys.message'))
+      .waitFor();
   });
 
   it('her doctor seals the record to the new keys, and it is open again', async () => {
     const page = await time.window('north');
-    await enter(page, 'alice', 'doctor');
+    await signInToHome(page, 'alice', 'doctor');
     await activate(page.getByRole('link', { name: '1 patient has new keys and can not open their record' }));
-    await page.getByText(say('doctor.seal.title', { name: 'KELLER, Maria' })).waitFor();
-    expect(await objections(page)).toEqual([]);
-    await press(page, say('doctor.seal.action'));
-    await press(page.getByRole('dialog'), say('doctor.seal.confirm'));
+    await page.getByText(uiText('doctor.seal.title', { name: 'KELLER, Maria' })).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+    await press(page, uiText('doctor.seal.action'));
+    await press(page.getByRole('dialog'), uiText('doctor.seal.confirm'));
     await page.getByText('has new keys and can not open').waitFor({ state: 'detached' });
 
     await press(of(owner), 'Look whether it was done');
-    await of(owner).getByText(say('sealed.open')).waitFor();
-    await activate(of(owner).getByRole('link', { name: say('sealed.home') }));
-    await activate(of(owner).getByRole('link', { name: say('patient.home.records') }));
+    await of(owner).getByText(uiText('sealed.open')).waitFor();
+    await activate(of(owner).getByRole('link', { name: uiText('sealed.home') }));
+    await activate(of(owner).getByRole('link', { name: uiText('patient.home.records') }));
     await of(owner)
       .getByRole('link', { name: /Blood pressure\s*128\/82/ })
       .waitFor();
-    await arrive(of(owner), '/patient/add');
-    await type(of(owner).getByLabel(say('patient.reading.systolic')), '131');
-    await type(of(owner).getByLabel(say('patient.reading.diastolic')), '84');
+    await navigateAndWait(of(owner), '/patient/add');
+    await typeInto(of(owner).getByLabel(uiText('patient.reading.systolic')), '131');
+    await typeInto(of(owner).getByLabel(uiText('patient.reading.diastolic')), '84');
     await press(of(owner), 'Add the reading');
-    await of(owner).getByText(say('patient.reading.added')).waitFor();
+    await of(owner).getByText(uiText('patient.reading.added')).waitFor();
     expect(time.complaints).toEqual([]);
   });
 });

@@ -3,11 +3,17 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
 import { emptyProfile } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { readings } from '../../../unit/sdk/support/clinic.ts';
-import { DashboardWorld, objections } from '../support/dashboard-fixture.ts';
-import { arrive, enter, openWindow, PASSPHRASE, press } from '../support/journey-steps.ts';
-import { activate, type } from '../support/keyboard.ts';
-import { say } from '../support/ui-text.ts';
+import { wearableReadings } from '../../../unit/sdk/support/clinic.ts';
+import { DashboardFixture, axeViolations } from '../support/dashboard-fixture.ts';
+import {
+  navigateAndWait,
+  signInToHome,
+  openWindow,
+  JOURNEY_PASSPHRASE,
+  press,
+} from '../support/journey-steps.ts';
+import { activate, typeInto } from '../support/keyboard.ts';
+import { uiText } from '../support/ui-text.ts';
 
 /** Two of four nodes die while a doctor writes; and a doctor is suspended while her tab is open. */
 
@@ -23,7 +29,7 @@ const SPIROMETRY = {
   subject: { reference: 'Patient/maria' },
 };
 
-let world: DashboardWorld;
+let world: DashboardFixture;
 let maria: PhrClient;
 let alice: Page;
 let reading: Page;
@@ -37,27 +43,30 @@ async function admit(
   const profile = { ...emptyProfile, family: init.family, given: init.given, speciality: 'Cardiology' };
   await client.people.register({ role: init.role, home: fromHex(await world.nodeId()), profile });
   await world.approve(toHex(client.keys.id));
-  await client.account.addPassphrase({ name, passphrase: PASSPHRASE });
+  await client.account.addPassphrase({ name, passphrase: JOURNEY_PASSPHRASE });
   return client;
 }
 
 const administrator = (): Promise<PhrClient> => world.client(world.node().administrators[0] ?? '');
 
 beforeAll(async () => {
-  world = await DashboardWorld.open('journey stopped', 25_100);
+  world = await DashboardFixture.open('journey stopped', 25_100);
   maria = await admit('maria', { role: 'patient', family: 'Keller', given: 'Maria' });
   patient = toHex(maria.keys.id);
   const treating = await admit('alice', { role: 'doctor', family: 'Berg', given: 'Alice' });
   doctor = toHex(treating.keys.id);
   await (await administrator()).care.assign(maria.keys.id, treating.keys.id);
   await maria.care.acceptAssignment(treating.keys.id);
-  await maria.records.upload({ patient: maria.keys.id, records: readings(5, Date.now() - 3_600_000) });
+  await maria.records.upload({
+    patient: maria.keys.id,
+    records: wearableReadings(5, Date.now() - 3_600_000),
+  });
   const resource = new TextEncoder().encode(JSON.stringify(SPIROMETRY));
   const record = { resource, category: 'document', month: 'all', keywords: ['type:diagnosticreport'] };
   const [written] = await maria.records.upload({ patient: maria.keys.id, records: [record] });
   spirometry = toHex(written?.recordId ?? new Uint8Array());
   alice = await openWindow(world, 'north');
-  await enter(alice, 'alice', 'doctor');
+  await signInToHome(alice, 'alice', 'doctor');
 });
 afterAll(async () => world?.close());
 
@@ -69,28 +78,28 @@ const openedIds = async (): Promise<string[]> => {
 describe('a network that stops while a form is filled', () => {
   it('says so in words, and does not take a letter of what was typed', async () => {
     reading = await openWindow(world, 'north');
-    await enter(reading, 'alice', 'doctor');
-    await arrive(alice, `/doctor/patients/${patient}/note`);
-    await type(alice.getByLabel(say('doctor.note.name')), TITLE);
-    await type(alice.getByLabel(say('doctor.note.text'), { exact: true }), TEXT);
+    await signInToHome(reading, 'alice', 'doctor');
+    await navigateAndWait(alice, `/doctor/patients/${patient}/note`);
+    await typeInto(alice.getByLabel(uiText('doctor.note.name')), TITLE);
+    await typeInto(alice.getByLabel(uiText('doctor.note.text'), { exact: true }), TEXT);
     await world.kill('south', 'west');
-    await alice.getByText(say('shell.network.stopped')).waitFor();
-    expect(await alice.getByLabel(say('doctor.note.name')).inputValue()).toBe(TITLE);
-    expect(await objections(alice)).toEqual([]);
+    await alice.getByText(uiText('shell.network.stopped')).waitFor();
+    expect(await alice.getByLabel(uiText('doctor.note.name')).inputValue()).toBe(TITLE);
+    expect(await axeViolations(alice)).toEqual([]);
   });
 
   it('says of the submission what is safe and what to do, and keeps the form as it is', async () => {
-    await press(alice, say('doctor.note.action'));
+    await press(alice, uiText('doctor.note.action'));
     const failure = alice.locator('main .failure');
     await failure.waitFor();
     expect(await failure.innerText()).toMatch(/Too few institutions are in reach.*Nothing is lost/s);
-    expect(await alice.getByLabel(say('doctor.note.name')).inputValue()).toBe(TITLE);
-    expect(await alice.getByLabel(say('doctor.note.text'), { exact: true }).inputValue()).toBe(TEXT);
+    expect(await alice.getByLabel(uiText('doctor.note.name')).inputValue()).toBe(TITLE);
+    expect(await alice.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(TEXT);
   });
 
   it('lets a doctor in charge read on, and says that her line in the patient’s list is pending', async () => {
-    await arrive(reading, `/doctor/patients/${patient}`);
-    await activate(reading.getByRole('tab', { name: say('record.timeline') }));
+    await navigateAndWait(reading, `/doctor/patients/${patient}`);
+    await activate(reading.getByRole('tab', { name: uiText('record.timeline') }));
     await activate(reading.getByRole('link', { name: 'Spirometry' }));
     await reading.getByText('Spirometry').first().waitFor();
     const notice = reading.getByText(/^Pending: \d+ access(es)? of yours/);
@@ -98,20 +107,20 @@ describe('a network that stops while a form is filled', () => {
     // The worker that opened the record ends here: only the browser's storage has the line now.
     await reading.goto(new URL('/network', reading.url()).href);
     await notice.waitFor();
-    expect(await objections(reading)).toEqual([]);
+    expect(await axeViolations(reading)).toEqual([]);
     // A delegate's or an emergency's opening is not done on a word: it needs the line first, so it is refused.
     expect(await openedIds()).not.toContain(spirometry);
   });
 
   it('takes the submission and the pending line after its return', async () => {
     await world.restart('south', 'west');
-    await alice.getByText(say('shell.network.stopped')).waitFor({ state: 'detached' });
+    await alice.getByText(uiText('shell.network.stopped')).waitFor({ state: 'detached' });
     await reading.getByText(/^Pending:/).waitFor({ state: 'detached' });
     // Her node may be a block behind the one that took the line.
     await expect.poll(openedIds).toContain(spirometry);
-    await press(alice, say('doctor.note.action'));
-    await alice.getByText(say('doctor.note.done')).waitFor();
-    await activate(alice.getByRole('link', { name: say('doctor.note.open') }));
+    await press(alice, uiText('doctor.note.action'));
+    await alice.getByText(uiText('doctor.note.done')).waitFor();
+    await activate(alice.getByRole('link', { name: uiText('doctor.note.open') }));
     await alice.getByText(TEXT).waitFor();
   });
 });
@@ -119,16 +128,16 @@ describe('a network that stops while a form is filled', () => {
 describe('a doctor who is suspended', () => {
   it('has a dead tab within a block: blurred, unreachable, and it opens again only for objections', async () => {
     const { height } = await (await administrator()).people.suspend(fromHex(doctor), 'Checking a report.');
-    const lock = alice.getByRole('dialog', { name: say('shell.locked.title') });
+    const lock = alice.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
-    await reading.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
+    await reading.getByRole('dialog', { name: uiText('shell.locked.title') }).waitFor();
     // The block that says so is the newest that this page has heard of, or one that came while it locked.
     expect(await alice.locator('.app').getAttribute('inert')).not.toBeNull();
     expect(height).toBeGreaterThan(0);
-    await type(lock.getByLabel(say('public.sign-in.name')), 'alice');
-    await type(lock.getByLabel(say('public.sign-in.passphrase')), PASSPHRASE);
-    await press(lock, say('shell.locked.action'));
-    await alice.getByText(say('alerts.suspended'), { exact: true }).waitFor();
+    await typeInto(lock.getByLabel(uiText('public.sign-in.name')), 'alice');
+    await typeInto(lock.getByLabel(uiText('public.sign-in.passphrase')), JOURNEY_PASSPHRASE);
+    await press(lock, uiText('shell.locked.action'));
+    await alice.getByText(uiText('alerts.suspended'), { exact: true }).waitFor();
     expect(world.complaints).toEqual([]);
   });
 });

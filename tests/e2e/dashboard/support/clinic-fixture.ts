@@ -3,22 +3,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
-import { endNodes } from '../../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes } from '../../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../../scripts/devnet/ports.ts';
-import { accountsOf } from '../../../../scripts/devnet/scenario/accounts.ts';
+import { seededAccounts } from '../../../../scripts/devnet/scenario/accounts.ts';
 import type { SeededAccount } from '../../../../scripts/devnet/scenario/accounts.ts';
 import { playScenario } from '../../../../scripts/devnet/scenario/scenario.ts';
-import { readState, requireState } from '../../../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../../../scripts/devnet/commands/up.ts';
+import { readDevnetState, requireDevnetState } from '../../../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../../../scripts/devnet/commands/up.ts';
 import { launchChromium } from './chromium.ts';
-import { DESK, layOut, speak, WINDOW } from './page-checks.ts';
+import { DESK, setLayoutWidth, switchLanguage, TINY_WINDOW } from './page-checks.ts';
 
 /** Enough for every list and plot to have its full shape; each day is opened by patient, doctor, guardian and study. */
 const WEARABLE_DAYS = 5;
 
 /** The scenario `clinic` on four real nodes, and a browser. */
-export class ClinicWorld {
+export class ClinicFixture {
   readonly #scratch: string | undefined;
   readonly #dataDir: string;
   readonly #windows = new Map<string | null, Promise<Page>>();
@@ -39,15 +39,15 @@ export class ClinicWorld {
     this.browser = init.browser;
   }
 
-  static async open(fromPort: number, signingIn: readonly string[]): Promise<ClinicWorld> {
+  static async open(fromPort: number, signingIn: readonly string[]): Promise<ClinicFixture> {
     const running = process.env['PHR_CLINIC_DATA'];
-    if (running !== undefined) return ClinicWorld.#attach(running);
+    if (running !== undefined) return ClinicFixture.#attach(running);
     await ensureBuilt();
     const scratch = mkdtempSync(join(tmpdir(), 'phr-clinic-e2e-'));
     const dataDir = join(scratch, 'devnet');
     const plan = planDevnet({ seed: 'clinic', nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
     const io = { out: () => undefined, signal: new AbortController().signal };
-    await bringUp(dataDir, plan, { fresh: true, io });
+    await startDevnet(dataDir, plan, { fresh: true, io });
     await playScenario('clinic', {
       dataDir,
       plan,
@@ -56,20 +56,20 @@ export class ClinicWorld {
       signingIn,
       wearableDays: WEARABLE_DAYS,
     });
-    const accounts = accountsOf(plan, 'clinic');
-    return new ClinicWorld({ scratch, dataDir, accounts, browser: await launchChromium() });
+    const accounts = seededAccounts(plan, 'clinic');
+    return new ClinicFixture({ scratch, dataDir, accounts, browser: await launchChromium() });
   }
 
   /** To a clinic that runs already, which outlives the tests: for who writes them. */
-  static async #attach(dataDir: string): Promise<ClinicWorld> {
-    const accounts = accountsOf(requireState(dataDir).plan, 'clinic');
-    return new ClinicWorld({ scratch: undefined, dataDir, accounts, browser: await launchChromium() });
+  static async #attach(dataDir: string): Promise<ClinicFixture> {
+    const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');
+    return new ClinicFixture({ scratch: undefined, dataDir, accounts, browser: await launchChromium() });
   }
 
   async close(): Promise<void> {
     await this.browser.close();
     if (this.#scratch === undefined) return;
-    if (readState(this.#dataDir) !== undefined) await endNodes(this.#dataDir);
+    if (readDevnetState(this.#dataDir) !== undefined) await stopNodes(this.#dataDir);
     rmSync(this.#scratch, { recursive: true, force: true });
   }
 
@@ -87,7 +87,7 @@ export class ClinicWorld {
   /** The same window, for somebody who works in it. */
   async inEnglish(name: string | null): Promise<Page> {
     const page = await this.windowOf(name);
-    await speak(page, 'en');
+    await switchLanguage(page, 'en');
     return page;
   }
 
@@ -110,12 +110,12 @@ export class ClinicWorld {
       baseURL,
       reducedMotion: 'reduce',
       serviceWorkers: 'block',
-      viewport: WINDOW,
+      viewport: TINY_WINDOW,
     });
     // Somebody sits before it: on a busy machine a window would lock while it waits for its turn.
     await context.addInitScript(() => setInterval(() => dispatchEvent(new Event('keydown')), 60_000));
     const page = await context.newPage();
-    await layOut(page, DESK);
+    await setLayoutWidth(page, DESK);
     page.on('console', (message) => {
       const isRefusedRequest = message.text().startsWith('Failed to load resource');
       if (message.type() === 'error' && !isRefusedRequest) this.complaints.push(message.text());

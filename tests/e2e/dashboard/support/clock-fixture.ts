@@ -6,10 +6,10 @@ import { ensureBuilt } from '../../../../dashboard/build.ts';
 import { launchChromium } from './chromium.ts';
 import { FourNodes } from '../../support/four-nodes.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
-import { PASSPHRASE } from './journey-steps.ts';
+import { JOURNEY_PASSPHRASE } from './journey-steps.ts';
 
 /** Four whole nodes whose time can be moved, and browsers at them: days of a journey pass at once. */
-export class MovedTime {
+export class ClockFixture {
   readonly nodes: FourNodes;
   readonly browser: Browser;
   readonly complaints: string[] = [];
@@ -19,9 +19,9 @@ export class MovedTime {
     this.browser = browser;
   }
 
-  static async open(seed: string, fromPort: number): Promise<MovedTime> {
+  static async open(seed: string, fromPort: number): Promise<ClockFixture> {
     await ensureBuilt();
-    return new MovedTime(await FourNodes.open(seed, fromPort), await launchChromium());
+    return new ClockFixture(await FourNodes.open(seed, fromPort), await launchChromium());
   }
 
   async close(): Promise<void> {
@@ -42,14 +42,16 @@ export class MovedTime {
       const { remaining } = await administrator.people.approve(client.keys.id);
       if (remaining === 0) break;
     }
-    await client.account.addPassphrase({ name, passphrase: PASSPHRASE });
+    await client.account.addPassphrase({ name, passphrase: JOURNEY_PASSPHRASE });
     return client;
   }
 
   /** The account of an administrator of the genesis. @returns its name */
   async administrator(at: NodeName, which: 0 | 1): Promise<string> {
     const name = `${at}-admin-${which + 1}`;
-    await this.nodes.administrators(at)[which].account.addPassphrase({ name, passphrase: PASSPHRASE });
+    await this.nodes
+      .administrators(at)
+      [which].account.addPassphrase({ name, passphrase: JOURNEY_PASSPHRASE });
     return name;
   }
 
@@ -72,4 +74,4 @@ export class MovedTime {
   }
 }
 
-export const idOf = (client: PhrClient): string => toHex(client.keys.id);
+export const clientIdHex = (client: PhrClient): string => toHex(client.keys.id);

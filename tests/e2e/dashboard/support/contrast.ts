@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 
 /** Contrast of every visible text against the colour that lies under it. */
-export function contrastOf(page: Page): Promise<{ text: string; ratio: number }[]> {
+export function measureContrast(page: Page): Promise<{ text: string; ratio: number }[]> {
   return page.evaluate(() => {
     const parse = (color: string): number[] => (color.match(/[\d.]+/g) ?? []).map(Number);
     const luminance = (color: string): number => {

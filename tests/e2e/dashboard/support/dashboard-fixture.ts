@@ -9,21 +9,21 @@ import type { Backend, PersonKeys } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { createClient } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { readStatus } from '#cli';
+import { fetchNodeStatus } from '#cli';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
 import { nodeFiles } from '../../../../scripts/devnet/processes/spawn.ts';
-import { endNodes, signalNode, startNode } from '../../../../scripts/devnet/processes/lifecycle.ts';
+import { stopNodes, signalNode, startDevnetNode } from '../../../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../../../scripts/devnet/plan.ts';
 import type { DevnetPlan, NodePlan } from '../../../../scripts/devnet/plan.ts';
 import { poll } from '../../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
-import { personKeysOf } from '../../../../scripts/devnet/seeded-keys.ts';
-import { viewNodes, waitReady } from '../../../../scripts/devnet/processes/readiness.ts';
-import { readState, requireState } from '../../../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../../../scripts/devnet/commands/up.ts';
+import { seededPersonKeys } from '../../../../scripts/devnet/seeded-keys.ts';
+import { inspectNodes, waitReady } from '../../../../scripts/devnet/processes/readiness.ts';
+import { readDevnetState, requireDevnetState } from '../../../../scripts/devnet/state-file.ts';
+import { startDevnet } from '../../../../scripts/devnet/commands/up.ts';
 import { launchChromium } from './chromium.ts';
-import { say } from './ui-text.ts';
+import { uiText } from './ui-text.ts';
 import { WAIT_MS } from '../../../tier.ts';
 
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -31,14 +31,14 @@ const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/
 async function startNetwork(dataDir: string, seed: string, fromPort: number): Promise<void> {
   await ensureBuilt();
   const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
-  await bringUp(dataDir, plan, {
+  await startDevnet(dataDir, plan, {
     fresh: true,
     io: { out: () => undefined, signal: new AbortController().signal },
   });
 }
 
 /** Four node processes that serve the built dashboard, and a browser. */
-export class DashboardWorld {
+export class DashboardFixture {
   /** Names this file's people in the shared network; undefined when the network is this file's own. */
   readonly #group: string | undefined;
   readonly dataDir: string;
@@ -53,38 +53,38 @@ export class DashboardWorld {
     this.#group = group;
     this.dataDir = dataDir;
     this.#backend = backend;
-    this.plan = requireState(dataDir).plan;
+    this.plan = requireDevnetState(dataDir).plan;
     this.browser = browser;
   }
 
   /** A new network, for tests that stop or add nodes, inspect them, or need an empty ledger. */
-  static async open(seed: string, fromPort: number): Promise<DashboardWorld> {
+  static async open(seed: string, fromPort: number): Promise<DashboardFixture> {
     const dataDir = join(mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-')), 'devnet');
     await startNetwork(dataDir, seed, fromPort);
-    return new DashboardWorld(dataDir, await createNativeBackend(), await launchChromium());
+    return new DashboardFixture(dataDir, await createNativeBackend(), await launchChromium());
   }
 
   /**
    * The network that the files of one run share, one file after the other. Each `group` has its own people, but for the
    * administrators. An account name may repeat between groups as long as its passphrase differs.
    */
-  static async shared(group: string): Promise<DashboardWorld> {
+  static async shared(group: string): Promise<DashboardFixture> {
     const dataDir = process.env['PHR_SHARED_NETWORK']!;
-    if (readState(dataDir) === undefined) await startNetwork(dataDir, 'shared', 23_500);
-    return new DashboardWorld(dataDir, await createNativeBackend(), await launchChromium(), group);
+    if (readDevnetState(dataDir) === undefined) await startNetwork(dataDir, 'shared', 23_500);
+    return new DashboardFixture(dataDir, await createNativeBackend(), await launchChromium(), group);
   }
 
   async close(): Promise<void> {
     await this.browser.close();
     if (this.#group !== undefined) return;
-    await endNodes(this.dataDir);
+    await stopNodes(this.dataDir);
     rmSync(dirname(this.dataDir), { recursive: true, force: true });
   }
 
   #keysOf(name: string): PersonKeys {
     const isAdministrator = this.plan.nodes.some(({ administrators }) => administrators.includes(name));
     const isCommon = this.#group === undefined || isAdministrator;
-    return personKeysOf(this.#backend, this.plan.seed, isCommon ? name : `${this.#group} ${name}`);
+    return seededPersonKeys(this.#backend, this.plan.seed, isCommon ? name : `${this.#group} ${name}`);
   }
 
   node(name = 'north'): NodePlan {
@@ -110,7 +110,7 @@ export class DashboardWorld {
   async nodeId(at = 'north'): Promise<string> {
     const known = this.#nodeIds.get(at);
     if (known !== undefined) return known;
-    const answer = await readStatus(this.node(at).apiUrl, 10_000);
+    const answer = await fetchNodeStatus(this.node(at).apiUrl, 10_000);
     if (!answer.ok) throw new Error(answer.reason);
     this.#nodeIds.set(at, answer.status.node);
     return answer.status.node;
@@ -119,7 +119,7 @@ export class DashboardWorld {
   /** Waits until all nodes that answer have what one of them has now: a transaction is answered by its own node first. */
   async level(): Promise<void> {
     const heights = async (): Promise<number[]> =>
-      (await viewNodes(this.dataDir)).flatMap((view) => (view.answers ? [view.status.height] : []));
+      (await inspectNodes(this.dataDir)).flatMap((view) => (view.answers ? [view.status.height] : []));
     const newest = Math.max(...(await heights()));
     const look = async (): Promise<true | undefined> => Math.min(...(await heights())) >= newest || undefined;
     if (!(await poll(look, { timeoutMs: WAIT_MS }))) throw new Error(`a node stays below block ${newest}`);
@@ -132,7 +132,7 @@ export class DashboardWorld {
 
   /** Starts killed nodes again, and waits until they answer. */
   async restart(...names: string[]): Promise<void> {
-    for (const name of names) startNode(this.dataDir, name);
+    for (const name of names) startDevnetNode(this.dataDir, name);
     await waitReady(this.dataDir, names);
   }
 
@@ -165,7 +165,7 @@ export class DashboardWorld {
 }
 
 /** Goes to a page of the app without loading it anew: what the worker holds stays. */
-export async function go(page: Page, path: string): Promise<void> {
+export async function navigateInApp(page: Page, path: string): Promise<void> {
   await page.evaluate((to) => {
     history.pushState(null, '', to);
     dispatchEvent(new PopStateEvent('popstate'));
@@ -173,20 +173,20 @@ export async function go(page: Page, path: string): Promise<void> {
 }
 
 /** The door of the node, for who is not signed in: else the page would go on with the session of before. */
-export async function openDoor(page: Page): Promise<void> {
+export async function openStartPage(page: Page): Promise<void> {
   await page.context().clearCookies();
   await page.goto('/');
 }
 
-export async function signIn(page: Page, name: string, passphrase: string): Promise<void> {
-  await openDoor(page);
-  await page.getByLabel(say('public.sign-in.name')).fill(name);
-  await page.getByLabel(say('public.sign-in.passphrase')).fill(passphrase);
-  await page.getByRole('button', { name: say('shell.sign-in'), exact: true }).click();
+export async function signInWithForm(page: Page, name: string, passphrase: string): Promise<void> {
+  await openStartPage(page);
+  await page.getByLabel(uiText('public.sign-in.name')).fill(name);
+  await page.getByLabel(uiText('public.sign-in.passphrase')).fill(passphrase);
+  await page.getByRole('button', { name: uiText('shell.sign-in'), exact: true }).click();
 }
 
 /** Rule and element of everything that axe objects to. */
-export async function objections(page: Page): Promise<string[]> {
+export async function axeViolations(page: Page): Promise<string[]> {
   // Through the debugger, which the page's own policy does not concern.
   await page.evaluate(axeSource);
   const results = await page.evaluate<AxeResults>('axe.run(document, { resultTypes: ["violations"] })');

@@ -19,7 +19,7 @@ function keyTowards(control: Element): string | null | undefined {
 }
 
 /** Brings the focus to a control as somebody without a mouse does, once it can be seen and used. */
-async function reach(control: Locator): Promise<void> {
+async function tabTo(control: Locator): Promise<void> {
   await control.and(control.page().locator(':not(:disabled, [aria-disabled=true])')).waitFor();
   // Looked for once: to find it by role and name takes longer than a key.
   let element = await control.elementHandle();
@@ -34,7 +34,7 @@ async function reach(control: Locator): Promise<void> {
 
 /** A link, a button, a tab, or what opens details. */
 export async function activate(control: Locator): Promise<void> {
-  await reach(control);
+  await tabTo(control);
   await control.page().keyboard.press('Enter');
 }
 
@@ -42,14 +42,14 @@ export const press = (within: Page | Locator, name: string): Promise<void> =>
   activate(within.getByRole('button', { name, exact: true }));
 
 /** A check box, or one of several choices. */
-export async function tick(control: Locator): Promise<void> {
-  await reach(control);
+export async function tickCheckbox(control: Locator): Promise<void> {
+  await tabTo(control);
   if (!(await control.isChecked())) await control.page().keyboard.press('Space');
 }
 
 /** In the place of what stands there. A day is given as `YYYY-MM-DD`, and typed as the American browser of the tests asks. */
-export async function type(control: Locator, text: string): Promise<void> {
-  await reach(control);
+export async function typeInto(control: Locator, text: string): Promise<void> {
+  await tabTo(control);
   const { keyboard } = control.page();
   if ((await control.getAttribute('type')) === 'date') {
     await keyboard.type(text.replace(/^(\d+)-(\d+)-(\d+)$/, '$2$3$1'));
@@ -60,26 +60,26 @@ export async function type(control: Locator, text: string): Promise<void> {
 }
 
 /** A key on the first of these. */
-export async function hit(target: Locator, key = 'Enter'): Promise<void> {
-  await reach(target.first());
+export async function pressKeyOn(target: Locator, key = 'Enter'): Promise<void> {
+  await tabTo(target.first());
   await target.page().keyboard.press(key);
 }
 
 /** What somebody does on a page with the keyboard alone; things go by the names that a screen reader says. */
-export const keyboardOf = (page: Page) => ({
-  press: (name: string | RegExp) => hit(page.getByRole('button', { name, exact: true })),
-  follow: (name: string | RegExp) => hit(page.getByRole('link', { name, exact: true })),
-  menu: (name: string) => hit(page.getByRole('navigation').getByRole('link', { name })),
-  choose: (name: string) => hit(page.getByLabel(name, { exact: true }), 'Space'),
+export const keyboardUser = (page: Page) => ({
+  press: (name: string | RegExp) => pressKeyOn(page.getByRole('button', { name, exact: true })),
+  follow: (name: string | RegExp) => pressKeyOn(page.getByRole('link', { name, exact: true })),
+  menu: (name: string) => pressKeyOn(page.getByRole('navigation').getByRole('link', { name })),
+  choose: (name: string) => pressKeyOn(page.getByLabel(name, { exact: true }), 'Space'),
   /** In the dialogue of the system, which the space bar opens. */
   attach: async (label: string, file: Parameters<FileChooser['setFiles']>[0]): Promise<void> => {
     const field = page.getByLabel(label, { exact: true }).and(page.locator(':visible'));
-    const [chooser] = await Promise.all([page.waitForEvent('filechooser'), hit(field, 'Space')]);
+    const [chooser] = await Promise.all([page.waitForEvent('filechooser'), pressKeyOn(field, 'Space')]);
     await chooser.setFiles(file);
   },
   enter: () => page.keyboard.press('Enter'),
   type: async (label: string, text: string): Promise<void> => {
-    await reach(page.getByLabel(label, { exact: true }).first());
+    await tabTo(page.getByLabel(label, { exact: true }).first());
     await page.keyboard.type(text);
   },
   /** Until these words are in what has the focus: they are read aloud then, and in sight. */
@@ -87,9 +87,9 @@ export const keyboardOf = (page: Page) => ({
 });
 
 /** An entry of a drop-down, by the arrows. */
-export async function pick(control: Locator, label: string): Promise<void> {
+export async function pickOption(control: Locator, label: string): Promise<void> {
   await control.getByRole('option', { name: label, exact: true }).waitFor({ state: 'attached' });
-  await reach(control);
+  await tabTo(control);
   const { keyboard } = control.page();
   await keyboard.press('Home');
   for (let stops = 0; stops < STOPS_MAX; stops++) {

@@ -9,14 +9,18 @@ const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/
 export const [PHONE, DESK, WALL] = [360, 1280, 1920];
 
 /** The rules that look at colours; the others are the same in every scheme. */
-export const COLOURS: RunOptions = { runOnly: ['color-contrast', 'link-in-text-block'] };
+export const AXE_COLOUR_RULES: RunOptions = { runOnly: ['color-contrast', 'link-in-text-block'] };
 
 /** What keeps colours of ours where the reader's system forces its own: the rest has the system's contrast. */
 const OWN_COLOURS = `[...document.body.querySelectorAll('*')].filter((element) =>
   element.checkVisibility() && getComputedStyle(element).forcedColorAdjust === 'none')`;
 
 /** Rule and element of what axe objects to; nothing where `of` is an empty list. */
-export async function faultsOfAxe(page: Page, rules: RunOptions = {}, of = 'document'): Promise<string[]> {
+export async function axeRuleViolations(
+  page: Page,
+  rules: RunOptions = {},
+  of = 'document',
+): Promise<string[]> {
   // Through the debugger, which the page's own policy does not concern. Once: it is half a megabyte.
   if (await page.evaluate('window.axe === undefined')) await page.evaluate(`{ ${axeSource} }`);
   const options = JSON.stringify({ ...rules, resultTypes: ['violations'], reporter: 'no-passes' });
@@ -25,9 +29,9 @@ export async function faultsOfAxe(page: Page, rules: RunOptions = {}, of = 'docu
       nodes.map(({ target }) => id + ': ' + target.join(' '))))(${of})`);
 }
 
-export async function faultsInForcedColours(page: Page): Promise<string[]> {
+export async function forcedColourViolations(page: Page): Promise<string[]> {
   await page.emulateMedia({ forcedColors: 'active' });
-  const faults = await faultsOfAxe(page, COLOURS, OWN_COLOURS);
+  const faults = await axeRuleViolations(page, AXE_COLOUR_RULES, OWN_COLOURS);
   await page.emulateMedia({ forcedColors: 'none' });
   return faults;
 }
@@ -35,9 +39,9 @@ export async function faultsInForcedColours(page: Page): Promise<string[]> {
 const debuggers = new WeakMap<Page, CDPSession>();
 
 /** To paint a page costs as much as to look at it: it is laid out in full, and painted as a stamp in this. So no mouse works. */
-export const WINDOW = { width: 96, height: 45 };
+export const TINY_WINDOW = { width: 96, height: 45 };
 
-export async function layOut(page: Page, width: number): Promise<void> {
+export async function setLayoutWidth(page: Page, width: number): Promise<void> {
   const session = debuggers.get(page) ?? (await page.context().newCDPSession(page));
   debuggers.set(page, session);
   const metrics = {
@@ -46,13 +50,13 @@ export async function layOut(page: Page, width: number): Promise<void> {
     deviceScaleFactor: 1,
     mobile: false,
     dontSetVisibleSize: true,
-    scale: WINDOW.width / WALL,
+    scale: TINY_WINDOW.width / WALL,
   };
   await session.send('Emulation.setDeviceMetricsOverride', metrics);
 }
 
-export async function tooWide(page: Page, width: number): Promise<string[]> {
-  await layOut(page, width);
+export async function findOverflow(page: Page, width: number): Promise<string[]> {
+  await setLayoutWidth(page, width);
   const fits = `innerWidth === ${width} && document.documentElement.scrollWidth <= innerWidth`;
   if (await page.evaluate(fits)) return [];
   // What is drawn is drawn anew for the new width, a moment later.
@@ -67,7 +71,7 @@ export async function tooWide(page: Page, width: number): Promise<string[]> {
 }
 
 /** Words on the buttons of a table that stand on two lines. */
-export const brokenWords = (page: Page): Promise<string[]> =>
+export const findWrappedLabels = (page: Page): Promise<string[]> =>
   page.evaluate(() =>
     [...document.querySelectorAll('.table .button')].flatMap(({ firstChild: text }) =>
       text instanceof Text
@@ -82,7 +86,7 @@ export const brokenWords = (page: Page): Promise<string[]> =>
   );
 
 /** Changes the language of the page as it stands, by its own list, which does not offer the marked one. */
-export async function speak(page: Page, language: 'en' | 'ar' | 'pseudo'): Promise<void> {
+export async function switchLanguage(page: Page, language: 'en' | 'ar' | 'pseudo'): Promise<void> {
   await page.evaluate(async (value) => {
     const list = document.querySelector<HTMLSelectElement>('.language select');
     if (list === null) throw new Error('no list of languages');

@@ -1,14 +1,14 @@
 import type { Page } from 'playwright-core';
 import type { PhrClient } from '#client/sdk';
 import { emptyProfile } from '#client/sdk';
-import { signIn } from './dashboard-fixture.ts';
-import type { DashboardWorld } from './dashboard-fixture.ts';
+import { signInWithForm } from './dashboard-fixture.ts';
+import type { DashboardFixture } from './dashboard-fixture.ts';
 
-export const PASSPHRASE = 'twelve cranes above the reeds';
+export const PATIENT_PASSPHRASE = 'twelve cranes above the reeds';
 
 /** A patient with an account, two doctors with names, and a browser that is signed in as the patient. */
-export interface PatientWorld {
-  world: DashboardWorld;
+export interface PatientFixture {
+  world: DashboardFixture;
   page: Page;
   maria: PhrClient;
   alice: PhrClient;
@@ -17,7 +17,7 @@ export interface PatientWorld {
 }
 
 async function join(
-  world: DashboardWorld,
+  world: DashboardFixture,
   name: string,
   role: 'patient' | 'doctor',
   names: { given: string; family: string },
@@ -30,16 +30,16 @@ async function join(
   return client;
 }
 
-export async function openPatientWorld(world: DashboardWorld): Promise<PatientWorld> {
+export async function openPatientFixture(world: DashboardFixture): Promise<PatientFixture> {
   const maria = await join(world, 'maria', 'patient', { given: 'Maria', family: 'Keller' });
   const alice = await join(world, 'alice', 'doctor', { given: 'Alice', family: 'Berg' });
   const bob = await join(world, 'bob', 'doctor', { given: 'Bob', family: 'Whitfield' });
-  await maria.account.addPassphrase({ name: 'maria', passphrase: PASSPHRASE });
+  await maria.account.addPassphrase({ name: 'maria', passphrase: PATIENT_PASSPHRASE });
   const admin = await world.client(world.node('north').administrators[0]!);
   await admin.signIn();
   await admin.care.assign(maria.keys.id, alice.keys.id);
   const { page } = await world.window({ acceptDownloads: true, timezoneId: 'Europe/Berlin' });
-  await signIn(page, 'maria', PASSPHRASE);
+  await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
   await page.waitForURL((url) => url.pathname === '/patient');
   const downloadsOf = async (act: () => Promise<void>) => {
     const [download] = await Promise.all([page.waitForEvent('download'), act()]);

@@ -1,16 +1,16 @@
 import type { Page } from 'playwright-core';
-import type { ClinicWorld } from './clinic-fixture.ts';
-import { arrive } from './journey-steps.ts';
+import type { ClinicFixture } from './clinic-fixture.ts';
+import { navigateAndWait } from './journey-steps.ts';
 
 /** How a route is visited in the scenario `clinic`: by whom, and what stands for its parameters. */
-export interface Visit {
+export interface RouteVisit {
   /** Account name; null for who has not signed in. */
   who: string | null;
   path: string;
 }
 
 /** Ids of things that only the pages know, found as a person finds them. */
-export interface Found {
+export interface RouteParameters {
   record: string;
   access: string;
   request: string;
@@ -41,16 +41,16 @@ const OWN_TIMELINE_TAB = 2;
 /** Everybody who visits a route. */
 export const VISITORS = [PATIENT, ASKED, GUARDIAN, DOCTOR, DELEGATE, ADMINISTRATOR, AUDITOR, RESEARCHER];
 
-const by = (who: string | null, ...paths: string[]): [string, Visit][] =>
+const by = (who: string | null, ...paths: string[]): [string, RouteVisit][] =>
   paths.map((path) => [path, { who, path }]);
 
 /** Every route of the app by its pattern. A route that is missing here fails the walk. */
-export function visitsOf(world: ClinicWorld, found: Found): ReadonlyMap<string, Visit> {
+export function routeVisits(world: ClinicFixture, found: RouteParameters): ReadonlyMap<string, RouteVisit> {
   const id = (account: string): string => world.account(account).id;
   const ward = `/doctor/patients/${id(PATIENT)}`;
   const inCare = `/patient/wards/${id(WARD)}`;
   const person = `/administrator/people/${id(PATIENT)}`;
-  return new Map<string, Visit>([
+  return new Map<string, RouteVisit>([
     ...by(null, '/', '/register/patient', '/register/professional', '/application', '/recover'),
     ...by(null, '/recover/code', '/replace-keys', '/recover/clinic', '/verify', '/about', '/network'),
     ...by(
@@ -122,7 +122,7 @@ export function visitsOf(world: ClinicWorld, found: Found): ReadonlyMap<string, 
 }
 
 /** Looks on lists for what stands for parameters; `windowOf` gives the window of a person. */
-export async function findParameters(windowOf: (who: string) => Promise<Page>): Promise<Found> {
+export async function findParameters(windowOf: (who: string) => Promise<Page>): Promise<RouteParameters> {
   const [patient, asked, delegate, guardian] = await Promise.all(
     [PATIENT, ASKED, DELEGATE, GUARDIAN].map(windowOf),
   );
@@ -142,7 +142,7 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
 }
 
 async function firstLink(page: Page, list: string, prefix: string, tab?: number): Promise<string> {
-  await arrive(page, list);
+  await navigateAndWait(page, list);
   if (tab !== undefined) await page.getByRole('tab').nth(tab).press('Enter');
   const link = page.locator(`main a[href^="${prefix}"]:visible`).first();
   await link.waitFor();

@@ -1,11 +1,11 @@
-import { words as english } from '../../../../dashboard/app/i18n/catalogue-en.ts';
-import type { WordKey } from '../../../../dashboard/app/i18n/catalogue-en.ts';
-import type { Message } from '../../../../dashboard/app/i18n/types.ts';
+import { englishCatalogue as english } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import type { TranslationKey } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import type { TranslationText } from '../../../../dashboard/app/i18n/types.ts';
 
-const all = new Map<string, Message>(Object.entries(english));
+const all = new Map<string, TranslationText>(Object.entries(english));
 
 /** What a page says in English, by its key: a better wording breaks no test. */
-export function say(key: WordKey, facts: Readonly<Record<string, string | number>> = {}): string {
+export function uiText(key: TranslationKey, facts: Readonly<Record<string, string | number>> = {}): string {
   const message = all.get(key);
   const words = typeof message === 'object' ? message[facts['count'] === 1 ? 'one' : 'other'] : message;
   if (words === undefined) throw new Error(`${key} is no text`);

@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
  * Texts of a page in the pseudo language that no translator was ever given: not in its brackets, and not said to be a
  * name, a value or a code (`translate="no"`), nor made of names of this world alone.
  */
-export function literals(page: Page, data: RegExp): Promise<string[]> {
+export function findUntranslatedText(page: Page, data: RegExp): Promise<string[]> {
   return page.evaluate((source) => {
     const known = new RegExp(source, 'gu');
     // A fact may be a word of ours itself: brackets stand within brackets.

@@ -4,17 +4,17 @@ import { toHex, utf8 } from '#crypto';
 import { emptyProfile } from '#client/sdk';
 import type { PhrClient, Profile, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf, studyPurpose } from '#client/clinical';
-import { DashboardWorld } from './dashboard-fixture.ts';
+import { DashboardFixture } from './dashboard-fixture.ts';
 
-export const PASSPHRASE = 'eleven owls behind the barn';
+export const XSS_PASSPHRASE = 'eleven owls behind the barn';
 const BUNDLE = '../../../fixtures/fhir/Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json';
 const DAY_MS = 24 * 3_600_000;
 
 /** Short ways to run or load something, for fields of a few dozen letters. `at` tells where a text stood. */
-export const payload = (at: string): string => `<x-s>${at}</x-s><img src=/xss onerror=xss()>`;
+export const xssPayload = (at: string): string => `<x-s>${at}</x-s><img src=/xss onerror=xss()>`;
 
 /** As many ways as a long text can try: elements, attributes, addresses, comments, templates, broken quotes. */
-export const CORPUS = [
+export const XSS_CORPUS = [
   '<script>xss()</script>',
   '"><script src=//xss.invalid/x.js></script>',
   '<img src=x onerror=xss()>',
@@ -49,14 +49,14 @@ const KEPT = new Set([
 const isTime = (text: string): boolean => /^\d{4}-\d\d(-\d\dT?.*)?$/.test(text);
 
 /** Every text of a resource, however deep, with a payload in its place; `[]` when there is none. */
-export function poisoned(value: unknown, at: string): unknown {
-  if (typeof value === 'string') return isTime(value) ? value : payload(at);
-  if (Array.isArray(value)) return value.map((each) => poisoned(each, at));
+export function withXssPayloads(value: unknown, at: string): unknown {
+  if (typeof value === 'string') return isTime(value) ? value : xssPayload(at);
+  if (Array.isArray(value)) return value.map((each) => withXssPayloads(each, at));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, each]) => [
       name,
-      KEPT.has(name) && typeof each === 'string' ? each : poisoned(each, `${at}.${name}`),
+      KEPT.has(name) && typeof each === 'string' ? each : withXssPayloads(each, `${at}.${name}`),
     ]),
   );
 }
@@ -64,16 +64,16 @@ export function poisoned(value: unknown, at: string): unknown {
 type Resource = Record<string, unknown> & { resourceType: string };
 
 /** One resource of every type that Synthea writes, each of its texts and its narrative hostile. */
-export function hostileResources(): Resource[] {
+export function xssResources(): Resource[] {
   const text = readFileSync(fileURLToPath(new URL(BUNDLE, import.meta.url)), 'utf8');
   const { entry } = JSON.parse(text) as { entry: { resource: Resource }[] };
   const first = new Map(
     entry.map(({ resource }) => [resource.resourceType, resource]).toReversed() as [string, Resource][],
   );
-  const div = `<div xmlns="http://www.w3.org/1999/xhtml">${CORPUS}</div>`;
+  const div = `<div xmlns="http://www.w3.org/1999/xhtml">${XSS_CORPUS}</div>`;
   const small = [...first.values()].filter((resource) => JSON.stringify(resource).length < 24 * 1024);
   return [...small, ...MORE].map((resource) => ({
-    ...(poisoned(resource, resource.resourceType) as Resource),
+    ...(withXssPayloads(resource, resource.resourceType) as Resource),
     text: { status: 'generated', div },
   }));
 }
@@ -92,9 +92,9 @@ const MORE: Resource[] = [
   { resourceType: 'Device', deviceName: [{ name: 'x', type: 'user-friendly-name' }], type: { text: 'x' } },
   { resourceType: 'Organization', name: 'x', alias: ['x'] },
   { resourceType: 'Practitioner', name: [{ family: 'x', given: ['x'], text: 'x' }] },
-  attachment('text/html', `<h1>page</h1>${CORPUS}`, 'html'),
+  attachment('text/html', `<h1>page</h1>${XSS_CORPUS}`, 'html'),
   attachment('image/svg+xml', SVG, 'svg'),
-  attachment('text/plain', CORPUS, 'plain'),
+  attachment('text/plain', XSS_CORPUS, 'plain'),
 ];
 
 function recordOf(resource: Resource): UploadRecord {
@@ -111,32 +111,34 @@ const vital = (value: number): Resource => ({
       coding: [{ code: 'vital-signs', system: 'http://terminology.hl7.org/CodeSystem/observation-category' }],
     },
   ],
-  code: { coding: [{ system: 'http://loinc.org', code: '8867-4', display: payload('Observation.display') }] },
+  code: {
+    coding: [{ system: 'http://loinc.org', code: '8867-4', display: xssPayload('Observation.display') }],
+  },
   effectiveDateTime: new Date(Date.now() - DAY_MS).toISOString(),
   valueQuantity: {
     value,
-    unit: payload('Observation.unit'),
+    unit: xssPayload('Observation.unit'),
     code: '/min',
     system: 'http://unitsofmeasure.org',
   },
-  note: [{ text: CORPUS }],
+  note: [{ text: XSS_CORPUS }],
 });
 
 /** Everybody writes something hostile wherever a text can be written, and everybody has something to look at. */
-export class HostileWorld {
-  readonly world: DashboardWorld;
+export class XssFixture {
+  readonly world: DashboardFixture;
   readonly clients = new Map<string, PhrClient>();
   /** Records of the patient, by id. */
   records: string[] = [];
   /** Requests to the patient: one that waits, one that was refused. */
   requests: string[] = [];
 
-  private constructor(world: DashboardWorld) {
+  private constructor(world: DashboardFixture) {
     this.world = world;
   }
 
-  static async open(fromPort: number): Promise<HostileWorld> {
-    const all = new HostileWorld(await DashboardWorld.open('hostile texts', fromPort));
+  static async open(fromPort: number): Promise<XssFixture> {
+    const all = new XssFixture(await DashboardFixture.open('hostile texts', fromPort));
     try {
       await all.#people();
       await all.#care();
@@ -176,13 +178,13 @@ export class HostileWorld {
       if (name === 'pia') continue;
       await this.world.approve(toHex(client.keys.id), at);
       await client.account.addPassphrase({
-        name: payload(`account ${name}`).slice(0, 64),
-        passphrase: PASSPHRASE,
+        name: xssPayload(`account ${name}`).slice(0, 64),
+        passphrase: XSS_PASSPHRASE,
       });
     }
     const admin = await this.world.client(this.world.node().administrators[0]!);
-    await admin.account.addPassphrase({ name: 'admin', passphrase: PASSPHRASE });
-    await admin.people.suspend(this.client('sten').keys.id, payload('suspended because'));
+    await admin.account.addPassphrase({ name: 'admin', passphrase: XSS_PASSPHRASE });
+    await admin.people.suspend(this.client('sten').keys.id, xssPayload('suspended because'));
     this.clients.set('admin', admin);
   }
 
@@ -190,10 +192,10 @@ export class HostileWorld {
     const [maria, alice] = [this.client('maria'), this.client('alice')];
     await this.client('admin').care.assign(maria.keys.id, alice.keys.id);
     await maria.care.acceptAssignment(alice.keys.id);
-    const resources = [...hostileResources(), vital(71), vital(74)];
+    const resources = [...xssResources(), vital(71), vital(74)];
     const uploaded = await maria.records.upload({ patient: maria.keys.id, records: resources.map(recordOf) });
     this.records = uploaded.map(({ recordId }) => toHex(recordId));
-    await maria.account.addPasskey({ prf: new Uint8Array(32).fill(3), label: payload('passkey') });
+    await maria.account.addPasskey({ prf: new Uint8Array(32).fill(3), label: xssPayload('passkey') });
   }
 
   async #sharing(): Promise<void> {
@@ -202,26 +204,26 @@ export class HostileWorld {
     const months = [clinicalMonthOf(vital(1))];
     const terms = { patient, categories: ['vital-signs'], months, expiresAtMs: Date.now() + 30 * DAY_MS };
     await maria.sharing.grant({ ...terms, delegate: bob.keys.id, purpose: 'TREAT' });
-    const study = studyPurpose({ protocol: 'XSS-2026-001', title: payload('study') });
+    const study = studyPurpose({ protocol: 'XSS-2026-001', title: xssPayload('study') });
     await maria.sharing.grant({ ...terms, delegate: rhea.keys.id, purpose: study });
     await this.world.level();
-    const { request } = await bob.sharing.requestAccess({ patient, to: patient, message: CORPUS });
+    const { request } = await bob.sharing.requestAccess({ patient, to: patient, message: XSS_CORPUS });
     const refused = await rhea.sharing.requestAccess({
       patient,
       to: patient,
-      message: payload('asked by rhea'),
+      message: xssPayload('asked by rhea'),
     });
     this.requests = [request, refused.request].map(toHex);
     await this.world.level();
     const waiting = await maria.sharing.requests();
     const asked = waiting.find(({ from }) => toHex(from) === this.id('rhea'))!;
-    await maria.sharing.refuseRequest(asked, payload('refused because'));
+    await maria.sharing.refuseRequest(asked, xssPayload('refused because'));
   }
 
   async #emergency(): Promise<void> {
     const [maria, bob] = [this.client('maria'), this.client('bob')];
     const summary = utf8(
-      JSON.stringify(poisoned({ resourceType: 'AllergyIntolerance', code: { text: 'x' } }, 'allergy')),
+      JSON.stringify(withXssPayloads({ resourceType: 'AllergyIntolerance', code: { text: 'x' } }, 'allergy')),
     );
     const record = {
       resource: summary,
@@ -231,7 +233,7 @@ export class HostileWorld {
     };
     await maria.records.upload({ patient: maria.keys.id, records: [record] });
     await maria.emergencies.optIn({ patient: maria.keys.id });
-    const text = payload('emergency because');
+    const text = xssPayload('emergency because');
     const asked = { patient: maria.keys.id, reason: 'BTG', text, lifetimeMs: DAY_MS } as const;
     await this.world.level();
     await bob.emergencies.request(asked);
@@ -239,7 +241,7 @@ export class HostileWorld {
 }
 
 function profileOf(name: string): Profile {
-  const at = (field: string): string => payload(`${name} ${field}`);
+  const at = (field: string): string => xssPayload(`${name} ${field}`);
   return {
     ...emptyProfile,
     family: at('family'),

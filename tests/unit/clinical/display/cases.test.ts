@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { phr } from '../../cli/run-phr.ts';
-import { NOW } from './sample-resources.ts';
+import { SAMPLE_NOW } from './sample-resources.ts';
 
 /** A record, and what one view of it must and must never say; a bar stands between phrases of which one is enough. */
 interface Case {
@@ -39,7 +39,7 @@ describe('phr read', () => {
       writeFileSync(join(folder, `${i}.json`), JSON.stringify(record));
       return `${i}.json`;
     });
-    const { out } = await phr(['read', '--json', '--now', NOW, ...files], { cwd: folder });
+    const { out } = await phr(['read', '--json', '--now', SAMPLE_NOW, ...files], { cwd: folder });
     shown = out
       .trim()
       .split('\n')

@@ -1,33 +1,33 @@
 import { describe, expect, it } from 'vitest';
 import {
-  comingAppointments,
-  ENGLISH,
-  lineText,
+  upcomingAppointments,
+  ENGLISH_DISPLAY_MESSAGES,
+  renderDisplayLine,
   performerOf,
-  phraseText,
-  readingOf,
-  recordContextOf,
+  renderPhrase,
+  displayResource,
+  createRecordContext,
 } from '#client/clinical';
-import type { Wording } from '#client/clinical';
-import { BUNDLES, entriesOf } from '../synthea.ts';
-import { condition, NOW, observation, patient } from './sample-resources.ts';
+import type { DisplayMessages } from '#client/clinical';
+import { SYNTHEA_BUNDLES, readBundleEntries } from '../synthea.ts';
+import { sampleCondition, SAMPLE_NOW, sampleObservation, samplePatient } from './sample-resources.ts';
 
 /** The list of a record as somebody reads it in English. */
 function listOf(resources: readonly unknown[], init: { isOneSource?: boolean } = {}): string[] {
-  const context = recordContextOf(resources, { nowMs: Date.parse(NOW), ...init });
+  const context = createRecordContext(resources, { nowMs: Date.parse(SAMPLE_NOW), ...init });
   return resources
     .filter((one) => !context.isSuperseded(one))
-    .map((one) => lineText(readingOf(one, context), ENGLISH));
+    .map((one) => renderDisplayLine(displayResource(one, context), ENGLISH_DISPLAY_MESSAGES));
 }
 
 describe('a reading', () => {
   it('says no more of a plain finding than the record does', () => {
-    expect(listOf([condition('Asthma')])).toEqual(['Asthma']);
+    expect(listOf([sampleCondition('Asthma')])).toEqual(['Asthma']);
   });
 
   it('has a corrected value once, and a withdrawn one as withdrawn, in whatever order they came', () => {
     const version = (value: number, versionId: string, status: string) =>
-      observation('Potassium', {
+      sampleObservation('Potassium', {
         id: 'k',
         meta: { versionId },
         status,
@@ -44,9 +44,9 @@ describe('a reading', () => {
 
   it('takes two names for one person in a record that several hospitals wrote, and for two in one file', () => {
     const record = [
-      patient(),
-      condition('Gout'),
-      condition('Asthma', { subject: { reference: 'Patient/17' } }),
+      samplePatient(),
+      sampleCondition('Gout'),
+      sampleCondition('Asthma', { subject: { reference: 'Patient/17' } }),
     ];
     expect(listOf(record).at(-1)).toBe('Asthma');
     expect(listOf(record, { isOneSource: true }).at(-1)).toBe('Somebody else: Asthma');
@@ -76,7 +76,7 @@ describe('a reading', () => {
     expect(listOf([{ ...message, topic: { text: 'Blood test' } }])).toEqual([
       'Message: Blood test: Come without breakfast., 01-Dec-2026',
     ]);
-    expect(performerOf(message, recordContextOf([message], { nowMs: 0 }))).toBe('Dr Osei');
+    expect(performerOf(message, createRecordContext([message], { nowMs: 0 }))).toBe('Dr Osei');
   });
 
   it('of appointments to come has when, with whom, where and whether, and nothing that is over or was a mistake', () => {
@@ -94,7 +94,7 @@ describe('a reading', () => {
       ...members,
     });
     const record = [
-      patient(),
+      samplePatient(),
       appointment('later', { start: '2027-01-05T08:30:00+01:00', patientInstruction: 'Bring the list' }),
       appointment('now', { start: '2026-12-18T11:45:00Z', minutesDuration: 30 }),
       appointment('off', { status: 'cancelled', start: '2026-12-20T09:00:00Z', end: '2026-12-20T09:30:00Z' }),
@@ -103,7 +103,7 @@ describe('a reading', () => {
       appointment('mistaken', { status: 'entered-in-error', start: '2027-01-05T08:30:00Z' }),
       appointment('undated', {}),
     ];
-    const coming = comingAppointments(recordContextOf(record, { nowMs: Date.parse(NOW) }));
+    const coming = upcomingAppointments(createRecordContext(record, { nowMs: Date.parse(SAMPLE_NOW) }));
     expect(coming.map(({ what, isOff }) => [what, isOff])).toEqual([
       ['now', false],
       ['off', true],
@@ -111,14 +111,14 @@ describe('a reading', () => {
       ['later', false],
     ]);
     const { aside, status } = coming.at(-1)!;
-    expect(phraseText([status, ': ', aside], ENGLISH)).toBe(
+    expect(renderPhrase([status, ': ', aside], ENGLISH_DISPLAY_MESSAGES)).toBe(
       'Booked: Dr Osei, Room 3, Bring the list, Declined: Dr Berg',
     );
   });
 
   it('keeps the words of the record apart, so that another language needs ours alone', () => {
-    const words: Wording = {
-      ...ENGLISH,
+    const words: DisplayMessages = {
+      ...ENGLISH_DISPLAY_MESSAGES,
       language: 'de',
       planned: 'Geplant',
       months: 'Jan Feb Mär Apr Mai Jun Jul Aug Sep Okt Nov Dez',
@@ -129,18 +129,18 @@ describe('a reading', () => {
       code: { text: 'Hüft-TEP' },
       performedDateTime: '2026-12-16',
     };
-    expect(lineText(readingOf(operation), words)).toBe('Geplant: Hüft-TEP, 16-Dez-2026');
+    expect(renderDisplayLine(displayResource(operation), words)).toBe('Geplant: Hüft-TEP, 16-Dez-2026');
   });
 
-  it.each(BUNDLES)(
+  it.each(SYNTHEA_BUNDLES)(
     'has one plain line for every entry of $name, and survives a message to a page',
     ({ url }) => {
-      const resources = entriesOf(url).map(({ resource }) => resource);
-      const context = recordContextOf(resources, { nowMs: Date.parse(NOW) });
+      const resources = readBundleEntries(url).map(({ resource }) => resource);
+      const context = createRecordContext(resources, { nowMs: Date.parse(SAMPLE_NOW) });
       for (const resource of resources) {
-        const reading = readingOf(resource, context);
-        const line = lineText(structuredClone(reading), ENGLISH);
-        expect(line).toBe(lineText(reading, ENGLISH));
+        const reading = displayResource(resource, context);
+        const line = renderDisplayLine(structuredClone(reading), ENGLISH_DISPLAY_MESSAGES);
+        expect(line).toBe(renderDisplayLine(reading, ENGLISH_DISPLAY_MESSAGES));
         expect(line).not.toMatch(/undefined|\[object|\{\w+\}|\n/);
         expect(line.length).toBeGreaterThan(2);
       }
@@ -156,6 +156,6 @@ describe('a reading', () => {
     { resourceType: 7 },
     { resourceType: 'Observation', code: [null], component: [[]] },
   ])('of %j is no error', (value) => {
-    expect(() => lineText(readingOf(value), ENGLISH)).not.toThrow();
+    expect(() => renderDisplayLine(displayResource(value), ENGLISH_DISPLAY_MESSAGES)).not.toThrow();
   });
 });

@@ -1,9 +1,9 @@
-export const NOW = '2026-12-18T12:00:00Z';
+export const SAMPLE_NOW = '2026-12-18T12:00:00Z';
 const SUBJECT = { reference: 'Patient/p1' };
 const AT = '2026-12-10T08:00:00+00:00';
 
 type Members = Record<string, unknown>;
-export const patient = (members: Members = {}) => ({
+export const samplePatient = (members: Members = {}) => ({
   resourceType: 'Patient',
   id: 'p1',
   name: [{ use: 'official', family: 'Lund', given: ['Maja'] }],
@@ -11,21 +11,21 @@ export const patient = (members: Members = {}) => ({
   birthDate: '1961-05-09',
   ...members,
 });
-export const allergy = (text: string | undefined, members: Members = {}) => ({
+export const sampleAllergy = (text: string | undefined, members: Members = {}) => ({
   resourceType: 'AllergyIntolerance',
   clinicalStatus: { coding: [{ code: 'active' }] },
   patient: SUBJECT,
   ...(text === undefined ? {} : { code: { text } }),
   ...members,
 });
-export const condition = (text: string, members: Members = {}) => ({
+export const sampleCondition = (text: string, members: Members = {}) => ({
   resourceType: 'Condition',
   clinicalStatus: { coding: [{ code: 'active' }] },
   code: { text },
   subject: SUBJECT,
   ...members,
 });
-export const observation = (code: string | Members, members: Members = {}) => ({
+export const sampleObservation = (code: string | Members, members: Members = {}) => ({
   resourceType: 'Observation',
   status: 'final',
   code: typeof code === 'string' ? { text: code } : code,

@@ -3,8 +3,8 @@ import {
   encodeSamples,
   measure,
   measureBloodPressure,
-  recordContextOf,
-  resultsOf,
+  createRecordContext,
+  labResultSeries,
   seriesOf,
   vitalSignOf,
 } from '#client/clinical';
@@ -137,7 +137,7 @@ const lab = (day: string, value: number, more: object = {}) => ({
 describe('results of a laboratory', () => {
   const of = (...resources: object[]) => {
     const records = resources.map((resource, i) => record(String(i), resource));
-    return resultsOf(records, recordContextOf(resources, { nowMs: START_MS }));
+    return labResultSeries(records, createRecordContext(resources, { nowMs: START_MS }));
   };
 
   it('are one course by LOINC code and unit, in order of time, within the newest range that was given', () => {

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, expect, it } from 'vitest';
-import { readingOf } from '#client/clinical';
-import type { Standing } from '#client/clinical';
+import { displayResource } from '#client/clinical';
+import type { DisplayStatus } from '#client/clinical';
 
 interface Definition {
   readonly _properties?: readonly { readonly _name: string; readonly _valueSet?: string }[];
@@ -24,7 +24,7 @@ function codesOf(type: string, member: string): string[] {
   return [...new Set(systems.flatMap(({ codes }) => codes.map(({ code }) => code)))];
 }
 
-type Table = Partial<Record<Standing, string>>;
+type Table = Partial<Record<DisplayStatus, string>>;
 const REQUEST: Table = {
   current: 'active unknown',
   ended: 'on-hold completed',
@@ -174,7 +174,7 @@ describe('a status', () => {
         codes.map((code) => {
           const isConcept = member === 'clinicalStatus' || member === 'verificationStatus';
           const value = isConcept ? { coding: [{ code }] } : code;
-          return [code, readingOf({ resourceType: type, [member]: value }).standing];
+          return [code, displayResource({ resourceType: type, [member]: value }).standing];
         }),
       );
       const meant = Object.entries(table).flatMap(([standing, list]) =>

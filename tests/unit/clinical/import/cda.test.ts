@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import {
   clinicalMonthOf,
-  ENGLISH,
-  lineText,
+  ENGLISH_DISPLAY_MESSAGES,
+  renderDisplayLine,
   openRecords,
-  OverviewCount,
-  readingOf,
-  recordContextOf,
+  ImportOverviewBuilder,
+  displayResource,
+  createRecordContext,
   RecordsError,
 } from '#client/clinical';
 import type { ImportItem, Resource } from '#client/clinical';
@@ -74,14 +74,14 @@ describe('a clinical document', () => {
   it('names whose it is, and reads as somebody else’s in the record of her mother', async () => {
     const items = await itemsOf(sections(sectionOf('Allergies', 'Peanut')));
     const [letter] = items.flatMap((item) => (item.kind === 'record' ? [item.resource] : []));
-    const count = new OverviewCount('Patient/1');
+    const count = new ImportOverviewBuilder('Patient/1');
     for (const item of items) count.add(item);
     expect(count.view('cda').people).toEqual([
       { id: 'Ana Lima', name: 'Ana Lima', born: '1962-03-14', records: 1, isTaken: true },
     ]);
     const lineFor = (known: Resource): string => {
-      const context = recordContextOf([letter], { nowMs: Date.parse('2026-12-18'), known });
-      return lineText(readingOf(letter, context), ENGLISH);
+      const context = createRecordContext([letter], { nowMs: Date.parse('2026-12-18'), known });
+      return renderDisplayLine(displayResource(letter, context), ENGLISH_DISPLAY_MESSAGES);
     };
     const owner = (given: string, birthDate: string): Resource => ({
       resourceType: 'Patient',

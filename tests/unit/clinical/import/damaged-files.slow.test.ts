@@ -3,7 +3,7 @@ import { strToU8, Zip, ZipPassThrough, zipSync } from 'fflate';
 import { describe, expect, it } from 'vitest';
 import { openRecords, RecordsError } from '#client/clinical';
 import { byTier } from '../../../tier.ts';
-import { PULSE } from './workbook-inputs.ts';
+import { PULSE_WORKBOOK } from './workbook-inputs.ts';
 
 /** Written by Python's zipfile to a stream: Zip64 records, data descriptors, a comment, notes.txt and one reading. */
 const ZIP_64 = Buffer.from(
@@ -41,7 +41,7 @@ describe.each([
   ['export.zip', zipSync({ 'a.csv': table(3), 'b.csv': [table(3, 3), { level: 0 }] }), 6],
   ['export.zip.gz', gzipSync(zipSync({ 'a.csv': table(2) })), 2],
   ['zip64.zip', ZIP_64, 1],
-  ['pulse.xlsx', PULSE, 1],
+  ['pulse.xlsx', PULSE_WORKBOOK, 1],
 ])('%s', (name, whole: Uint8Array, count) => {
   it('is read in chunks of any size, from a stream or a file that can be reopened', async () => {
     const expected = await read(name, [whole]);
@@ -93,7 +93,7 @@ it('reads a streamed archive whose data contains the signatures of a zip', async
   const zip = new Zip((_, data) => void parts.push(data));
   for (const [name, content] of [
     ['a.csv', table(2)],
-    ['pulse.xlsx', PULSE],
+    ['pulse.xlsx', PULSE_WORKBOOK],
   ] as const) {
     const entry = new ZipPassThrough(name);
     zip.add(entry);

@@ -1,20 +1,25 @@
-import { latin, lines } from './table-inputs.ts';
-import type { Input } from './table-inputs.ts';
+import { latin1Bytes, csvText } from './table-inputs.ts';
+import type { ImportTestCase } from './table-inputs.ts';
 
 const ZONE = ['--zone', 'Europe/Berlin'] as const;
 const AT = '2026-02-03T07:00:00+01:00';
 
 /** Both pressures, a pulse and a weight under the headings of a language. */
-const inLanguage = (name: string, headings: string, row: string, more: readonly string[] = []): Input => ({
+const inLanguage = (
+  name: string,
+  headings: string,
+  row: string,
+  more: readonly string[] = [],
+): ImportTestCase => ({
   name: `headings in ${name}`,
   file: 'diary.csv',
-  content: lines(headings, row),
+  content: csvText(headings, row),
   answers: ZONE,
   stored: [`Blood pressure 118/74 mmHg ${AT}`, `Heart rate 62 beats/minute ${AT}`, ...more],
 });
 
 /** Tables as people keep them themselves, and as apps write them in the languages of their users. */
-export const DIARIES: readonly Input[] = [
+export const DIARY_INPUTS: readonly ImportTestCase[] = [
   inLanguage(
     'French',
     'Date de la mesure;Pression systolique;Pression diastolique;Pouls;Poids (kg)',
@@ -70,11 +75,11 @@ export const DIARIES: readonly Input[] = [
     : input.stored,
 }));
 
-export const HABITS: readonly Input[] = [
+export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
   {
     name: 'months by name and clocks of twelve hours',
     file: 'omron.csv',
-    content: lines(
+    content: csvText(
       '"Date","Time","Systolic (mmHg)","Diastolic (mmHg)"',
       '"Feb 3, 2026","8:05 AM",118,74',
       '"Feb 3, 2026","12:05 PM",121,76',
@@ -90,7 +95,7 @@ export const HABITS: readonly Input[] = [
   {
     name: 'letters for the zone, but for those with two meanings',
     file: 'zones.csv',
-    content: lines(
+    content: csvText(
       'Time,Pulse',
       '2026-02-03 07:00 CET,61',
       '2026-02-03 07:00 EST,62',
@@ -102,7 +107,7 @@ export const HABITS: readonly Input[] = [
   {
     name: 'stones and pounds, pounds and ounces, feet and inches in one cell',
     file: 'body.csv',
-    content: lines(
+    content: csvText(
       'Date,Weight,Height',
       '2026-02-03,11st 3lb,"5\' 9"""',
       '2026-02-04,11 st 2.5 lb,5 ft 9 in',
@@ -119,26 +124,26 @@ export const HABITS: readonly Input[] = [
   {
     name: 'stones and pounds in two columns',
     file: 'scale.csv',
-    content: lines('Date,Weight (st),Weight (lb)', '2026-02-03,11,3', '2026-02-04,11,'),
+    content: csvText('Date,Weight (st),Weight (lb)', '2026-02-03,11,3', '2026-02-04,11,'),
     stored: ['Body weight 71.21 kg', 'Body weight 69.85 kg'],
   },
   {
     name: 'pressures in kilopascal',
     file: 'cuff.csv',
-    content: lines('Date,Systolic (kPa),Diastolic (kPa)', '2026-02-03,16,10'),
+    content: csvText('Date,Systolic (kPa),Diastolic (kPa)', '2026-02-03,16,10'),
     stored: ['Blood pressure 120.009869232/75.00616827 mmHg'],
   },
   {
     name: 'pressures that can be none in mmHg',
     file: 'cuff.csv',
-    content: lines('Date,Systolic,Diastolic', '2026-02-03,16.1,10.5'),
+    content: csvText('Date,Systolic,Diastolic', '2026-02-03,16.1,10.5'),
     stored: [],
     leftOut: ['Systolic + Diastolic implausible', 'nothing-found'],
   },
   {
     name: 'other measures in the units of glucose',
     file: 'laboratory.csv',
-    content: lines(
+    content: csvText(
       'Date,Ketones (mmol/L),Cholesterol (mg/dL),Glucose (mg/dL),Target glucose (mg/dL)',
       '2026-02-03,1.2,190,108,120',
     ),
@@ -152,7 +157,7 @@ export const HABITS: readonly Input[] = [
   {
     name: 'a column that is called by its unit',
     file: 'accu-chek.csv',
-    content: lines('Datum;Uhrzeit;mg/dL', '28.02.2026;07:00;108', '28.02.2026;09:00;HI'),
+    content: csvText('Datum;Uhrzeit;mg/dL', '28.02.2026;07:00;108', '28.02.2026;09:00;HI'),
     answers: ZONE,
     stored: ['Blood glucose 5.995 mmol/L 2026-02-28T07:00:00+01:00'],
     leftOut: ['mg/dL not-a-number'],
@@ -160,28 +165,28 @@ export const HABITS: readonly Input[] = [
   {
     name: 'a weight with a comma that could be in pounds',
     file: 'poids.csv',
-    content: lines('Date;Poids', '2026-02-03;157,4'),
+    content: csvText('Date;Poids', '2026-02-03;157,4'),
     stored: [],
     leftOut: ['Poids unit-missing', 'nothing-found'],
   },
   {
     name: 'a clock that is written in no way that is known',
     file: 'night.csv',
-    content: lines('Date,Time,Pulse', '2026-02-03,at night,62'),
+    content: csvText('Date,Time,Pulse', '2026-02-03,at night,62'),
     stored: ['Heart rate 62 beats/minute 2026-02-03'],
     leftOut: ['Time column-unknown'],
   },
   {
     name: 'values of which the person says what they are',
     file: 'weight.csv',
-    content: lines('recorded_at,value', '2026-02-03 07:00:00+01:00,141.8'),
+    content: csvText('recorded_at,value', '2026-02-03 07:00:00+01:00,141.8'),
     answers: ['--column', 'value=weight', '--unit', 'lb'],
     stored: ['Body weight 64.32 kg 2026-02-03T07:00:00+01:00'],
   },
   {
     name: 'meals below the readings, under a heading of their own',
     file: 'diary.csv',
-    content: lines(
+    content: csvText(
       '# Readings',
       'Date,Glucose (mg/dL)',
       '2026-02-03,108',
@@ -196,14 +201,14 @@ export const HABITS: readonly Input[] = [
   {
     name: 'a cuff that two people use',
     file: 'cuff.csv',
-    content: lines('User,Date,SYS,DIA', 'User 1,2026-02-03,118,74', 'User 2,2026-02-03,151,96'),
+    content: csvText('User,Date,SYS,DIA', 'User 1,2026-02-03,118,74', 'User 2,2026-02-03,151,96'),
     stored: [],
     leftOut: ['User person-missing', 'nothing-found'],
   },
   {
     name: 'a cuff that two people use, of whom one is named',
     file: 'cuff.csv',
-    content: lines('User,Date,SYS,DIA', 'User 1,2026-02-03,118,74', 'User 2,2026-02-03,151,96'),
+    content: csvText('User,Date,SYS,DIA', 'User 1,2026-02-03,118,74', 'User 2,2026-02-03,151,96'),
     answers: ['--about', 'User 1'],
     stored: ['Blood pressure 118/74'],
     leftOut: ['User other-person'],
@@ -211,13 +216,13 @@ export const HABITS: readonly Input[] = [
   {
     name: 'a cuff with one user',
     file: 'cuff.csv',
-    content: lines('User,Date,SYS,DIA', 'Anna,2026-02-03,118,74', 'Anna,2026-02-04,121,76'),
+    content: csvText('User,Date,SYS,DIA', 'Anna,2026-02-03,118,74', 'Anna,2026-02-04,121,76'),
     stored: ['Blood pressure 118/74', 'Blood pressure 121/76'],
   },
   {
     name: 'one value a row, with kinds that are not read',
     file: 'values.csv',
-    content: lines(
+    content: csvText(
       'Date,Type,Value,Unit',
       '2026-02-03,Heart Rate,62,bpm',
       '2026-02-03,Weight,141.8,lb',
@@ -230,7 +235,7 @@ export const HABITS: readonly Input[] = [
   {
     name: 'units in a second row of headings, empty columns and notes below',
     file: 'diary.csv',
-    content: lines(
+    content: csvText(
       ',,Blood pressure,,,',
       'Date,Time,Systolic,Diastolic,,Pulse',
       ',,mmHg,mmHg,,bpm',
@@ -245,7 +250,7 @@ export const HABITS: readonly Input[] = [
   {
     name: 'a meter whose heading says only "value", with a test of its own liquid',
     file: 'accu-chek.csv',
-    content: lines(
+    content: csvText(
       'Seriennr.;Download-Datum',
       'U1;20.02.2026',
       '',
@@ -267,7 +272,7 @@ export const HABITS: readonly Input[] = [
   {
     name: 'tables of other things below, whose columns stand otherwise',
     file: 'fitbit.csv',
-    content: lines(
+    content: csvText(
       'Activities',
       'Date,Floors,Steps',
       '2026-02-03,12,"10,432"',
@@ -294,8 +299,8 @@ export const HABITS: readonly Input[] = [
   {
     name: 'a table that Excel saved on a Russian Windows',
     file: 'diary.csv',
-    content: latin(
-      lines(
+    content: latin1Bytes(
+      csvText(
         '\u00C4\u00E0\u00F2\u00E0;\u00CF\u00F3\u00EB\u00FC\u00F1;\u00C2\u00E5\u00F1 (kg)',
         '28.02.2026;62;64,3',
       ),
@@ -305,13 +310,13 @@ export const HABITS: readonly Input[] = [
   {
     name: 'a rate of breathing under the letters that elsewhere are a pressure',
     file: 'chart.csv',
-    content: lines('Date,HR,RR,O2 Sat', '2026-02-03,62,14,97%'),
+    content: csvText('Date,HR,RR,O2 Sat', '2026-02-03,62,14,97%'),
     stored: ['Heart rate 62', 'Respiratory rate 14', 'Oxygen saturation 97 %'],
   },
   {
     name: 'a diary of events with their readings',
     file: 'contour.csv',
-    content: lines(
+    content: csvText(
       '#,Date and Time,Event Type,Reading,Units',
       '1,2026-02-28 07:00,Blood Glucose Reading,112,mg/dL',
       '2,2026-02-28 07:10,Carbs,40,g',

@@ -1,22 +1,27 @@
 import { strToU8, zipSync } from 'fflate';
-import { DIARIES, HABITS } from './diary-inputs.ts';
-import { latin, lines, SAMSUNG_DAYS, SAMSUNG_WALKS, TABLES } from './table-inputs.ts';
-import type { Input } from './table-inputs.ts';
-import { PULSE, WORKBOOKS } from './workbook-inputs.ts';
+import { DIARY_INPUTS, TABLE_CONVENTION_INPUTS } from './diary-inputs.ts';
+import { latin1Bytes, csvText, SAMSUNG_DAYS, SAMSUNG_WALKS, TABLE_INPUTS } from './table-inputs.ts';
+import type { ImportTestCase } from './table-inputs.ts';
+import { PULSE_WORKBOOK, WORKBOOK_INPUTS } from './workbook-inputs.ts';
 
 const record = (type: string, time: string, value: number | string, more = 'unit="count/min"'): string =>
   `<Record type="HKQuantityTypeIdentifier${type}" sourceName="Health" ${more} startDate="2026-02-03 ${time} +0100" endDate="2026-02-03 ${time} +0100" value="${value}"/>`;
 const steps = (source: string, from: string, to: string, count: number): string =>
   `<Record type="HKQuantityTypeIdentifierStepCount" sourceName="${source}" unit="count" startDate="2026-02-03 ${from} +0100" endDate="2026-02-03 ${to} +0100" value="${count}"/>`;
 const phone = (...records: readonly string[]): string =>
-  lines('<?xml version="1.0" encoding="UTF-8"?>', '<HealthData locale="en_GB">', ...records, '</HealthData>');
+  csvText(
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    '<HealthData locale="en_GB">',
+    ...records,
+    '</HealthData>',
+  );
 const half = (name: string) => (time: string, value: number) =>
   record(`BloodPressure${name}`, time, value, 'unit="mmHg"');
 const [upper, lower] = [half('Systolic'), half('Diastolic')];
 const together = (...records: readonly string[]): string =>
   `<Correlation type="HKCorrelationTypeIdentifierBloodPressure">${records.join('')}</Correlation>`;
 
-const PHONES: readonly Input[] = [
+const PHONES: readonly ImportTestCase[] = [
   {
     name: 'an attribute whose name has spaces',
     file: 'export.xml',
@@ -130,7 +135,7 @@ const bundle = (type: string, entry: readonly object[], more: object = {}) => ({
   entry,
 });
 
-const RECORDS: readonly Input[] = [
+const RECORDS: readonly ImportTestCase[] = [
   {
     name: 'a Bundle within a Bundle',
     file: 'answers.json',
@@ -176,7 +181,7 @@ const RECORDS: readonly Input[] = [
   {
     name: 'a record a line under another name',
     file: 'Condition.json',
-    content: lines(JSON.stringify(condition('c1', 'Asthma')), JSON.stringify(condition('c2', 'Migraine'))),
+    content: csvText(JSON.stringify(condition('c1', 'Asthma')), JSON.stringify(condition('c2', 'Migraine'))),
     stored: ['Asthma', 'Migraine'],
   },
   {
@@ -194,7 +199,7 @@ const RECORDS: readonly Input[] = [
   {
     name: 'a Bundle a line',
     file: 'patients.ndjson',
-    content: lines(
+    content: csvText(
       JSON.stringify(bundle('collection', [{ resource: latex }, { resource: condition('c1', 'Asthma') }])),
     ),
     stored: ['Latex', 'Asthma'],
@@ -228,7 +233,7 @@ const RECORDS: readonly Input[] = [
   {
     name: 'a picture',
     file: 'scan.csv',
-    content: latin('GIF89a\u0001\u0000'),
+    content: latin1Bytes('GIF89a\u0001\u0000'),
     stored: [],
     leftOut: ['format-unknown'],
   },
@@ -244,7 +249,7 @@ const RECORDS: readonly Input[] = [
 /** The same archive with the mark of a password at its first file. */
 const locked = (archive: Uint8Array): Uint8Array => archive.with(6, 1);
 
-const ARCHIVES: readonly Input[] = [
+const ARCHIVES: readonly ImportTestCase[] = [
   {
     name: 'an archive with a password',
     file: 'locked.zip',
@@ -257,7 +262,11 @@ const ARCHIVES: readonly Input[] = [
     file: 'samsung.zip',
     content: zipSync({
       'com.samsung.shealth.activity.day_summary.20260215.csv': strToU8(
-        lines('com.samsung.shealth.activity.day_summary,7006003,6', 'step_count,day_time', '9001,2026-02-03'),
+        csvText(
+          'com.samsung.shealth.activity.day_summary,7006003,6',
+          'step_count,day_time',
+          '9001,2026-02-03',
+        ),
       ),
       'com.samsung.shealth.step_daily_trend.20260215.csv': strToU8(SAMSUNG_DAYS),
       'com.samsung.shealth.tracker.pedometer_step_count.20260215.csv': strToU8(SAMSUNG_WALKS),
@@ -272,24 +281,24 @@ const ARCHIVES: readonly Input[] = [
   {
     name: 'workbooks that lie unpacked in an archive',
     file: 'export.zip',
-    content: zipSync({ 'pulse.xlsx': [PULSE, { level: 0 }] }),
+    content: zipSync({ 'pulse.xlsx': [PULSE_WORKBOOK, { level: 0 }] }),
     stored: ['Heart rate 62 beats/minute 2009-10-08'],
   },
   {
     name: 'sugar that was eaten',
     file: 'day.csv',
-    content: lines('date,weight_kg,carbs_g,protein_g,Sugar', '2026-02-03,64.3,250,120,40'),
+    content: csvText('date,weight_kg,carbs_g,protein_g,Sugar', '2026-02-03,64.3,250,120,40'),
     stored: ['Body weight 64.3 kg'],
     leftOut: ['carbs_g column-unknown', 'protein_g column-unknown', 'Sugar column-unknown'],
   },
 ];
 
 /** Every file that people bring, with what is to come out of it. */
-export const INPUTS: readonly Input[] = [
-  ...TABLES,
-  ...DIARIES,
-  ...HABITS,
-  ...WORKBOOKS,
+export const IMPORT_INPUTS: readonly ImportTestCase[] = [
+  ...TABLE_INPUTS,
+  ...DIARY_INPUTS,
+  ...TABLE_CONVENTION_INPUTS,
+  ...WORKBOOK_INPUTS,
   ...ARCHIVES,
   ...PHONES,
   ...RECORDS,

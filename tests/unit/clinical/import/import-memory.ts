@@ -5,7 +5,7 @@
  */
 import process from 'node:process';
 import { importAppleHealth } from '#client/clinical';
-import { appleHealth } from './apple-health-generator.ts';
+import { generateAppleHealthExport } from './apple-health-generator.ts';
 
 const encoder = new TextEncoder();
 const bytesWanted = Number(process.argv[2]) * 1e6;
@@ -14,7 +14,7 @@ function* exportFile(): Generator<Uint8Array> {
   yield encoder.encode('<?xml version="1.0" encoding="UTF-8"?>\n<HealthData locale="en_GB">\n');
   let made = 0;
   for (let seed = 0; made < bytesWanted; seed += 1) {
-    const piece = encoder.encode(appleHealth(100, { seed, isFragment: true }));
+    const piece = encoder.encode(generateAppleHealthExport(100, { seed, isFragment: true }));
     made += piece.length;
     yield piece;
   }

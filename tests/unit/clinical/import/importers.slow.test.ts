@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { importAppleHealth, importBundle, importCsv, importNdjson, RecordsError } from '#client/clinical';
 import type { ByteSource, ImportItem, ImportOptions } from '#client/clinical';
-import { EXAMPLES } from '../fhir-validators.ts';
-import { appleHealth, pieces } from './apple-health-generator.ts';
-import { BUNDLES } from '../synthea.ts';
+import { HL7_EXAMPLES } from '../fhir-validators.ts';
+import { generateAppleHealthExport, inChunks } from './apple-health-generator.ts';
+import { SYNTHEA_BUNDLES } from '../synthea.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -42,7 +42,7 @@ const CSV = [
 
 const every = (
   [
-    ['bundle', readFileSync(BUNDLES[0].url), (s: ByteSource, o: ImportOptions) => importBundle(s, o)],
+    ['bundle', readFileSync(SYNTHEA_BUNDLES[0].url), (s: ByteSource, o: ImportOptions) => importBundle(s, o)],
     [
       'ndjson',
       utf8(
@@ -52,7 +52,7 @@ const every = (
     ],
     [
       'apple-health',
-      utf8(appleHealth(40)),
+      utf8(generateAppleHealthExport(40)),
       (s: ByteSource, o: ImportOptions) => importAppleHealth(s, { ...o, subject }),
     ],
     ['csv', utf8(CSV), (s: ByteSource, o: ImportOptions) => importCsv(s, { ...o, subject })],
@@ -66,7 +66,7 @@ describe.each(every)('every importer: $format', ({ bytes, run }) => {
     const plain = (items: readonly ImportItem[]) => items.map((item) => ({ ...item, bytesRead: 0 }));
     for (const size of [1, 7, 1000]) {
       if (bytes.length / size > 50_000) continue;
-      expect(plain(await all(run(pieces(bytes, size), {})))).toEqual(plain(whole));
+      expect(plain(await all(run(inChunks(bytes, size), {})))).toEqual(plain(whole));
     }
   });
 
@@ -98,9 +98,9 @@ describe.each(every)('every importer: $format', ({ bytes, run }) => {
 });
 
 describe('importBundle', () => {
-  it.each(BUNDLES)('keeps every resource of $name byte for byte', async ({ url, entries }) => {
+  it.each(SYNTHEA_BUNDLES)('keeps every resource of $name byte for byte', async ({ url, entries }) => {
     const source = readFileSync(url);
-    const items = records(await all(importBundle(pieces(source, 65_536))));
+    const items = records(await all(importBundle(inChunks(source, 65_536))));
     expect(items).toHaveLength(entries);
     let from = 0;
     for (const { bytes } of items) {
@@ -111,9 +111,9 @@ describe('importBundle', () => {
   });
 
   it('keeps the examples of HL7 byte for byte, of whatever type', async () => {
-    expect(EXAMPLES.length).toBeGreaterThanOrEqual(20);
+    expect(HL7_EXAMPLES.length).toBeGreaterThanOrEqual(20);
     // Of a bundle and of a server's remark it is what they hold that is kept.
-    const sources = EXAMPLES.map(({ url }) => readFileSync(url, 'utf8').trim()).filter(
+    const sources = HL7_EXAMPLES.map(({ url }) => readFileSync(url, 'utf8').trim()).filter(
       (source) => !/^\{\s*"resourceType"\s*:\s*"(?:Bundle|OperationOutcome)"/.test(source),
     );
     const bundle = `{"resourceType":"Bundle","type":"collection","entry":[\n${sources.map((source) => `{"resource":${source}}`).join(',\n')}]}`;
@@ -259,7 +259,9 @@ describe('importAppleHealth', () => {
     );
 
   it('makes Observations of a generated export, pressures joined and correlations not doubled', async () => {
-    const items = await all(importAppleHealth(pieces(utf8(appleHealth(200)), 999), { subject }));
+    const items = await all(
+      importAppleHealth(inChunks(utf8(generateAppleHealthExport(200)), 999), { subject }),
+    );
     const types = Object.groupBy(records(items), ({ resource }) =>
       JSON.stringify(resource['code']).slice(46, 56),
     );
@@ -336,7 +338,8 @@ describe('importAppleHealth', () => {
     let bytesRead = 0;
     const source = function* (): Generator<Uint8Array> {
       yield utf8('<HealthData>');
-      for (let i = 0; i < 24; i += 1) yield utf8(appleHealth(2_500, { seed: i, isFragment: true }));
+      for (let i = 0; i < 24; i += 1)
+        yield utf8(generateAppleHealthExport(2_500, { seed: i, isFragment: true }));
       yield utf8('</HealthData>');
     };
     for await (const item of importAppleHealth(source(), { subject })) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { openRecords, overviewOf } from '#client/clinical';
+import { openRecords, buildImportOverview } from '#client/clinical';
 
 const maria = {
   resourceType: 'Patient',
@@ -13,7 +13,7 @@ const takenOf = async (people: readonly object[], known: readonly object[] = [ma
     JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }),
   );
   const opened = await openRecords([bytes], { name: 'r.json', subject: 'Patient/me' });
-  const overview = await overviewOf(opened, 'Patient/me', {
+  const overview = await buildImportOverview(opened, 'Patient/me', {
     knownOf: () => Promise.resolve(known as (typeof maria)[]),
   });
   return overview.people.flatMap(({ id, isTaken }) => (isTaken ? [id] : []));
@@ -50,7 +50,7 @@ it('knows a Patient by the address that her Bundle gives her', async () => {
     { fullUrl: subject.reference, resource: { resourceType: 'Patient', ...named('p', 'María') } },
   ];
   const bytes = new TextEncoder().encode(JSON.stringify({ resourceType: 'Bundle', type: 'document', entry }));
-  const { people } = await overviewOf(
+  const { people } = await buildImportOverview(
     await openRecords([bytes], { name: 'r.json', subject: 'Patient/me' }),
     'Patient/me',
   );

@@ -1,6 +1,6 @@
 import { strToU8, zipSync } from 'fflate';
-import { lines } from './table-inputs.ts';
-import type { Input } from './table-inputs.ts';
+import { csvText } from './table-inputs.ts';
+import type { ImportTestCase } from './table-inputs.ts';
 
 /** A text, or a number with the format in which it is shown: `FORMATS`. */
 type Cell = string | readonly [number, keyof typeof FORMATS];
@@ -38,7 +38,7 @@ function workbook(sheets: Readonly<Record<string, readonly (readonly Cell[])[]>>
   return zipSync(Object.fromEntries(Object.entries(parts).map(([name, text]) => [name, strToU8(text)])));
 }
 
-export const PULSE = workbook({
+export const PULSE_WORKBOOK = workbook({
   Pulse: [
     ['Date', 'Pulse'],
     [
@@ -51,7 +51,7 @@ export const PULSE = workbook({
 const ZONE = ['--zone', 'Europe/Berlin'] as const;
 
 /** Workbooks, and tables whose dates a spreadsheet left as numbers. */
-export const WORKBOOKS: readonly Input[] = [
+export const WORKBOOK_INPUTS: readonly ImportTestCase[] = [
   {
     name: 'an Excel workbook with every kind of date',
     file: 'diary.xlsx',
@@ -116,21 +116,21 @@ export const WORKBOOKS: readonly Input[] = [
   {
     name: 'days as the numbers of a spreadsheet',
     file: 'weight.csv',
-    content: lines('Date,Weight (kg)', '40094,64.3', '40095.3,64.1'),
+    content: csvText('Date,Weight (kg)', '40094,64.3', '40095.3,64.1'),
     stored: [],
     leftOut: ['Date date-number', 'nothing-found'],
   },
   {
     name: 'days as numbers whose first the person names',
     file: 'weight.csv',
-    content: lines('Date,Weight (kg)', '40094,64.3', '40095.3,64.1'),
+    content: csvText('Date,Weight (kg)', '40094,64.3', '40095.3,64.1'),
     answers: [...ZONE, '--days-since', '1904'],
     stored: ['Body weight 64.3 kg 2013-10-09', 'Body weight 64.1 kg 2013-10-10T07:12:00+02:00'],
   },
   {
     name: 'a day of Google Fit, which stands in the name of its file',
     file: '2026-02-03.csv',
-    content: lines(
+    content: csvText(
       'Start time,End time,Average heart rate (bpm),Step count',
       '07:00:00.000+01:00,07:15:00.000+01:00,71.2,911',
     ),

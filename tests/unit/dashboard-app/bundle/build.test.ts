@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
-import { ensureBuilt, inputsHash, isFresh } from '../../../../dashboard/build.ts';
-import { LoadPath, START_SOURCES, WORKER } from './bundle-graph.ts';
+import { ensureBuilt, inputsHash, isBuildFresh } from '../../../../dashboard/build.ts';
+import { BundleGraph, START_SOURCES, WORKER_SOURCE } from './bundle-graph.ts';
 import { assertNoCycle } from '../../../../dashboard/build-chunks.ts';
 
 const directories: string[] = [];
@@ -48,7 +48,7 @@ describe('the build', () => {
 
   it('is not made again while nothing has changed, whoever asks', async () => {
     await ensureBuilt();
-    expect(isFresh()).toBe(true);
+    expect(isBuildFresh()).toBe(true);
     const command = fileURLToPath(new URL('../../../../dashboard/build.ts', import.meta.url));
     const run = promisify(execFile);
     const asked = await Promise.all([1, 2].map(() => run(process.execPath, [command])));
@@ -62,7 +62,7 @@ describe('the build', () => {
     await ensureBuilt();
     const worker = new URL('../../../dashboard/dist/service-worker.js', import.meta.url);
     const shell = readFileSync(worker, 'utf8');
-    const needed = [...new LoadPath().filesFor([...START_SOURCES, WORKER])];
+    const needed = [...new BundleGraph().filesFor([...START_SOURCES, WORKER_SOURCE])];
     expect(needed.filter((name) => !shell.includes(`/${name}`))).toEqual([]);
   });
 });

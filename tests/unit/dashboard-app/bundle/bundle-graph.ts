@@ -9,19 +9,19 @@ import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
  */
 export const HOME_BYTES_MAX = 350_000;
 
-export const WORKER = 'dashboard/app/worker/worker.ts';
+export const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 /** Entry points that the start page needs. */
 export const START_SOURCES = ['dashboard/app/main.tsx', 'dashboard/app/pages/public/start.tsx'];
 /** Entry points that a passphrase sign-in and the patient's home page need, the start page included. */
 export const HOME_SOURCES = [
   ...START_SOURCES,
-  WORKER,
+  WORKER_SOURCE,
   'node_modules/@noble/hashes/argon2.js',
   'dashboard/app/pages/patient/home.tsx',
 ];
 
 /** The scripts and styles of the built app, and what a browser fetches of them. */
-export class LoadPath {
+export class BundleGraph {
   readonly #chunks: Chunks;
   readonly #assets = loadAssets().files;
 

@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
-import { HOME_BYTES_MAX, HOME_SOURCES, LoadPath, START_SOURCES } from './bundle-graph.ts';
+import { HOME_BYTES_MAX, HOME_SOURCES, BundleGraph, START_SOURCES } from './bundle-graph.ts';
 
 const PASSWORD_LIST = 'dashboard/app/pages/public/passphrase-blocklist.ts';
 
-let path: LoadPath;
+let path: BundleGraph;
 beforeAll(async () => {
   await ensureBuilt();
-  path = new LoadPath();
+  path = new BundleGraph();
 });
 
 const bytesFor = (sources: readonly string[]): number =>

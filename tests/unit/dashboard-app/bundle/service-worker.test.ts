@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { answerOf } from '../../../../dashboard/app/offline/cache-strategy.ts';
-import type { Kept } from '../../../../dashboard/app/offline/cache-strategy.ts';
+import { respondToFetch } from '../../../../dashboard/app/offline/cache-strategy.ts';
+import type { ShellCache } from '../../../../dashboard/app/offline/cache-strategy.ts';
 
 const ORIGIN = 'http://north.localhost:1';
 const ASSET = '/assets/index.0123456.js';
 
-class Cache implements Kept {
+class Cache implements ShellCache {
   readonly held = new Map<string, Response>();
   match(path: string): Promise<Response | undefined> {
     return Promise.resolve(this.held.get(path));
@@ -43,15 +43,15 @@ describe('the service worker', () => {
       asked('/patient'),
     ];
     const cache = new Cache();
-    for (const request of requests) expect(answerOf(request, ORIGIN, cache, away)).toBeUndefined();
+    for (const request of requests) expect(respondToFetch(request, ORIGIN, cache, away)).toBeUndefined();
     expect(cache.held.size).toBe(0);
   });
 
   it('asks once for what is named by its content', async () => {
     const cache = new Cache();
-    const first = await answerOf(asked(ASSET), ORIGIN, cache, giving(answered('code')));
+    const first = await respondToFetch(asked(ASSET), ORIGIN, cache, giving(answered('code')));
     expect(await first?.text()).toBe('code');
-    const again = await answerOf(asked(ASSET), ORIGIN, cache, away);
+    const again = await respondToFetch(asked(ASSET), ORIGIN, cache, away);
     expect(await again?.text()).toBe('code');
   });
 
@@ -61,18 +61,18 @@ describe('the service worker', () => {
       tries += 1;
       return tries < 30 ? away.ask() : Promise.resolve(answered('code'));
     };
-    const answer = await answerOf(asked(ASSET), ORIGIN, new Cache(), { ask, pause });
+    const answer = await respondToFetch(asked(ASSET), ORIGIN, new Cache(), { ask, pause });
     expect([await answer?.text(), tries]).toEqual(['code', 30]);
     // Nobody waits for it any more, or for too long.
     const left = { ...asked(ASSET), signal: AbortSignal.abort() };
-    await expect(answerOf(left, ORIGIN, new Cache(), away)).rejects.toThrow('no network');
-    await expect(answerOf(asked(ASSET), ORIGIN, new Cache(), away)).rejects.toThrow('no network');
+    await expect(respondToFetch(left, ORIGIN, new Cache(), away)).rejects.toThrow('no network');
+    await expect(respondToFetch(asked(ASSET), ORIGIN, new Cache(), away)).rejects.toThrow('no network');
   });
 
   it('keeps no refusal and nothing that came from elsewhere', async () => {
     const cache = new Cache();
     for (const response of [answered('no', 404), answered('no', 500), answered('', 200, 'opaqueredirect')]) {
-      await answerOf(asked(ASSET), ORIGIN, cache, giving(response));
+      await respondToFetch(asked(ASSET), ORIGIN, cache, giving(response));
     }
     expect(cache.held.size).toBe(0);
   });
@@ -80,11 +80,11 @@ describe('the service worker', () => {
   it('takes a page from the node while there is one, and the kept one when there is not', async () => {
     const cache = new Cache();
     const visit = asked('/patient/records', { mode: 'navigate' });
-    await expect(answerOf(visit, ORIGIN, cache, away)).rejects.toThrow('no network');
+    await expect(respondToFetch(visit, ORIGIN, cache, away)).rejects.toThrow('no network');
     cache.held.set('/', answered('kept'));
-    const live = await answerOf(visit, ORIGIN, cache, giving(answered('new')));
+    const live = await respondToFetch(visit, ORIGIN, cache, giving(answered('new')));
     expect(await live?.text()).toBe('new');
-    expect(await (await answerOf(visit, ORIGIN, cache, away))?.text()).toBe('kept');
+    expect(await (await respondToFetch(visit, ORIGIN, cache, away))?.text()).toBe('kept');
     // What came from the node is one page for everybody, and is not written down by a visit.
     expect([...cache.held.keys()]).toEqual(['/']);
   });

@@ -1,9 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { hasPasskeys } from '../../../../dashboard/app/pages/account/webauthn.ts';
-import { keepAnswers, keptAnswers } from '../../../../dashboard/app/pages/public/registration-draft.ts';
-import { nextOf } from '../../../../dashboard/app/pages/public/next-path.ts';
+import { supportsPasskeys } from '../../../../dashboard/app/pages/account/webauthn.ts';
+import {
+  saveRegistrationDraft,
+  loadRegistrationDraft,
+} from '../../../../dashboard/app/pages/public/registration-draft.ts';
+import { safeNextPath } from '../../../../dashboard/app/pages/public/next-path.ts';
 import { passphraseProblem } from '../../../../dashboard/app/pages/public/passphrase-quality.ts';
-import { emptyApplication } from '../../../../dashboard/app/pages/public/register-steps.tsx';
+import { emptyRegistration } from '../../../../dashboard/app/pages/public/register-steps.tsx';
 import { AccountState } from '../../../../dashboard/app/worker/account/state.ts';
 import type { SessionView } from '../../../../dashboard/app/worker/rpc/protocol.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
@@ -21,11 +24,11 @@ it.each([
   vi.stubGlobal('window', { PublicKeyCredential: {} });
   vi.stubGlobal('isSecureContext', true);
   vi.stubGlobal('location', { hostname });
-  expect(hasPasskeys()).toBe(isOffered);
+  expect(supportsPasskeys()).toBe(isOffered);
 });
 
 describe('an application that was not sent', () => {
-  const answers = { ...emptyApplication, family: 'Keller', given: 'Maria', passphrase: 'seven storks' };
+  const answers = { ...emptyRegistration, family: 'Keller', given: 'Maria', passphrase: 'seven storks' };
   const kept = new Map<string, string>();
   beforeEach(() => {
     kept.clear();
@@ -40,7 +43,7 @@ describe('an application that was not sent', () => {
   });
   afterEach(() => vi.restoreAllMocks());
   const keep = async (): Promise<void> => {
-    keepAnswers('patient', answers);
+    saveRegistrationDraft('patient', answers);
     await until(() => expect(kept.size).toBe(1), 1);
   };
 
@@ -48,10 +51,10 @@ describe('an application that was not sent', () => {
     await keep();
     expect(document.cookie).toMatch(/Path=\/register; Secure; SameSite=Strict$/);
     const initial = { ...answers, passphrase: '' };
-    expect(await keptAnswers('patient')).toEqual({ initial, startAt: 1 });
+    expect(await loadRegistrationDraft('patient')).toEqual({ initial, startAt: 1 });
     // Nobody gets past a question that has no answer.
     vi.stubGlobal('history', { state: { step: 4 } });
-    expect(await keptAnswers('patient')).toEqual({ initial, startAt: 1 });
+    expect(await loadRegistrationDraft('patient')).toEqual({ initial, startAt: 1 });
   });
 
   it('is gone for another form, in a browser that was closed, for who comes anew, and after a quarter of an hour', async () => {
@@ -65,7 +68,7 @@ describe('an application that was not sent', () => {
     for (const [kind, happens] of ends) {
       await keep();
       happens();
-      expect(await keptAnswers(kind)).toEqual({ initial: emptyApplication, startAt: 0 });
+      expect(await loadRegistrationDraft(kind)).toEqual({ initial: emptyRegistration, startAt: 0 });
       expect(kept.size).toBe(0);
     }
   });
@@ -118,7 +121,7 @@ describe('a new passphrase', () => {
 
 describe('the way on after the sign-in', () => {
   it.each(['/patient', '/doctor/patients/ab?x=1', '/account#top'])('%s is a page of this app', (path) => {
-    expect(nextOf(`?next=${encodeURIComponent(path)}`)).toBe(path);
+    expect(safeNextPath(`?next=${encodeURIComponent(path)}`)).toBe(path);
   });
 
   it.each([
@@ -130,8 +133,8 @@ describe('the way on after the sign-in', () => {
     '/',
     '',
   ])('%s leads nowhere', (path) => {
-    expect(nextOf(`?next=${encodeURIComponent(path)}`)).toBeUndefined();
-    expect(nextOf('')).toBeUndefined();
+    expect(safeNextPath(`?next=${encodeURIComponent(path)}`)).toBeUndefined();
+    expect(safeNextPath('')).toBeUndefined();
   });
 });
 

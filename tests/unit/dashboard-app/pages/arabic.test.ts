@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { MEASURED, newestPhrase, unitName } from '#client/clinical';
+import { MEASURED, latestValuePhrase, unitName } from '#client/clinical';
 import type { Phrase } from '#client/clinical';
-import { MEASURES } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
+import { MANUAL_MEASURES } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
 import { minuteText } from '../../../../dashboard/app/i18n/format.ts';
-import { said } from '../../../../dashboard/app/i18n/format-phrase.ts';
-import { sizeText } from '../../../../dashboard/app/i18n/file-size.ts';
-import { listText, manner } from '../../../../dashboard/app/i18n/locale.ts';
+import { formatPhrase } from '../../../../dashboard/app/i18n/format-phrase.ts';
+import { fileSizeText } from '../../../../dashboard/app/i18n/file-size.ts';
+import { listText, currentLocale } from '../../../../dashboard/app/i18n/locale.ts';
 import { chooseLanguage, language } from '../../../../dashboard/app/i18n/translate.ts';
 import { quantityText, ratioText, unitText } from '../../../../client/clinical/display/datatypes/value.ts';
 import { CLINIC_PEOPLE } from '../../../../scripts/devnet/scenario/clinic-people.ts';
-import { LABORATORY } from '../../../../scripts/devnet/scenario/clinic-profiles.ts';
+import { LABORATORY_TESTS } from '../../../../scripts/devnet/scenario/clinic-profiles.ts';
 import { words as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
 
 beforeAll(async () => {
@@ -27,7 +27,7 @@ const hasLatin = (text: string): boolean => /[a-z]/i.test(text);
 /** With what nobody sees: `«` begins a line from the right, `[` a piece with a direction of its own, `]` ends either. */
 const marked = (text: string): string =>
   text.replaceAll('\u2067', '«').replaceAll('\u2068', '[').replaceAll('\u2069', ']');
-const read = (phrase: Phrase): string => marked(said(phrase));
+const read = (phrase: Phrase): string => marked(formatPhrase(phrase));
 
 function inEnglish(text: () => string): string {
   language.value = 'en';
@@ -39,10 +39,10 @@ function inEnglish(text: () => string): string {
 describe('no Latin letter is left in Arabic', () => {
   it('of a sign that is measured, or of its unit however it is written', () => {
     const texts = MEASURED.flatMap(({ code, unit, ucum }) => [
-      said({ word: `sign.${code}` } as Phrase),
-      said(quantityText({ value: 5, unit })),
-      said(quantityText({ value: 5, code: ucum })),
-      manner().unit(unitText(ucum)),
+      formatPhrase({ word: `sign.${code}` } as Phrase),
+      formatPhrase(quantityText({ value: 5, unit })),
+      formatPhrase(quantityText({ value: 5, code: ucum })),
+      currentLocale().unit(unitText(ucum)),
     ]);
     expect(texts.filter(hasLatin)).toEqual([]);
   });
@@ -61,16 +61,18 @@ describe('no Latin letter is left in Arabic', () => {
       'm',
       '[in_i]',
     ];
-    const units = [...MEASURES.map(({ unit }) => unit), ...asked.map(unitName)].map(manner().unit);
-    expect([...units, ...[1, 1e3, 1e6, 1e9].map(sizeText)].filter(hasLatin)).toEqual([]);
+    const units = [...MANUAL_MEASURES.map(({ unit }) => unit), ...asked.map(unitName)].map(
+      currentLocale().unit,
+    );
+    expect([...units, ...[1, 1e3, 1e6, 1e9].map(fileSizeText)].filter(hasLatin)).toEqual([]);
   });
 
   it('of the tests and specialities of the clinic', () => {
-    const tests = Object.values(LABORATORY).flatMap(([, display, unit]) => [
-      said(display),
-      said(quantityText({ value: 5, unit })),
+    const tests = Object.values(LABORATORY_TESTS).flatMap(([, display, unit]) => [
+      formatPhrase(display),
+      formatPhrase(quantityText({ value: 5, unit })),
     ]);
-    const specialities = CLINIC_PEOPLE.flatMap(({ field }) => field ?? []).map(manner().speciality);
+    const specialities = CLINIC_PEOPLE.flatMap(({ field }) => field ?? []).map(currentLocale().speciality);
     expect(specialities).toContain('أمراض القلب');
     expect([...tests, ...specialities].filter(hasLatin)).toEqual([]);
   });
@@ -96,17 +98,17 @@ describe('an Arabic line', () => {
       'Creatinine in Hair',
     ];
     expect(written.map(read)).toEqual(written.map((text) => `[${text}]`));
-    expect(manner().speciality('Cardiology of children')).toBe('Cardiology of children');
-    expect(said('')).toBe('');
+    expect(currentLocale().speciality('Cardiology of children')).toBe('Cardiology of children');
+    expect(formatPhrase('')).toBe('');
   });
 
   it('keeps the numbers of a value together, so that no pressure is read upside down', () => {
     const readings = [{ value: 120 }, { value: 80 }];
-    const pressure = newestPhrase({ ucum: 'mm[Hg]', readings } as unknown as Parameters<
-      typeof newestPhrase
+    const pressure = latestValuePhrase({ ucum: 'mm[Hg]', readings } as unknown as Parameters<
+      typeof latestValuePhrase
     >[0]);
     expect(read(pressure)).toBe('«[120/80] [مم زئبق]]');
-    expect(inEnglish(() => said(pressure))).toBe('120/80 mmHg');
+    expect(inEnglish(() => formatPhrase(pressure))).toBe('120/80 mmHg');
     expect(read(ratioText({ numerator: { value: 1 }, denominator: { value: 1280 } }))).toBe('[1:1280]');
     expect(read(['3.5', '–', '5.1 mmol/L'])).toBe('«[3.5–5.1] [مليمول/لتر]]');
     expect(read(quantityText({ comparator: '<', value: 5, unit: 'ng/L' }))).toBe('«[< 5] [نانوغرام/لتر]]');

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
 import type { CallName, OutputOf } from '../../../../dashboard/app/worker/calls.ts';
 import { words as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
-import { words as english } from '../../../../dashboard/app/i18n/catalogue-en.ts';
-import type { Message } from '../../../../dashboard/app/i18n/types.ts';
+import { englishCatalogue as english } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import type { TranslationText } from '../../../../dashboard/app/i18n/types.ts';
 
 const APP = fileURLToPath(new URL('../../../../dashboard/app/', import.meta.url));
 
@@ -134,8 +134,8 @@ const READING =
 /** Words that speak of an agreement of the network. */
 const CLAIM = /agreed|block|\{height\}|كتلة|اتفقت/i;
 
-function messageOf(key: string, tag: 'en' | 'ar'): Message | undefined {
-  const words: Record<string, Message> = tag === 'en' ? english : arabic;
+function messageOf(key: string, tag: 'en' | 'ar'): TranslationText | undefined {
+  const words: Record<string, TranslationText> = tag === 'en' ? english : arabic;
   return words[key];
 }
 

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { timePhrase } from '../../../../client/clinical/display/line.ts';
-import { headText } from '../../../../dashboard/app/pages/record/resource-row.tsx';
-import { exactMonthsText, periodText } from '../../../../dashboard/app/pages/sharing/share-period.ts';
-import { usualRangeOf } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
-import type { ReadView } from '../../../../dashboard/app/worker/record/resource-view.ts';
+import { resourceTitleText } from '../../../../dashboard/app/pages/record/resource-row.tsx';
+import { exactMonthsText, sharePeriodText } from '../../../../dashboard/app/pages/sharing/share-period.ts';
+import { referenceRangeText } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
+import type { ResourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 
 describe('what a share covers', () => {
   const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };
 
   it('names the months, and what goes along from before them', () => {
-    const text = periodText({ ...share, purpose: 'TREAT' });
+    const text = sharePeriodText({ ...share, purpose: 'TREAT' });
     expect(text).toContain(t('sharing.months', { first: 'Nov-2026', last: 'Dec-2026' }));
     expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
   });
@@ -21,7 +21,7 @@ describe('what a share covers', () => {
   });
 
   it('has nothing from before when it is for research', () => {
-    const [text, whole] = ['HRESCH', 'TREAT'].map((purpose) => periodText({ ...share, purpose }));
+    const [text, whole] = ['HRESCH', 'TREAT'].map((purpose) => sharePeriodText({ ...share, purpose }));
     expect(whole).toMatch(text!);
     expect(whole!.length).toBeGreaterThan(text!.length);
   });
@@ -37,7 +37,8 @@ describe('the key information', () => {
 
 describe('the page of a result', () => {
   const quantity = (value: number) => ({ value, unit: 'mg/dL' });
-  const usual = (...referenceRange: object[]): string => usualRangeOf(JSON.stringify({ referenceRange }));
+  const usual = (...referenceRange: object[]): string =>
+    referenceRangeText(JSON.stringify({ referenceRange }));
 
   it('says what is usual, as far as the laboratory wrote it for everybody', () => {
     expect(usual({ low: quantity(0.5), high: quantity(1.1) })).toBe('0.5–1.1 mg/dL');
@@ -45,13 +46,13 @@ describe('the page of a result', () => {
     expect(usual({ text: 'negative' })).toBe('negative');
     expect(usual()).toBe('');
     expect(usual({ high: quantity(1) }, { high: quantity(2) })).toBe('');
-    expect(usualRangeOf(null)).toBe('');
+    expect(referenceRangeText(null)).toBe('');
   });
 
   it('is headed by a name without the kind of quantity, which the unit says', () => {
     const head = 'Potassium [Moles/volume] in Serum or Plasma';
-    const read = { type: 'Observation', head } as ReadView;
-    expect(headText(read)).toBe('Potassium in Serum or Plasma');
-    expect(headText({ ...read, type: 'Condition' })).toBe(head);
+    const read = { type: 'Observation', head } as ResourceDisplayView;
+    expect(resourceTitleText(read)).toBe('Potassium in Serum or Plasma');
+    expect(resourceTitleText({ ...read, type: 'Condition' })).toBe(head);
   });
 });

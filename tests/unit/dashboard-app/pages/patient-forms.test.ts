@@ -1,29 +1,33 @@
 import { describe, expect, it } from 'vitest';
-import { checkReading } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
+import { validateMeasurement } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
 import {
-  compartmentsIn,
+  countShareCompartments,
   defaultShare,
-  monthsIn,
+  shareMonths,
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { DIASTOLIC, SYSTOLIC } from '#client/clinical';
 import type { SeriesReading } from '#client/clinical';
-import { bandsOf, partOf } from '../../../../dashboard/app/design/plot/plot-bands.ts';
-import { extremesOf } from '../../../../dashboard/app/design/plot/min-max.ts';
-import { axisOf, withGaps } from '../../../../dashboard/app/design/plot/plot-series.ts';
-import { plotsOf } from '../../../../dashboard/app/worker/record/measurements/series.ts';
-import { localNow, typedNumber, withZone } from '../../../../dashboard/app/pages/common/parse-input.ts';
+import { aggregateIntoBands, zoomSeries } from '../../../../dashboard/app/design/plot/plot-bands.ts';
+import { minMax } from '../../../../dashboard/app/design/plot/min-max.ts';
+import { timeAxisRange, withGaps } from '../../../../dashboard/app/design/plot/plot-series.ts';
+import { measurementPlots } from '../../../../dashboard/app/worker/record/measurements/series.ts';
+import {
+  localNow,
+  parseTypedNumber,
+  withLocalOffset,
+} from '../../../../dashboard/app/pages/common/parse-input.ts';
 
 const nowMs = Date.UTC(2026, 10, 22, 12);
 
 describe('a reading that is typed in', () => {
   const form = { code: '8310-5', value: '36,6', second: '', when: localNow(nowMs) } as const;
   const fields = (part: object): string[] =>
-    checkReading({ ...form, ...part }, nowMs).map(({ field }) => field);
+    validateMeasurement({ ...form, ...part }, nowMs).map(({ field }) => field);
 
   it('is a number in the ways that people write one, and nothing else', () => {
-    expect(['36,6', ' 36.6 ', '٣٦٫٦', '0.5'].map(typedNumber)).toEqual([36.6, 36.6, 36.6, 0.5]);
+    expect(['36,6', ' 36.6 ', '٣٦٫٦', '0.5'].map(parseTypedNumber)).toEqual([36.6, 36.6, 36.6, 0.5]);
     for (const text of ['', '1e3', '-5', '1,2,3', '0x10', '12345678', 'NaN', '1.23456'])
-      expect(typedNumber(text), text).toBeNaN();
+      expect(parseTypedNumber(text), text).toBeNaN();
   });
 
   it('must lie within what a body has, and not in the future', () => {
@@ -37,8 +41,10 @@ describe('a reading that is typed in', () => {
   });
 
   it('keeps the zone of the place where it was taken', () => {
-    expect(withZone('2026-11-22T10:30')).toMatch(/^2026-11-22T10:30:00[+-]\d{2}:\d{2}$/);
-    expect(new Date(withZone('2026-11-22T10:30')).getTime()).toBe(new Date('2026-11-22T10:30').getTime());
+    expect(withLocalOffset('2026-11-22T10:30')).toMatch(/^2026-11-22T10:30:00[+-]\d{2}:\d{2}$/);
+    expect(new Date(withLocalOffset('2026-11-22T10:30')).getTime()).toBe(
+      new Date('2026-11-22T10:30').getTime(),
+    );
     expect(new Date(localNow(nowMs)).getTime()).toBe(nowMs);
   });
 });
@@ -66,20 +72,20 @@ describe('the share wizard', () => {
       from: '2025-12',
       to: '2026-02',
     };
-    expect(monthsIn(values)).toEqual(['2025-12', '2026-01', '2026-02']);
-    expect(monthsIn({ ...values, withUndated: true }).at(-1)).toBe('all');
-    expect(compartmentsIn({ ...values, withUndated: true })).toBe(8);
-    expect(monthsIn({ ...values, to: '2025-11' })).toEqual([]);
+    expect(shareMonths(values)).toEqual(['2025-12', '2026-01', '2026-02']);
+    expect(shareMonths({ ...values, withUndated: true }).at(-1)).toBe('all');
+    expect(countShareCompartments({ ...values, withUndated: true })).toBe(8);
+    expect(shareMonths({ ...values, to: '2025-11' })).toEqual([]);
   });
 });
 
 describe('a plot', () => {
   it('has the time that was asked for as its axis, also for one reading, and shows less when somebody looks closer', () => {
     const spanMs = [1_000_000, 9_000_000] as const;
-    expect(axisOf({ timesMs: [5_000_000], spanMs }, 5000, 5000)).toEqual([1000, 9000]);
+    expect(timeAxisRange({ timesMs: [5_000_000], spanMs }, 5000, 5000)).toEqual([1000, 9000]);
     const several = { timesMs: [2_000_000, 3_000_000, 9_500_000], spanMs };
-    expect(axisOf(several, 2000, 9500)).toEqual([1000, 9500]);
-    expect(axisOf(several, 2500, 3500)).toEqual([2500, 3500]);
+    expect(timeAxisRange(several, 2000, 9500)).toEqual([1000, 9500]);
+    expect(timeAxisRange(several, 2500, 3500)).toEqual([2500, 3500]);
   });
 
   it('draws no line over a gap, and none to a value that is not there', () => {
@@ -106,13 +112,13 @@ describe('a plot', () => {
       unit: '',
       label: '',
     };
-    const { lines, timesMs: middles } = bandsOf(whole);
+    const { lines, timesMs: middles } = aggregateIntoBands(whole);
     // One more or less where the clock is put forward in that time.
     expect(Math.abs(middles.length - days)).toBeLessThanOrEqual(1);
     expect(lines[0]).toMatchObject({ label: '', values: expect.arrayContaining([72]) });
     expect([lines[0]?.lows?.[0], lines[0]?.highs?.[0]]).toEqual([60, 83]);
-    const close = partOf(whole, [startMs, startMs + 48 * hour]);
-    expect(bandsOf(close)).toBe(close);
+    const close = zoomSeries(whole, [startMs, startMs + 48 * hour]);
+    expect(aggregateIntoBands(close)).toBe(close);
     expect(close.timesMs).toHaveLength(49);
   });
 
@@ -125,7 +131,7 @@ describe('a plot', () => {
       flags: [],
       outside: [],
     });
-    const found = plotsOf(
+    const found = measurementPlots(
       [
         { sign: SYSTOLIC, readings: [reading(1, 120), reading(2, 130), reading(2, 131)] },
         { sign: DIASTOLIC, readings: [reading(2, 80), reading(3, 85)] },
@@ -141,7 +147,7 @@ describe('a plot', () => {
   });
 
   it('knows its extremes without believing a missing value', () => {
-    expect(extremesOf([3, Number.NaN, -1])).toEqual({ low: -1, high: 3 });
-    expect(extremesOf([Number.NaN])).toBeUndefined();
+    expect(minMax([3, Number.NaN, -1])).toEqual({ low: -1, high: 3 });
+    expect(minMax([Number.NaN])).toBeUndefined();
   });
 });

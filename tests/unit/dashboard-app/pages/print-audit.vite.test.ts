@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { doctorRoutes } from '../../../../dashboard/app/pages/doctor/routes.ts';
 import { patientRoutes } from '../../../../dashboard/app/pages/patient/routes.ts';
-import { printedFrom } from '../../../../dashboard/app/shell/print-audit.ts';
+import { printedRecord } from '../../../../dashboard/app/shell/print-audit.ts';
 
 const [PATIENT, RECORD] = ['ab'.repeat(32), 'cd'.repeat(32)];
 
@@ -15,7 +15,7 @@ describe('a page that is printed', () => {
     for (const path of shown.filter((each) => !each.endsWith('/node'))) {
       const real = path.replace(':patient', PATIENT).replace(':id', RECORD).replace(':code', '8867-4');
       const records = path.includes(':id') ? [RECORD] : [];
-      expect([path, printedFrom(real)]).toEqual([path, { patient: PATIENT, records }]);
+      expect([path, printedRecord(real)]).toEqual([path, { patient: PATIENT, records }]);
     }
   });
 
@@ -27,6 +27,6 @@ describe('a page that is printed', () => {
     ['one’s own record', `/patient/records/${RECORD}`],
     ['the network', '/network'],
   ])('is said of nobody when it shows %s', (_, path) => {
-    expect(printedFrom(path)).toBeUndefined();
+    expect(printedRecord(path)).toBeUndefined();
   });
 });

@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { REFUSAL_CODES, TRANSACTION_KINDS } from '#consensus/ledger';
 import { API_ERROR_CODES } from '#node/services';
-import { ENGLISH } from '#client/clinical';
-import { kindText } from '../../../../dashboard/app/pages/common/transaction-kind-text.ts';
+import { ENGLISH_DISPLAY_MESSAGES } from '#client/clinical';
+import { transactionKindText } from '../../../../dashboard/app/pages/common/transaction-kind-text.ts';
 import { words as arabicPages, wording } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
-import { words as englishPages } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import { englishCatalogue as englishPages } from '../../../../dashboard/app/i18n/catalogue-en.ts';
 import { dateText, minuteText, numberText } from '../../../../dashboard/app/i18n/format.ts';
 import { pseudo } from '../../../../dashboard/app/i18n/pseudo-locale.ts';
-import { chooseLanguage, hasWord, language, t } from '../../../../dashboard/app/i18n/translate.ts';
-import type { Message, Words } from '../../../../dashboard/app/i18n/types.ts';
-import { isNamed } from '../../../../dashboard/app/i18n/name-match.ts';
+import { chooseLanguage, hasTranslation, language, t } from '../../../../dashboard/app/i18n/translate.ts';
+import type { TranslationText, Catalogue } from '../../../../dashboard/app/i18n/types.ts';
+import { matchesName } from '../../../../dashboard/app/i18n/name-match.ts';
 
 beforeEach(() => {
   vi.stubGlobal('document', { documentElement: {} });
@@ -20,14 +20,14 @@ afterEach(() => {
   language.value = 'en';
 });
 
-const factsIn = (message: Message): Set<string> => {
+const factsIn = (message: TranslationText): Set<string> => {
   const texts = typeof message === 'string' ? [message] : Object.values(message);
   return new Set(texts.flatMap((text) => [...text.matchAll(/\{([^}]*)\}/g)].map(([, name = '']) => name)));
 };
 
 /** Texts of the pages, and the wording of records. */
-const english: Words = { ...englishPages, ...ENGLISH };
-const arabic: Words = { ...arabicPages, ...wording };
+const english: Catalogue = { ...englishPages, ...ENGLISH_DISPLAY_MESSAGES };
+const arabic: Catalogue = { ...arabicPages, ...wording };
 
 /** In English the node says it itself. */
 const NODE_KEYS = new Set(
@@ -77,8 +77,8 @@ describe('the words', () => {
   });
 
   it('say of every kind of transaction what it did', () => {
-    expect(TRANSACTION_KINDS.filter((kind) => kindText(kind) === kind)).toEqual([]);
-    expect(kindText('no.such-kind')).toBe('no.such-kind');
+    expect(TRANSACTION_KINDS.filter((kind) => transactionKindText(kind) === kind)).toEqual([]);
+    expect(transactionKindText('no.such-kind')).toBe('no.such-kind');
   });
 
   it('are there in the moment in which the language changes', async () => {
@@ -111,8 +111,8 @@ describe('the words', () => {
 
   it('never show a hole: a fact that is missing keeps its name, an unknown key is known to be one', () => {
     expect(t('shell.footer.node')).toContain('{name}');
-    expect(hasWord('error.no-such-code.message')).toBe(false);
-    expect(hasWord('error.no-keys.message')).toBe(true);
+    expect(hasTranslation('error.no-such-code.message')).toBe(false);
+    expect(hasTranslation('error.no-keys.message')).toBe(true);
   });
 
   it('of the pseudo language are told from what was never given to translators', async () => {
@@ -125,7 +125,7 @@ describe('the words', () => {
 });
 
 it('a name is found by its parts in any order, whatever the case, the accents and the apostrophes', () => {
-  const found = (typed: string): boolean => isNamed("O'BRIEN, Siobhán Mary", typed);
+  const found = (typed: string): boolean => matchesName("O'BRIEN, Siobhán Mary", typed);
   expect(['mary o’brien', 'siobhan', 'OBRIEN', ''].map(found)).toEqual([true, true, true, true]);
   expect(['mary keller', 'siobhan x'].map(found)).toEqual([false, false]);
 });

@@ -3,8 +3,8 @@ import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { safeHarborFindings, studyPurpose } from '#client/clinical';
-import { sharedWith } from '../../../../dashboard/app/pages/sharing/share-values.ts';
-import { cardsIn } from '../../../../dashboard/app/pages/researcher/patient-cards.ts';
+import { withRecipient } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { parseScannedCards } from '../../../../dashboard/app/pages/researcher/patient-cards.ts';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
 import { auditorCalls } from '../../../../dashboard/app/worker/auditor/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
@@ -12,10 +12,10 @@ import type { EventFilter } from '../../../../dashboard/app/worker/auditor/event
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { researcherCalls } from '../../../../dashboard/app/worker/researcher/calls.ts';
-import { studyAndMessage } from '../../../../dashboard/app/worker/sharing/study-request.ts';
-import { admit, failure, openClinic, readings } from '../../sdk/support/clinic.ts';
+import { splitStudyMessage } from '../../../../dashboard/app/worker/sharing/study-request.ts';
+import { registerAndApprove, failureCode, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import type { Clinic } from '../../sdk/support/clinic.ts';
-import { START_MS } from '../../sdk/support/fake-network.ts';
+import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
 
 const EVERYTHING: EventFilter = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 const STUDY = { protocol: 'PHR-2026-014', title: 'Heart rate' };
@@ -37,11 +37,11 @@ let second: WorkerContext;
 
 beforeAll(async () => {
   // The pages ask the machine what day it is: that of the network and of its records.
-  vi.setSystemTime(START_MS);
+  vi.setSystemTime(NETWORK_START_MS);
   clinic = await openClinic();
   const { network, maria, administrators } = clinic;
-  rita = await admit(network, 'rita', 'researcher', 1);
-  await maria.records.upload({ patient: maria.keys.id, records: readings(8) });
+  rita = await registerAndApprove(network, 'rita', 'researcher', 1);
+  await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(8) });
   [first, second] = administrators.map((one) => contextOf(one)) as [WorkerContext, WorkerContext];
 });
 
@@ -74,7 +74,7 @@ describe("an administrator's calls", () => {
     expect(await administratorCalls['administrator.decide'](first, approve)).toMatchObject({ remaining: 1 });
     const [half] = (await administratorCalls['administrator.queue'](first)).people;
     expect(half).toMatchObject({ approvals: 1, isDecidedByMe: true });
-    expect(await failure(administratorCalls['administrator.decide'](first, approve))).toBe(
+    expect(await failureCode(administratorCalls['administrator.decide'](first, approve))).toBe(
       'already-decided-by-sender',
     );
     expect(await administratorCalls['administrator.decide'](second, approve)).toMatchObject({
@@ -107,7 +107,9 @@ describe("an administrator's calls", () => {
   it('refuse an id that is none before anything is asked', async () => {
     clinic.network.requests.length = 0;
     for (const id of ['', 'x'.repeat(64), 'AB'.repeat(32)])
-      expect(await failure(administratorCalls['administrator.person'](first, { id }))).toBe('input-invalid');
+      expect(await failureCode(administratorCalls['administrator.person'](first, { id }))).toBe(
+        'input-invalid',
+      );
     expect(clinic.network.requests).toEqual([]);
   });
 
@@ -130,7 +132,7 @@ describe("an administrator's calls", () => {
     expect(seen?.may).toEqual({ countersign: false, end: true, review: false });
     expect([own?.text, seen?.text]).toEqual(['at night', 'at night']);
     const act = { id: own?.id ?? '', act: 'countersign' } as const;
-    expect(await failure(administratorCalls['administrator.emergency-act'](first, act))).toBe(
+    expect(await failureCode(administratorCalls['administrator.emergency-act'](first, act))).toBe(
       'other-institution',
     );
     await administratorCalls['administrator.emergency-act'](theirs, act);
@@ -192,8 +194,8 @@ describe("an auditor's calls", () => {
       auditorCalls['auditor.export'](contextOf(clinic.alice), { format: 'proof', patient });
     const maria = toHex(clinic.maria.keys.id);
     expect((await proof(maria.slice(0, 8))).name).toBe(`phr-audit-${maria.slice(0, 16)}.phr-audit`);
-    expect(await failure(proof(toHex(clinic.bob.keys.id).slice(0, 8)))).toBe('not-found');
-    expect(await failure(proof(maria.slice(0, 7)))).toBe('input-invalid');
+    expect(await failureCode(proof(toHex(clinic.bob.keys.id).slice(0, 8)))).toBe('not-found');
+    expect(await failureCode(proof(maria.slice(0, 7)))).toBe('input-invalid');
   });
 
   it('say of a chain that is too long for a browser how much of it was checked', async () => {
@@ -215,7 +217,7 @@ describe("an auditor's calls", () => {
       certificate,
     });
     const auditor = contextOf(clinic.network.client(clinic.alice.keys));
-    expect(await failure(auditorCalls['auditor.verify'](auditor, undefined).then(() => 0))).not.toBe(
+    expect(await failureCode(auditorCalls['auditor.verify'](auditor, undefined).then(() => 0))).not.toBe(
       'nothing thrown',
     );
     clinic.network.tampering = {};
@@ -257,7 +259,7 @@ describe("a researcher's calls", () => {
       ['access.request', STUDY.protocol],
       ['access.search', STUDY.protocol],
     ]);
-    expect(await failure(researcherCalls['researcher.export'](context, { protocol: 'OTHER-1' }))).toBe(
+    expect(await failureCode(researcherCalls['researcher.export'](context, { protocol: 'OTHER-1' }))).toBe(
       'no-access',
     );
   });
@@ -272,9 +274,9 @@ describe("a researcher's calls", () => {
     await maria.sharing.refuseRequest(request!, 'Not now.');
     const [sent] = await researcherCalls['researcher.requests'](context, undefined);
     expect(sent).toMatchObject({ state: 'refused', refusal: 'Not now.', isPatient: true });
-    expect(await failure(researcherCalls['researcher.ask'](context, { ...asked, protocol: 'none' }))).toBe(
-      'input-invalid',
-    );
+    expect(
+      await failureCode(researcherCalls['researcher.ask'](context, { ...asked, protocol: 'none' })),
+    ).toBe('input-invalid');
   });
 });
 
@@ -296,7 +298,7 @@ describe('the study of a request', () => {
       message: asked.message,
     });
     const { grant } = await patientCalls['patient.share'](patient, {
-      ...sharedWith(await patientCalls['patient.recipients'](patient), toHex(rita.keys.id)),
+      ...withRecipient(await patientCalls['patient.recipients'](patient), toHex(rita.keys.id)),
       categories: ['vital-signs'],
       months: ['2026-11'],
       expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,
@@ -314,7 +316,7 @@ describe('the study of a request', () => {
 
   it.each(['Please: share.', 'HRESCH none: share.', `HRESCH PHR-1 ${'long '.repeat(20)}title: share.`])(
     'is none in "%s", which stays whole',
-    (message) => expect(studyAndMessage(message)).toEqual({ study: null, message }),
+    (message) => expect(splitStudyMessage(message)).toEqual({ study: null, message }),
   );
 });
 
@@ -329,7 +331,7 @@ it('a list of cards gives each account once, however it is written, and names th
     b.slice(1),
     `${c}0`,
   ];
-  expect(cardsIn(lines.join('\n'))).toEqual({ patients: [a, b, c, d], wrongLines: [6, 7] });
+  expect(parseScannedCards(lines.join('\n'))).toEqual({ patients: [a, b, c, d], wrongLines: [6, 7] });
 });
 
 describe('who has read how much', () => {
@@ -337,12 +339,12 @@ describe('who has read how much', () => {
     const { network, alice, administrators } = await openClinic();
     const [office] = administrators;
     const patients = [];
-    for (let i = 0; i < 7; i++) patients.push(await admit(network, `patient ${i}`, 'patient'));
+    for (let i = 0; i < 7; i++) patients.push(await registerAndApprove(network, `patient ${i}`, 'patient'));
     const others = [];
-    for (const name of ['dora', 'emil']) others.push(await admit(network, name, 'doctor'));
+    for (const name of ['dora', 'emil']) others.push(await registerAndApprove(network, name, 'doctor'));
     const readBy = async (doctor: PhrClient, read: readonly PhrClient[]): Promise<void> => {
       for (const { keys, records, care } of read) {
-        await records.upload({ patient: keys.id, records: readings(1) });
+        await records.upload({ patient: keys.id, records: wearableReadings(1) });
         await office!.care.assign(keys.id, doctor.keys.id);
         await care.acceptAssignment(doctor.keys.id);
         const init = { patient: keys.id, categories: ['vital-signs'], keywords: '*' };
@@ -351,7 +353,7 @@ describe('who has read how much', () => {
     };
     await readBy(alice, patients);
     for (const one of others) await readBy(one, patients.slice(0, 1));
-    const auditor = await admit(network, 'ada', 'auditor');
+    const auditor = await registerAndApprove(network, 'ada', 'auditor');
     const { people } = await auditorCalls['auditor.activity'](contextOf(auditor), undefined);
     expect(people.map(({ patients: many, standsOut }) => [many, standsOut])).toEqual([
       [7, true],

@@ -8,9 +8,15 @@ import { renewKeysLater } from '../../../../dashboard/app/worker/account/key-ren
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
-import { concernsIn } from '../../../../node/services/notification-targets.ts';
-import { contextOf } from '../../../bench/dashboard/worker-context.ts';
-import { admit, everything, failure, openClinic, readings } from '../../sdk/support/clinic.ts';
+import { notificationTargets } from '../../../../node/services/notification-targets.ts';
+import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  openClinic,
+  wearableReadings,
+} from '../../sdk/support/clinic.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const { 'account.alerts': list, 'account.alert-count': count, 'account.decide': decide } = alertCalls;
@@ -25,8 +31,8 @@ async function openScene(rules?: number) {
   const [one, two] = clinic.administrators as [PhrClient, PhrClient];
   const { id } = maria.keys;
   vi.setSystemTime(network.timeMs);
-  await maria.records.upload({ patient: id, records: readings(5) });
-  const gwen = await admit(network, 'gwen', 'patient');
+  await maria.records.upload({ patient: id, records: wearableReadings(5) });
+  const gwen = await registerAndApprove(network, 'gwen', 'patient');
   const names = new Map(
     Object.entries({ maria, alice, bob, gwen }).map(([name, { keys }]) => [toHex(keys.id), name]),
   );
@@ -38,8 +44,8 @@ async function openScene(rules?: number) {
     id,
     person: toHex(id),
     guardian: toHex(gwen.keys.id),
-    her: contextOf(maria, 'patient'),
-    doctor: contextOf(alice),
+    her: benchWorkerContext(maria, 'patient'),
+    doctor: benchWorkerContext(alice),
     pass(days: number): void {
       network.timeMs += days * DAY_MS;
       vi.setSystemTime(network.timeMs);
@@ -62,7 +68,7 @@ async function openScene(rules?: number) {
     },
     /** Who gets an urgent mail about the newest block. */
     mailed: () =>
-      concernsIn(network.chain.at(-1)!.block, {
+      notificationTargets(network.chain.at(-1)!.block, {
         nodeId: one.nodeId,
         get: (key) => network.state.get(key),
         decode: decodeTransaction,
@@ -70,7 +76,7 @@ async function openScene(rules?: number) {
     async opened(client: PhrClient): Promise<number> {
       const { categories } = await client.care.fetchKeys(id).catch(() => ({ categories: [] }));
       if (categories.length === 0) return 0;
-      const { hits } = await client.records.search({ ...everything(id), keywords: '*' });
+      const { hits } = await client.records.search({ ...selectAllRecords(id), keywords: '*' });
       return (await client.records.openAll(hits)).length;
     },
   };
@@ -99,9 +105,9 @@ it('signing in gives a guardian no keys; the patient’s acceptance does', async
     { kind: 'guardianship', guardian, state: 'waiting', mayAccept: true, mayObject: true },
   ]);
   // A second guardianship runs out, which makes the next sign-in start a generation.
-  await scene.appoint(await admit(network, 'brief', 'patient'), 7.5);
+  await scene.appoint(await registerAndApprove(network, 'brief', 'patient'), 7.5);
   scene.pass(8);
-  await admit(network, 'anybody', 'patient');
+  await registerAndApprove(network, 'anybody', 'patient');
   const { height } = await maria.head();
   await signInAndWait(network.client(maria.keys), 'patient', id);
   await signInAndWait(network.client(alice.keys), 'doctor', id);
@@ -126,8 +132,8 @@ it('tells the patient, her doctor and her guardian of a recovery, and each can s
   const { gwen, her, doctor, person, guardian } = scene;
   await scene.appoint(gwen);
   await decide(doctor, { act: 'vouch-guardian', person, guardian });
-  const objectors = [her, doctor, contextOf(gwen, 'patient')];
-  const told = async () => await Promise.all([...objectors, contextOf(scene.bob)].map(count));
+  const objectors = [her, doctor, benchWorkerContext(gwen, 'patient')];
+  const told = async () => await Promise.all([...objectors, benchWorkerContext(scene.bob)].map(count));
   for (const who of objectors) {
     await scene.startRecovery();
     expect([await told(), scene.mailed()]).toEqual([
@@ -151,14 +157,19 @@ it('lets a suspended patient hold a recovery, and gives the new keys nothing unt
   expect(scene.mailed()).toEqual(['alice']);
   scene.pass(8);
   expect(await alertsOf(doctor)).toMatchObject([{ state: 'disputed', objection: 'stop', mayEndorse: true }]);
-  const office = contextOf(one, 'administrator');
+  const office = benchWorkerContext(one, 'administrator');
   expect(await administratorCalls['administrator.recoveries'](office)).toMatchObject([{ isDisputed: true }]);
 
   const find = administratorCalls['administrator.disputed-recovery'];
-  const outsider = contextOf(network.client(network.administrators[1]![0]!, { node: 1 }), 'administrator');
+  const outsider = benchWorkerContext(
+    network.client(network.administrators[1]![0]!, { node: 1 }),
+    'administrator',
+  );
   expect(await find(office, { person })).toBeNull();
   const { key } = (await find(outsider, { person }))!;
-  expect(await failure(decide(outsider, { act: 'endorse-recovery', person, key: person }))).toBe('not-found');
+  expect(await failureCode(decide(outsider, { act: 'endorse-recovery', person, key: person }))).toBe(
+    'not-found',
+  );
   await decide(outsider, { act: 'endorse-recovery', person, key });
   await two.recoveries.finish(id);
   await one.people.reinstate(id);
@@ -174,7 +185,7 @@ it('lets a suspended patient hold a recovery, and gives the new keys nothing unt
 it('shows a requested erasure to a dismissed doctor, who cancels it; an unopposed one is completed', async () => {
   const scene = await openScene();
   const { gwen, one, doctor, id, person, guardian } = scene;
-  const his = contextOf(gwen, 'patient');
+  const his = benchWorkerContext(gwen, 'patient');
   await scene.appoint(gwen);
   scene.pass(8);
   await one.care.endAssignment(id, scene.alice.keys.id);

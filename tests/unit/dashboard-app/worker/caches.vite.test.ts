@@ -6,22 +6,22 @@ import type { OpenedRecord, PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
-import type { HoldsView } from '../../../../dashboard/app/worker/record/key-information.ts';
+import type { KeyInformationView } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { DoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts';
-import type { KeptKeyring } from '../../../../dashboard/app/worker/browser-store/database.ts';
-import { keptKeyrings } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
-import { openClinic, readings } from '../../sdk/support/clinic.ts';
-import { START_MS } from '../../sdk/support/fake-network.ts';
+import type { StoredKeyringRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
+import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
+import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
+import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
 import type { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { until } from '../../../until.ts';
 
-const rows = vi.hoisted(() => new Map<string, KeptKeyring>());
+const rows = vi.hoisted(() => new Map<string, StoredKeyringRow>());
 vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', () => ({
   ask: (_store: string, _mode: string, request: (objects: object) => unknown) =>
     Promise.resolve(
       request({
-        put: (one: KeptKeyring) => rows.set(one.slot, one),
+        put: (one: StoredKeyringRow) => rows.set(one.slot, one),
         delete: (slot: string) => void rows.delete(slot),
         index: () => ({ getAll: (owner: string) => [...rows.values()].filter((one) => one.owner === owner) }),
       }),
@@ -55,13 +55,13 @@ const browser = (network: FakeNetwork, keys: PersonKeys): PhrClient =>
     keys,
     fetch: withViews(network),
     clock: { now: () => network.timeMs },
-    keptKeyrings: () => Promise.resolve(keptKeyrings(keys)),
+    keptKeyrings: () => Promise.resolve(browserKeyringCache(keys)),
   });
 
 it('a doctor’s second visit opens no keyring again, and what the browser keeps opens for her alone', async () => {
   const { network, maria, alice, bob } = await openClinic();
   const patient = maria.keys.id;
-  await maria.records.upload({ patient, records: readings(3, START_MS) });
+  await maria.records.upload({ patient, records: wearableReadings(3, NETWORK_START_MS) });
   const visit = async (
     keys = network.person('alice'),
   ): Promise<[PhrClient, hits: number, fetched: number]> => {
@@ -77,7 +77,7 @@ it('a doctor’s second visit opens no keyring again, and what the browser keeps
   await until(() => expect(rows.size).toBe(1));
   expect((await visit()).slice(1)).toEqual([3, 0]);
 
-  const [[slot, kept]] = [...rows] as [[string, KeptKeyring]];
+  const [[slot, kept]] = [...rows] as [[string, StoredKeyringRow]];
   const { seed } = first.vault.keyrings[0]!.seeds[0]!;
   expect(toHex(kept.box)).not.toContain(toHex(seed));
   // Under another account, and in the place of another box, it is none.
@@ -106,7 +106,7 @@ it('a doctor’s second visit opens no keyring again, and what the browser keeps
 
   // What a lock has overwritten seals nothing.
   const keys = network.person('alice');
-  const keeper = keptKeyrings(keys);
+  const keeper = browserKeyringCache(keys);
   wipe(keys.root);
   await keeper.keep('box', seed);
   expect(rows.size).toBe(0);
@@ -167,17 +167,17 @@ it('a patient’s key information is there at once while nothing has changed, an
   /** What the page says from the first word on, and whether the log was read for it. */
   const visit = async (): Promise<[said: string[], isRead: boolean]> => {
     const client = browser(network, keys);
-    const views: HoldsView[] = [];
+    const views: KeyInformationView[] = [];
     const context = {
       signedIn: () => ({ client, person: { role: 'patient' } }),
       signal: new AbortController().signal,
       progress: () => undefined,
-      part: (view: HoldsView) => views.push(view),
+      part: (view: KeyInformationView) => views.push(view),
     } as unknown as WorkerContext;
     const before = network.requests.length;
     views.push(await recordCalls['record.holds'](context, { patient: '' }));
     const isRead = network.requests.slice(before).some(({ path }) => path === '/log');
-    const allergies = ({ sections }: HoldsView): string => {
+    const allergies = ({ sections }: KeyInformationView): string => {
       const found = sections.find(({ section }) => section === 'allergies');
       return found?.gap ?? JSON.stringify(found?.lines.map(({ text }) => text));
     };
@@ -202,7 +202,7 @@ it('a doctor’s home looks only at records in which something has changed, or i
   const patient = maria.keys.id;
   const name = utf8('{"resourceType":"Patient","name":[{"family":"Keller"}]}');
   const who = { resource: name, category: 'demographics', month: 'all', keywords: ['type:Patient'] };
-  await maria.records.upload({ patient, records: [who, ...readings(3, network.timeMs)] });
+  await maria.records.upload({ patient, records: [who, ...wearableReadings(3, network.timeMs)] });
   const visit = async (): Promise<[name: string | undefined, fresh: number | undefined, looks: number]> => {
     const before = network.requests.length;
     const line = (await homeOf(network)).at(-1)?.work?.[0];
@@ -213,7 +213,7 @@ it('a doctor’s home looks only at records in which something has changed, or i
   // Her own look at the name stands in the list of the patient.
   await until(async () => expect(await visit()).toEqual(['KELLER', 4, 0]));
 
-  await maria.records.upload({ patient, records: readings(2, network.timeMs, 2) });
+  await maria.records.upload({ patient, records: wearableReadings(2, network.timeMs, 2) });
   const [, fresh, looks] = await visit();
   expect([fresh, looks > 0]).toEqual([6, true]);
   expect(await visit()).toEqual(['KELLER', 6, 0]);

@@ -1,30 +1,32 @@
 import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
-import { keepReadMarks, readMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
-import { keepView, lastView } from '../../../../dashboard/app/worker/cache/view-cache.ts';
+import { saveReadMarks, loadReadMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
+import { saveCachedView, loadCachedView } from '../../../../dashboard/app/worker/cache/view-cache.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { contextOf } from '../../../bench/dashboard/worker-context.ts';
-import { NOVEMBER, openClinic, readings } from '../../sdk/support/clinic.ts';
+import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
+import { NOVEMBER, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 
 it('a request that went to her doctor is in her list, and does not wait for her', async () => {
   const { maria, alice, bob } = await openClinic();
   const patient = maria.keys.id;
   await bob.sharing.requestAccess({ patient, to: alice.keys.id, message: 'Allergies, please.' });
-  const her = contextOf(maria, 'patient');
+  const her = benchWorkerContext(maria, 'patient');
   const { lines } = await patientCalls['patient.requests'](her, { limit: 10 });
   expect(lines).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
   expect((await patientCalls['patient.home'](her)).requests).toBe(0);
   // Her doctor has it in sight while she answers.
-  const asked = await patientCalls['patient.request'](contextOf(alice, 'doctor'), { id: lines[0]!.id });
+  const asked = await patientCalls['patient.request'](benchWorkerContext(alice, 'doctor'), {
+    id: lines[0]!.id,
+  });
   expect(asked.message).toBe('Allergies, please.');
 });
 
 it('after the patient has taken a share back, her doctor’s entries still reach the emergency summary', async () => {
   const { network, maria, alice, bob } = await openClinic();
   vi.setSystemTime(network.timeMs);
-  const [her, patient] = [contextOf(maria, 'patient'), maria.keys.id];
-  await maria.records.upload({ patient, records: readings(2) });
+  const [her, patient] = [benchWorkerContext(maria, 'patient'), maria.keys.id];
+  await maria.records.upload({ patient, records: wearableReadings(2) });
   await patientCalls['patient.emergency-in'](her);
   const deposit = await maria.emergencies.deposit(patient);
   const { grant } = await maria.sharing.grant({
@@ -38,7 +40,7 @@ it('after the patient has taken a share back, her doctor’s entries still reach
   await patientCalls['patient.revoke'](her, { grant: toHex(grant) });
   expect((await maria.emergencies.deposit(patient))?.height).toBeGreaterThan(deposit!.height);
   await alice.care.renewKeys(patient);
-  const doctor = contextOf(alice, 'doctor');
+  const doctor = benchWorkerContext(alice, 'doctor');
   expect(await entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) })).toBe(false);
 });
 
@@ -58,19 +60,19 @@ it('a page that was kept is the same on the next device, curves and open ranges 
     results: [{ course, usual: [Number.NEGATIVE_INFINITY, 5], text: '{"$":"bytes"}' }],
     proof: null,
   };
-  keepView(maria, 'page', page);
-  expect(await lastView(next, 'page')).toStrictEqual(page);
+  saveCachedView(maria, 'page', page);
+  expect(await loadCachedView(next, 'page')).toStrictEqual(page);
 });
 
 it('what was read on one device is read on the next', async () => {
   const { maria, next } = await twoDevices();
   const mark = { records: 3, unread: 0, newestMs: 1 };
-  await keepReadMarks(
+  await saveReadMarks(
     maria,
     new Map(Object.entries({ a: { ...mark, height: 7 }, b: { ...mark, height: 0 } })),
   );
   // What came since is counted anew.
-  expect([...(await readMarks(next))]).toEqual([
+  expect([...(await loadReadMarks(next))]).toEqual([
     ['a', { height: 7, records: -1, unread: 0, newestMs: null }],
   ]);
 });

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { RecordLine } from '../../../../dashboard/app/worker/record/record-list.ts';
-import { wholeDays, withoutBegunDay } from '../../../../dashboard/app/worker/record/day-paging.ts';
+import type { RecordListRow } from '../../../../dashboard/app/worker/record/record-list.ts';
+import { takeWholeDays, dropPartialDay } from '../../../../dashboard/app/worker/record/day-paging.ts';
 
 /** `5w 4`: of the fifth by the device `w`, of the fourth by a person. */
-const linesOf = (text: string): RecordLine[] =>
+const linesOf = (text: string): RecordListRow[] =>
   text.split(' ').map(
     (id) =>
       ({
@@ -11,16 +11,16 @@ const linesOf = (text: string): RecordLine[] =>
         writer: id.slice(1),
         read: { written: `2026-11-0${id[0]}T08:00:00Z` },
         row: id.length > 1 ? { code: '8867-4', readings: 60 } : null,
-      }) as RecordLine,
+      }) as RecordListRow,
   );
-const textOf = (lines: readonly RecordLine[]): string => lines.map(({ id }) => id).join(' ');
+const textOf = (lines: readonly RecordListRow[]): string => lines.map(({ id }) => id).join(' ');
 
 it.each([
   ['5 5 4 4', '5 5'],
   ['5 4 4 4w 3', '5 4 4 4w'],
   ['5 4 4 4w 4 4w 3w', '5 4 4w 4w'],
 ])('a list of two lines ends with its day, and never within what a device measured: %s', (all, shown) => {
-  expect(textOf(wholeDays(linesOf(all), 2))).toBe(shown);
+  expect(textOf(takeWholeDays(linesOf(all), 2))).toBe(shown);
 });
 
 it.each([
@@ -31,6 +31,6 @@ it.each([
 ])(
   'a day of which a device may have more waits, unless it is the only one: %s of %j',
   (all, devices, shown) => {
-    expect(textOf(withoutBegunDay(linesOf(all), new Set(devices)))).toBe(shown);
+    expect(textOf(dropPartialDay(linesOf(all), new Set(devices)))).toBe(shown);
   },
 );

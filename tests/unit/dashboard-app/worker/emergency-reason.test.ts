@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { reasonIn, reasonText } from '../../../../dashboard/app/worker/emergency-reason.ts';
+import {
+  decodeEmergencyReason,
+  encodeEmergencyReason,
+} from '../../../../dashboard/app/worker/emergency-reason.ts';
 
 const TEXT = 'Fell (2026-11-02): found today.\nNobody can be asked.';
 
@@ -8,15 +11,20 @@ describe('whom an emergency is about', () => {
     { name: 'KELLER, Pia', born: '1990-07-23' },
     { name: 'Pia (the tall one)', born: '' },
   ])('comes back apart from the reason: $name', (about) => {
-    expect(reasonIn(reasonText(about, TEXT))).toEqual({ about, text: TEXT });
+    expect(decodeEmergencyReason(encodeEmergencyReason(about, TEXT))).toEqual({ about, text: TEXT });
   });
 
   it.each(['Stroke (2019): again.', TEXT])('is nobody when the doctor named nobody: %s', (text) => {
-    expect(reasonIn(reasonText({ name: ' ', born: '' }, text))).toEqual({ about: null, text });
+    expect(decodeEmergencyReason(encodeEmergencyReason({ name: ' ', born: '' }, text))).toEqual({
+      about: null,
+      text,
+    });
   });
 
   it('is one line that leaves room for the longest reason', () => {
-    const { about } = reasonIn(reasonText({ name: `A\nB${'c'.repeat(500)}`, born: '1990' }, TEXT));
+    const { about } = decodeEmergencyReason(
+      encodeEmergencyReason({ name: `A\nB${'c'.repeat(500)}`, born: '1990' }, TEXT),
+    );
     expect([about?.name.slice(0, 4), about?.name.length, about?.born]).toEqual(['A Bc', 120, '']);
   });
 });

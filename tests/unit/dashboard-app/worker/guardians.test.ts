@@ -6,9 +6,9 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { admit, failure, openClinic, readings } from '../../sdk/support/clinic.ts';
+import { registerAndApprove, failureCode, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import type { Clinic } from '../../sdk/support/clinic.ts';
-import { START_MS } from '../../sdk/support/fake-network.ts';
+import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -46,11 +46,11 @@ const newest = async () => await recordCalls['record.newest'](of(gwen), { patien
 
 beforeAll(async () => {
   // The pages ask the machine what day it is: that of the network and of its records.
-  vi.setSystemTime(START_MS);
+  vi.setSystemTime(NETWORK_START_MS);
   clinic = await openClinic();
   const { network, maria: owner, administrators } = clinic;
-  await owner.records.upload({ patient: owner.keys.id, records: readings(4) });
-  const acting = await admit(network, 'gwen', 'patient', 1);
+  await owner.records.upload({ patient: owner.keys.id, records: wearableReadings(4) });
+  const acting = await registerAndApprove(network, 'gwen', 'patient', 1);
   [maria, gwen, first, second] = [owner, acting, ...administrators].map(contextOf);
   [patient, guardian] = [toHex(owner.keys.id), toHex(acting.keys.id)];
 });
@@ -60,13 +60,13 @@ describe('a guardian on the pages', () => {
     await propose();
     expect((await office()).lines).toMatchObject([{ ...pair(), state: 'proposed', isProposedByMe: true }]);
     expect((await office(second)).lines).toMatchObject([{ isProposedByMe: false }]);
-    expect(await failure(act(first, 'confirm'))).toBe('already-decided-by-sender');
+    expect(await failureCode(act(first, 'confirm'))).toBe('already-decided-by-sender');
     expect((await viewOf(gwen)).wards).toMatchObject([{ patient, state: 'proposed', hasKeys: false }]);
     await decide(maria, 'end-guardian');
     expect((await viewOf(maria)).guardians).toMatchObject([{ guardian, state: 'ended' }]);
     await propose();
     expect((await viewOf(gwen)).wards).toHaveLength(1);
-    expect(await failure(open())).toBe('no-access');
+    expect(await failureCode(open())).toBe('no-access');
   });
 
   it('opens nothing before the keys are sealed to him, and then what is in the record, with a line in her list', async () => {
@@ -77,13 +77,13 @@ describe('a guardian on the pages', () => {
     };
     expect((await viewOf(maria)).guardians).toMatchObject([{ ...waiting, keys: 'none', mayEnd: true }]);
     expect((await office()).lines).toMatchObject([waiting]);
-    expect(await failure(open())).toBe('no-access');
+    expect(await failureCode(open())).toBe('no-access');
     // A patient who cannot decide cannot give keys either, so her doctor vouches for the guardian.
     await decide(contextOf(clinic.alice), 'vouch-guardian');
     expect((await viewOf(maria)).guardians).toMatchObject([
       { state: 'active', keys: 'newest', mayEnd: false },
     ]);
-    expect(await failure(decide(maria, 'end-guardian'))).toBe('not-permitted');
+    expect(await failureCode(decide(maria, 'end-guardian'))).toBe('not-permitted');
     expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'active', hasKeys: true }]);
     const { lines, isComplete } = await open();
     expect(isComplete).toBe(true);
@@ -95,8 +95,8 @@ describe('a guardian on the pages', () => {
 
   it('opens nothing on the pages once it is ended, and nothing that is written after new keys', async () => {
     await patientCalls['patient.end-ward'](of(gwen), { patient });
-    expect(await failure(open())).toBe('no-access');
-    expect(await failure(newest())).toBe('no-access');
+    expect(await failureCode(open())).toBe('no-access');
+    expect(await failureCode(newest())).toBe('no-access');
     // He still has what was sealed to him: the page says so, until there are new keys.
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'newest' }]);
     await patientCalls['patient.renew-keys'](of(maria));
@@ -112,12 +112,12 @@ describe('a guardian on the pages', () => {
     expect((await open()).lines.length).toBeGreaterThan(0);
     clinic.network.timeMs += 91 * DAY_MS;
     // A block of now.
-    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: readings(1) });
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(1) });
     expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'over' }]);
     expect((await office()).lines).toMatchObject([{ state: 'over' }]);
-    expect(await failure(open())).toBe('no-access');
+    expect(await failureCode(open())).toBe('no-access');
     const unknown = { act: 'propose', patient, guardian: 'ab'.repeat(32), untilMs: 0 } as const;
-    expect(await failure(administratorCalls['administrator.guardian-act'](of(first), unknown))).toBe(
+    expect(await failureCode(administratorCalls['administrator.guardian-act'](of(first), unknown))).toBe(
       'not-found',
     );
   });

@@ -3,10 +3,10 @@ import { toHex } from '#crypto';
 import type { PhrClient, Profile } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
-import { EXAMPLE_TABLE } from '../../../../dashboard/app/pages/patient/import/example-csv.ts';
+import { EXAMPLE_CSV } from '../../../../dashboard/app/pages/patient/import/example-csv.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
-import { contextOf as doctorContextOf } from '../../../bench/dashboard/worker-context.ts';
+import { benchWorkerContext as doctorContextOf } from '../../../bench/dashboard/worker-context.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 
 const contextOf = (client: PhrClient) =>
@@ -100,7 +100,7 @@ it('the page says before it stores anything which records are about somebody els
 
 it('the table that the page gives as an example is read whole', async () => {
   const context = contextOf((await openClinic()).maria);
-  const file = new File([EXAMPLE_TABLE], 'mine.csv');
+  const file = new File([EXAMPLE_CSV], 'mine.csv');
   const overview = await patientCalls['patient.look-at-file'](context, {
     file,
     answers: { zone: 'new york' },

@@ -4,38 +4,41 @@ import { normaliseKeyword, toHex } from '#crypto';
 import type { OpenedRecord, PhrClient } from '#client/sdk';
 import {
   bannerLines,
-  ENGLISH,
-  HOLDING_KEYWORDS,
-  holdingsOf,
-  keyEntryOf,
-  keyEntryResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  KEY_INFORMATION_KEYWORDS,
+  buildKeyInformation,
+  toKeyInformationEntry,
+  keyInformationResource,
   keywordsOf,
   monthsBetween,
-  phraseText,
-  recordContextOf,
+  renderPhrase,
+  createRecordContext,
 } from '#client/clinical';
 import type { Resource } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { keep } from '../../../../dashboard/app/worker/record/refresh-summary.ts';
+import { tryRefreshSummary } from '../../../../dashboard/app/worker/record/refresh-summary.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
-import type { BannerView, HoldingView } from '../../../../dashboard/app/worker/record/key-information.ts';
-import { summaryIn } from '../../../../dashboard/app/worker/record/patient-summary.ts';
-import { admit, openClinic } from '../../sdk/support/clinic.ts';
+import type {
+  BannerView,
+  KeyInformationSectionView,
+} from '../../../../dashboard/app/worker/record/key-information.ts';
+import { patientSummaryView } from '../../../../dashboard/app/worker/record/patient-summary.ts';
+import { registerAndApprove, openClinic } from '../../sdk/support/clinic.ts';
 import type { Clinic } from '../../sdk/support/clinic.ts';
-import { allergy, contextOf, prepared } from './helpers.ts';
+import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 import { until } from '../../../until.ts';
 
 const CATEGORY_SYSTEM = 'http://terminology.hl7.org/CodeSystem/observation-category';
 const FIXTURES = new URL('../../../fixtures/fhir/', import.meta.url);
 
-const NONE_KNOWN = allergy('No known allergy', {
+const NONE_KNOWN = allergyFixture('No known allergy', {
   code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003' }] },
 });
 const OLD_FACTS = [
-  allergy('Amoxicillin', { onsetDateTime: '1961-04-02' }),
+  allergyFixture('Amoxicillin', { onsetDateTime: '1961-04-02' }),
   { resourceType: 'Condition', code: { text: 'Type 1 diabetes' }, onsetDateTime: '1995-02' },
   { resourceType: 'MedicationStatement', medicationCodeableConcept: { text: 'Warfarin' }, status: 'active' },
   { resourceType: 'Device', type: { text: 'Cardiac pacemaker' }, patient: { reference: 'Patient/1' } },
@@ -57,14 +60,18 @@ const fileOf = (resources: readonly object[]): File => {
 
 let clinic: Clinic;
 let maria: WorkerContext;
-const allergiesIn = (banner: BannerView): string => bannerLines(banner, ENGLISH).at(-1) ?? '';
+const allergiesIn = (banner: BannerView): string =>
+  bannerLines(banner, ENGLISH_DISPLAY_MESSAGES).at(-1) ?? '';
 const allergies = async () => allergiesIn((await recordCalls['record.holds'](maria, { patient: '' })).banner);
-const linesIn = (sections: readonly HoldingView[]): Record<string, string[]> =>
+const linesIn = (sections: readonly KeyInformationSectionView[]): Record<string, string[]> =>
   Object.fromEntries(
-    sections.map(({ section, lines }) => [section, lines.map(({ text }) => phraseText(text, ENGLISH))]),
+    sections.map(({ section, lines }) => [
+      section,
+      lines.map(({ text }) => renderPhrase(text, ENGLISH_DISPLAY_MESSAGES)),
+    ]),
   );
 const write = async (by: PhrClient, ...resources: object[]) => {
-  await by.records.upload({ patient: clinic.maria.keys.id, records: resources.map(prepared) });
+  await by.records.upload({ patient: clinic.maria.keys.id, records: resources.map(uploadRecordFixture) });
 };
 const summary = async () => {
   const { records, keys } = clinic.maria;
@@ -72,7 +79,7 @@ const summary = async () => {
   const { hits } = await records.search({ ...selection, keywords: 'summary:emergency' });
   const current = hits.filter(({ amendedBy }) => amendedBy === null);
   expect(current).toHaveLength(1);
-  const view = summaryIn(await records.open(current[0]!))!;
+  const view = patientSummaryView(await records.open(current[0]!))!;
   const page = await recordCalls['record.open'](maria, { patient: '', record: toHex(current[0]!.recordId) });
   expect(page.summary).toEqual(view);
   return view;
@@ -80,7 +87,7 @@ const summary = async () => {
 
 beforeAll(async () => {
   clinic = await openClinic();
-  maria = contextOf(clinic.maria);
+  maria = fakeWorkerContext(clinic.maria);
 });
 
 describe('allergies above a record', () => {
@@ -111,22 +118,25 @@ describe('an emergency summary', () => {
   });
 
   it('is written anew when the doctor looks at what somebody wrote with another program', async () => {
-    const records = [prepared(allergy('Latex', { recordedDate: '2026-12-01' }))];
+    const records = [uploadRecordFixture(allergyFixture('Latex', { recordedDate: '2026-12-01' }))];
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records }, { summary: 'later' });
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
-    await recordCalls['record.holds'](contextOf(clinic.alice, 'doctor'), {
+    await recordCalls['record.holds'](fakeWorkerContext(clinic.alice, 'doctor'), {
       patient: toHex(clinic.maria.keys.id),
     });
     await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
   });
 
   it('is written once when two pages find that there is none', async () => {
-    const client = await admit(clinic.network, 'sara', 'patient');
+    const client = await registerAndApprove(clinic.network, 'sara', 'patient');
     const patient = client.keys.id;
     await client.emergencies.optIn({ patient });
-    await client.records.upload({ patient, records: [prepared(allergy('Latex'))] }, { summary: 'later' });
-    const self = { client, patient, options: contextOf(client) as never };
-    await Promise.all([keep(self), keep(self)]);
+    await client.records.upload(
+      { patient, records: [uploadRecordFixture(allergyFixture('Latex'))] },
+      { summary: 'later' },
+    );
+    const self = { client, patient, options: fakeWorkerContext(client) as never };
+    await Promise.all([tryRefreshSummary(self), tryRefreshSummary(self)]);
     const { hits } = await client.records.search({ patient, categories: ['emergency'], keywords: '*' });
     expect(hits).toHaveLength(1);
   });
@@ -147,21 +157,23 @@ describe('an emergency summary', () => {
       return emergency;
     };
     const found = async (emergency: Uint8Array) => {
-      const opened = await doctorCalls['doctor.open-emergency'](contextOf(bob), { id: toHex(emergency) });
+      const opened = await doctorCalls['doctor.open-emergency'](fakeWorkerContext(bob), {
+        id: toHex(emergency),
+      });
       return { allergies: linesIn(opened.summary!.sections)['allergies']!.join(), gap: opened.gap };
     };
-    const doctor = contextOf(alice, 'doctor');
+    const doctor = fakeWorkerContext(alice, 'doctor');
     const isMissed = () => entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) });
     const first = await begin();
     await alice.care.startGeneration(patient);
-    await write(alice, allergy('Strawberry', { recordedDate: '2026-12-02' }));
+    await write(alice, allergyFixture('Strawberry', { recordedDate: '2026-12-02' }));
     expect(await found(first)).toEqual({
       allergies: expect.not.stringContaining('Strawberry'),
       gap: 'behind',
     });
     expect(await isMissed()).toBe(true);
     await bob.emergencies.end(first);
-    const entry = keyEntryOf(allergy('Sesame') as Resource)!;
+    const entry = toKeyInformationEntry(allergyFixture('Sesame') as Resource)!;
     await entryCalls['entry.save'](doctor, { patient: toHex(patient), record: '', entry });
     expect(await isMissed()).toBe(false);
     const second = await begin();
@@ -180,7 +192,10 @@ describe('an emergency summary', () => {
       entry: [{ resource: { resourceType: 'Composition' } }, { resource: condition }, { resource: note }],
     };
     const resource = new TextEncoder().encode(JSON.stringify(document));
-    const view = summaryIn({ mediaType: 'application/fhir+json', resource } as unknown as OpenedRecord)!;
+    const view = patientSummaryView({
+      mediaType: 'application/fhir+json',
+      resource,
+    } as unknown as OpenedRecord)!;
     expect(view.asOfMs).toBeNull();
     expect(linesIn(view.sections)).toMatchObject({
       allergies: ['no information in these records'],
@@ -192,11 +207,11 @@ describe('an emergency summary', () => {
 
 describe('what the doctor in charge sees above the record', () => {
   it('is the allergy of 1961, although an old record says that there is none, and the newest at once', async () => {
-    const alice = contextOf(clinic.alice, 'doctor');
+    const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const patient = toHex(clinic.maria.keys.id);
     const seen = async () => allergiesIn((await recordCalls['record.holds'](alice, { patient })).banner);
     expect(await seen()).toMatch(/^Allergies: .*Amoxicillin/);
-    await write(clinic.maria, allergy('Peanut', { criticality: 'high', recordedDate: '2026-12-02' }));
+    await write(clinic.maria, allergyFixture('Peanut', { criticality: 'high', recordedDate: '2026-12-02' }));
     expect(await seen()).toMatch(/^Allergies: Peanut \(high risk\).*Amoxicillin/);
   });
 });
@@ -217,7 +232,7 @@ describe('an entry of the key information by hand', () => {
 
   it('is written by the patient, corrected by her doctor, struck out again, and closed to others', async () => {
     const patient = toHex(clinic.maria.keys.id);
-    const alice = contextOf(clinic.alice, 'doctor');
+    const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const { id } = await entryCalls['entry.save'](maria, { patient: '', record: '', entry });
     expect(await listed()).toMatch(/Kiwi.*Rash/);
     expect(await entryCalls['entry.read'](alice, { patient, record: id })).toEqual(entry);
@@ -227,7 +242,7 @@ describe('an entry of the key information by hand', () => {
     expect(await listed()).not.toContain('mild');
     await entryCalls['entry.strike'](maria, { patient: '', record: next.id });
     expect(await listed()).not.toContain('Kiwi');
-    const bob = contextOf(clinic.bob, 'doctor');
+    const bob = fakeWorkerContext(clinic.bob, 'doctor');
     await expect(entryCalls['entry.save'](bob, { patient, record: '', entry })).rejects.toMatchObject({
       code: 'no-access',
     });
@@ -244,12 +259,12 @@ describe('an entry of the key information by hand', () => {
       isProfessional: true,
       now: '2026-12-24T08:00:00Z',
     };
-    const read = keyEntryOf(stored)!;
-    expect(keyEntryResource({ ...read, note: 'Ask her' }, by, stored)).toMatchObject({
+    const read = toKeyInformationEntry(stored)!;
+    expect(keyInformationResource({ ...read, note: 'Ask her' }, by, stored)).toMatchObject({
       ...stored,
       note: [{ text: 'Ask her' }],
     });
-    const changed = keyEntryResource({ ...read, detail: 'Rash', since: '1961' }, by, stored);
+    const changed = keyInformationResource({ ...read, detail: 'Rash', since: '1961' }, by, stored);
     expect(changed).toMatchObject({ id: 'a', code, onsetDateTime: '1961' });
     expect(changed['reaction']).toEqual([{ manifestation: [{ text: 'Rash' }] }, reaction[1]]);
     expect(changed).not.toHaveProperty('onsetString');
@@ -273,7 +288,7 @@ describe('a share that is too large for one grant', () => {
         expiresAtMs: clinic.network.timeMs + 86_400_000,
         message: 'Please call her.',
       });
-      const bob = contextOf(clinic.bob, 'doctor');
+      const bob = fakeWorkerContext(clinic.bob, 'doctor');
       const shares = async () => await doctorCalls['doctor.shared'](bob);
       const person = { name: 'KELLER, Maria', born: '1971-03-09' };
       const categories = expect.arrayContaining(['allergy', 'condition', 'vital-signs']);
@@ -324,7 +339,7 @@ describe('a life of Synthea', () => {
     'is listed and found whole: %s',
     async (name) => {
       const { network } = clinic;
-      const owner = contextOf(await admit(network, name.slice(0, 4), 'patient'));
+      const owner = fakeWorkerContext(await registerAndApprove(network, name.slice(0, 4), 'patient'));
       const bytes = readFileSync(new URL(name, FIXTURES));
       const input = { file: new File([bytes], name), format: 'bundle' } as const;
       const { taken, rejected } = await patientCalls['patient.import'](owner, input);
@@ -354,15 +369,15 @@ describe('a life of Synthea', () => {
 
 describe('what is opened for the key information', () => {
   it('is everything that holds, in every case of a reading', () => {
-    const wanted = new Set(HOLDING_KEYWORDS.map(normaliseKeyword));
+    const wanted = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
     const cases = readFileSync(new URL('../../../fixtures/reading/cases.jsonl', import.meta.url), 'utf8');
     const records = cases
       .trim()
       .split('\n')
       .map((line) => (JSON.parse(line) as { record: object[] }).record);
     const held = records.flatMap((record) =>
-      holdingsOf(recordContextOf(record, { nowMs: Date.parse('2026-12-18') })).flatMap(({ items }) =>
-        items.map(({ resource }) => resource),
+      buildKeyInformation(createRecordContext(record, { nowMs: Date.parse('2026-12-18') })).flatMap(
+        ({ items }) => items.map(({ resource }) => resource),
       ),
     );
     const missed = held.filter(
@@ -377,14 +392,16 @@ describe('what is opened for the key information', () => {
     const smoking = { resourceType: 'Observation', code: { text: 'Tobacco smoking status' } };
     const keywords = keywordsOf(smoking, { category: 'vital-signs', month: 'all' });
     expect(keywords).toContain('status');
-    expect(HOLDING_KEYWORDS.map(normaliseKeyword).filter((one) => keywords.includes(one))).toEqual([]);
+    expect(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword).filter((one) => keywords.includes(one))).toEqual(
+      [],
+    );
   });
 });
 
 describe('a month with hundreds of results', () => {
   it('is listed up to the end of a day, and says how much is left', async () => {
     const network = clinic.network;
-    const nina = await admit(network, 'nina', 'patient');
+    const nina = await registerAndApprove(network, 'nina', 'patient');
     const results = Array.from({ length: 230 }, (_, i) => ({
       resourceType: 'Observation',
       status: 'final',
@@ -393,14 +410,16 @@ describe('a month with hundreds of results', () => {
       effectiveDateTime: `2026-11-${10 + Math.floor(i / 23)}T08:00:00Z`,
       valueQuantity: { value: i, unit: 'mg/dL' },
     }));
-    await nina.records.upload({ patient: nina.keys.id, records: results.map(prepared) });
+    await nina.records.upload({ patient: nina.keys.id, records: results.map(uploadRecordFixture) });
     const listed = async (count: number): Promise<number[]> => {
-      const chart = await recordCalls['record.list'](contextOf(nina), {
+      const chart = await recordCalls['record.list'](fakeWorkerContext(nina), {
         patient: '',
         categories: ['laboratory'],
         count,
       });
-      expect(chart.results.map(({ value }) => phraseText(value, ENGLISH))).toEqual(['229 mg/dL']);
+      expect(chart.results.map(({ value }) => renderPhrase(value, ENGLISH_DISPLAY_MESSAGES))).toEqual([
+        '229 mg/dL',
+      ]);
       return [chart.lines.length, chart.left];
     };
     expect(await listed(60)).toEqual([207, 23]);

@@ -6,11 +6,11 @@ import { auditorCalls } from '../../../../dashboard/app/worker/auditor/calls.ts'
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { admit, openClinic } from '../../sdk/support/clinic.ts';
+import { registerAndApprove, openClinic } from '../../sdk/support/clinic.ts';
 import type { FakeNetwork } from '../../sdk/support/fake-network.ts';
-import { START_MS } from '../../sdk/support/fake-network.ts';
-import { urlOf } from '../../sdk/support/fake-responses.ts';
-import { grow } from '../../sdk/scale/long-lists.ts';
+import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
+import { fetchUrl } from '../../sdk/support/fake-responses.ts';
+import { growList } from '../../sdk/scale/long-lists.ts';
 
 const BLOCKS = 2_000;
 const FIRST = { limit: 50 };
@@ -105,7 +105,7 @@ async function costOf({ who, home, open }: Page): Promise<{ requests: number; ki
   const cost = { requests: 0, kilobytes: 0 };
   const wire = network.fetchOf(home);
   const counted: typeof fetch = async (input, init) => {
-    const response = await wire(urlOf(input), init);
+    const response = await wire(fetchUrl(input), init);
     const bytes = await response.clone().arrayBuffer();
     cost.requests += 1;
     cost.kilobytes += bytes.byteLength / 1000;
@@ -127,19 +127,19 @@ async function costOf({ who, home, open }: Page): Promise<{ requests: number; ki
 }
 
 beforeAll(async () => {
-  vi.setSystemTime(START_MS);
+  vi.setSystemTime(NETWORK_START_MS);
   const { maria, bob, network: fresh } = await openClinic();
   network = fresh;
-  await admit(network, 'ada', 'auditor');
+  await registerAndApprove(network, 'ada', 'auditor');
   const patient = maria.keys.id;
   await maria.emergencies.optIn({ patient });
   await bob.submit('grant.request', { patient, to: patient, message: null });
   const textCommitment = sha256(new Uint8Array(1));
   const emergency = { patient, reason: 'ETREAT', text: null, textCommitment, lifetimeMs: 3_600_000 } as const;
   await bob.submit('emergency.request', emergency);
-  grow(network, 'requests-to', patient, stateKeys.request);
-  grow(network, 'requests-from', bob.keys.id, stateKeys.request);
-  grow(network, 'emergencies-at', network.nodes[1]!.id, stateKeys.emergency);
+  growList(network, 'requests-to', patient, stateKeys.request);
+  growList(network, 'requests-from', bob.keys.id, stateKeys.request);
+  growList(network, 'emergencies-at', network.nodes[1]!.id, stateKeys.emergency);
   while (network.height < BLOCKS) network.commit([]);
 });
 

@@ -4,12 +4,12 @@ import type { PhrClient } from '#client/sdk';
 import {
   categoryOf,
   clinicalMonthOf,
-  ENGLISH,
+  ENGLISH_DISPLAY_MESSAGES,
   keywordsOf,
   parseResource,
-  phraseText,
+  renderPhrase,
 } from '#client/clinical';
-import { contactCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
+import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
@@ -32,9 +32,9 @@ const contextOf = (client: PhrClient, role: string): WorkerContext =>
   }) as unknown as WorkerContext;
 
 const read = (context: WorkerContext, person: string, count = 50) =>
-  contactCalls['contact.conversation'](context, { person, count });
+  messagingCalls['contact.conversation'](context, { person, count });
 const send = (context: WorkerContext, person: string, text: string, answers = '') =>
-  contactCalls['contact.send'](context, { person, text, answers });
+  messagingCalls['contact.send'](context, { person, text, answers });
 const waiting = async (): Promise<(number | undefined)[]> => [
   (await patientCalls['patient.waiting'](maria))['/patient/messages'],
   (await doctorCalls['doctor.waiting'](alice))['/doctor/messages'],
@@ -62,22 +62,22 @@ describe('messages between a patient and her doctor', () => {
     ]);
     await send(maria, doctor, 'Or not at all?');
     // What came after the page was there is not read.
-    await contactCalls['contact.mark-read'](alice, { person: patient, height: seen.height });
+    await messagingCalls['contact.mark-read'](alice, { person: patient, height: seen.height });
     expect(await waiting()).toEqual([0, 1]);
     await send(alice, patient, 'With food, not with milk.', seen.messages.at(-1)?.message);
     expect(await waiting()).toEqual([1, 0]);
     const { messages, height, isOpen } = await read(maria, doctor, 2);
     expect([messages.map(({ isOwn }) => isOwn), isOpen]).toEqual([[true, false], true]);
-    await contactCalls['contact.mark-read'](maria, { person: doctor, height });
+    await messagingCalls['contact.mark-read'](maria, { person: doctor, height });
     expect(await waiting()).toEqual([0, 0]);
-    expect(await contactCalls['contact.people'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
+    expect(await messagingCalls['contact.people'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
   });
 
   it('are records of the patient: all who look after her read them, find them by a word, and nobody else does', async () => {
     const found = await recordCalls['record.list'](alice, { patient, keywords: ['milk'], count: 9 });
-    expect(found.lines.map(({ read: line }) => phraseText(line?.head ?? '', ENGLISH))).toEqual(
-      Array.from({ length: 2 }, () => 'Message'),
-    );
+    expect(
+      found.lines.map(({ read: line }) => renderPhrase(line?.head ?? '', ENGLISH_DISPLAY_MESSAGES)),
+    ).toEqual(Array.from({ length: 2 }, () => 'Message'));
     const { hits } = await clinic.alice.records.search({
       patient: clinic.maria.keys.id,
       categories: ['other'],
@@ -136,20 +136,20 @@ it('appointments that lie ahead are the same for the patient and her doctor, the
     return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
   });
   await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
-  const hers = await contactCalls['contact.appointments'](maria, { patient: '' });
+  const hers = await messagingCalls['contact.appointments'](maria, { patient: '' });
   expect(hers).toMatchObject([
     { what: 'Blood test', isOff: true },
     { what: 'Check', aside: 'Dr Berg', isOff: false },
   ]);
-  expect(await contactCalls['contact.appointments'](alice, { patient })).toEqual(hers);
+  expect(await messagingCalls['contact.appointments'](alice, { patient })).toEqual(hers);
 });
 
 it('an appointment is added by her doctor, moved to another month, cancelled by the patient, and closed to others', async () => {
   const at = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
   const entry = { what: 'Eye test', start: at(3), minutes: 45, who: 'Dr Berg', place: 'Room 2', note: '' };
   const mine = async () =>
-    (await contactCalls['contact.appointments'](maria, { patient: '' })).filter(
-      ({ what }) => phraseText(what, ENGLISH) === 'Eye test',
+    (await messagingCalls['contact.appointments'](maria, { patient: '' })).filter(
+      ({ what }) => renderPhrase(what, ENGLISH_DISPLAY_MESSAGES) === 'Eye test',
     );
   const { id } = await entryCalls['entry.save-appointment'](alice, { patient, record: '', entry });
   expect(await mine()).toMatchObject([{ id, start: entry.start, isOff: false }]);

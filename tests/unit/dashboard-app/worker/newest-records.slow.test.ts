@@ -5,12 +5,12 @@ import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
-import type { Chart } from '../../../../dashboard/app/worker/record/record-list.ts';
-import type { Step } from '../../../../dashboard/app/worker/rpc/protocol.ts';
+import type { RecordListView } from '../../../../dashboard/app/worker/record/record-list.ts';
+import type { ProgressStep } from '../../../../dashboard/app/worker/rpc/protocol.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { admit, openClinic, readings } from '../../sdk/support/clinic.ts';
+import { registerAndApprove, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import type { Clinic } from '../../sdk/support/clinic.ts';
-import { urlOf } from '../../sdk/support/fake-responses.ts';
+import { fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { until } from '../../../until.ts';
 
 const YEAR_MS = 365 * 24 * 3_600_000;
@@ -33,7 +33,7 @@ describe('the list of a long life on a new device', () => {
     clinic = await openClinic();
     const { network, maria } = clinic;
     const upload = async (count: number, seed: number): Promise<void> => {
-      const records = readings(count, network.timeMs, seed);
+      const records = wearableReadings(count, network.timeMs, seed);
       await maria.records.upload({ patient: maria.keys.id, records });
     };
     const who = { resourceType: 'Patient', id: toHex(maria.keys.id), name: [{ family: 'Keller' }] };
@@ -63,16 +63,16 @@ describe('the list of a long life on a new device', () => {
     const isLong = Promise.withResolvers<void>();
     const wire = network.fetchOf();
     let asked = 0;
-    const parts: Chart[] = [];
+    const parts: RecordListView[] = [];
     const client = network.clientOver(of.keys, async (input, init) => {
-      if (urlOf(input).endsWith('/log') && ++asked > UPLOADS / 2) await seen.promise;
+      if (fetchUrl(input).endsWith('/log') && ++asked > UPLOADS / 2) await seen.promise;
       return await wire(input, init);
     });
     const context = {
       signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
       signal: new AbortController().signal,
-      part: (chart: Chart) => parts.push(chart),
-      progress: ({ what, done, total }: Step) => {
+      part: (chart: RecordListView) => parts.push(chart),
+      progress: ({ what, done, total }: ProgressStep) => {
         if (what === 'read' && total - done > UPLOADS) isLong.resolve();
       },
     } as unknown as WorkerContext;
@@ -167,7 +167,7 @@ describe('the list of a long life on a new device', () => {
     };
     const [name, read] = await names();
     expect([name, Number(read) > UPLOADS]).toEqual(['KELLER', true]);
-    const cora = await admit(network, 'cora', 'doctor');
+    const cora = await registerAndApprove(network, 'cora', 'doctor');
     await administrators[0]!.care.assign(maria.keys.id, cora.keys.id);
     const { context, seen } = newDevice(maria);
     seen.resolve();

@@ -7,7 +7,7 @@ import type { PhrClient } from '#client/sdk';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { failure } from '../../sdk/support/clinic.ts';
+import { failureCode } from '../../sdk/support/clinic.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 
 const PROFILE = { ...emptyProfile, family: 'Sørensen', given: 'Pia', birthDate: '1961-03-09' };
@@ -83,14 +83,14 @@ describe("a patient's move on the pages", () => {
     });
     const seen = await administratorCalls['administrator.moves'](north);
     expect(seen).toMatchObject({ coming: [], leaving: [{ id, institution: 'institution 2' }] });
-    expect(await failure(administratorCalls['administrator.move'](north, { id }))).toBe('not-found');
-    expect(await failure(administratorCalls['administrator.receive'](south, { id, identifiers: [] }))).toBe(
-      'window-open',
-    );
+    expect(await failureCode(administratorCalls['administrator.move'](north, { id }))).toBe('not-found');
+    expect(
+      await failureCode(administratorCalls['administrator.receive'](south, { id, identifiers: [] })),
+    ).toBe('window-open');
     await patientCalls['patient.stay'](her);
     expect((await viewOf()).wish).toBeNull();
     expect((await administratorCalls['administrator.moves'](south)).coming).toEqual([]);
-    expect(await failure(patientCalls['patient.stay'](her))).toBe('move-unknown');
+    expect(await failureCode(patientCalls['patient.stay'](her))).toBe('move-unknown');
   });
 
   it('ends with her in the list of the new institution, where her identity is found from then on', async () => {
@@ -123,8 +123,8 @@ describe("a patient's move on the pages", () => {
       isStopped: true,
       isDue: true,
     });
-    expect(await failure(administratorCalls['administrator.receive'](south, { id, identifiers: [] }))).toBe(
-      'person-not-active',
-    );
+    expect(
+      await failureCode(administratorCalls['administrator.receive'](south, { id, identifiers: [] })),
+    ).toBe('person-not-active');
   });
 });

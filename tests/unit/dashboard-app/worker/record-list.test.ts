@@ -1,12 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import type { OpenedRecord } from '#client/sdk';
-import { ENGLISH, phraseText } from '#client/clinical';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhrase } from '#client/clinical';
 import type { Phrase, Resource } from '#client/clinical';
 import { recentMonths } from '../../../../dashboard/app/worker/record/find-and-open.ts';
-import { parseJson } from '../../../../dashboard/app/worker/record/json.ts';
-import { groundOf, resourceIn, viewOf } from '../../../../dashboard/app/worker/record/resource-view.ts';
-import { attachmentIn, shownText } from '../../../../dashboard/app/worker/record/safe-content.ts';
-import { writtenDayText } from '../../../../dashboard/app/i18n/format.ts';
+import { parseRecordJson } from '../../../../dashboard/app/worker/record/json.ts';
+import {
+  buildDisplayContext,
+  parseRecordResource,
+  resourceDisplayView,
+} from '../../../../dashboard/app/worker/record/resource-view.ts';
+import {
+  decodeAttachment,
+  resourceSourceText,
+} from '../../../../dashboard/app/worker/record/safe-content.ts';
+import { partialDateText } from '../../../../dashboard/app/i18n/format.ts';
 
 let height = 0;
 const record = (resource: object, hit: object = {}): OpenedRecord =>
@@ -15,7 +22,7 @@ const record = (resource: object, hit: object = {}): OpenedRecord =>
     mediaType: 'application/fhir+json',
     resource: new TextEncoder().encode(JSON.stringify(resource)),
   }) as unknown as OpenedRecord;
-const said = (phrase: Phrase | null): string => phraseText(phrase ?? '', ENGLISH);
+const said = (phrase: Phrase | null): string => renderPhrase(phrase ?? '', ENGLISH_DISPLAY_MESSAGES);
 const potassium = (value: number, more: object = {}) => ({
   resourceType: 'Observation',
   id: 'k1',
@@ -28,8 +35,10 @@ const potassium = (value: number, more: object = {}) => ({
 
 /** How each of these records is shown among the others. */
 function shown(...records: OpenedRecord[]) {
-  const ground = groundOf(records, undefined);
-  return records.map((one) => viewOf(resourceIn(one) as Resource, ground, one.hit.amendedBy !== null));
+  const ground = buildDisplayContext(records, undefined);
+  return records.map((one) =>
+    resourceDisplayView(parseRecordResource(one) as Resource, ground, one.hit.amendedBy !== null),
+  );
 }
 
 describe('what a list says of a record', () => {
@@ -73,9 +82,9 @@ describe('what a list says of a record', () => {
       record(potassium(4, { effectiveDateTime: '2024-03-15T23:30:00-05:00' })),
       record(potassium(4, { id: 'k2', effectiveDateTime: '2019' })),
     );
-    expect(writtenDayText(day!.written.slice(0, 10))).toBe('Fri 15-Mar-2024');
-    expect(writtenDayText(year!.written)).toBe('2019');
-    expect(writtenDayText('2024-03')).toBe('Mar-2024');
+    expect(partialDateText(day!.written.slice(0, 10))).toBe('Fri 15-Mar-2024');
+    expect(partialDateText(year!.written)).toBe('2019');
+    expect(partialDateText('2024-03')).toBe('Mar-2024');
   });
 
   it('takes what has the wrong shape for nothing, and shows it all the same', () => {
@@ -87,8 +96,8 @@ describe('what a list says of a record', () => {
 
   it('is nothing for bytes that are no JSON object', () => {
     for (const text of ['', '[]', 'null', '{"a":', '\u0000'])
-      expect(parseJson(new TextEncoder().encode(text))).toBeUndefined();
-    expect(parseJson(new Uint8Array([0xff, 0x7b, 0x7d]))).toBeUndefined();
+      expect(parseRecordJson(new TextEncoder().encode(text))).toBeUndefined();
+    expect(parseRecordJson(new Uint8Array([0xff, 0x7b, 0x7d]))).toBeUndefined();
   });
 });
 
@@ -104,31 +113,31 @@ describe('months that are looked through', () => {
 describe('what of a record is shown', () => {
   it('is never its narrative, however deep', () => {
     const div = '<div><script>alert(1)</script></div>';
-    const text = shownText({
+    const text = resourceSourceText({
       resourceType: 'Bundle',
       text: { div },
       entry: [{ resource: { text: { div } } }],
     });
     expect(text).not.toContain('script');
     expect(text).toContain('Bundle');
-    expect(shownText({ data: 'A'.repeat(5000) }).length).toBeLessThan(100);
+    expect(resourceSourceText({ data: 'A'.repeat(5000) }).length).toBeLessThan(100);
   });
 
   it.each(['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml', '', 'application/javascript'])(
     'is no file of the type %j',
-    (type) => expect(attachmentIn(type, btoa('x'), '')).toBeNull(),
+    (type) => expect(decodeAttachment(type, btoa('x'), '')).toBeNull(),
   );
 
   it('is a file of a type of ours, without what the record adds to it', () => {
-    expect(attachmentIn('Text/Plain; charset=utf-7', btoa('hello'), 'Note')).toEqual({
+    expect(decodeAttachment('Text/Plain; charset=utf-7', btoa('hello'), 'Note')).toEqual({
       mediaType: 'text/plain',
       title: 'Note',
       bytes: new TextEncoder().encode('hello'),
     });
     // "µ" of an old laboratory system, and a character set that nobody knows.
-    const micro = attachmentIn('text/plain; charset=ISO-8859-1', btoa('62,5 \u00b5g'), '');
+    const micro = decodeAttachment('text/plain; charset=ISO-8859-1', btoa('62,5 \u00b5g'), '');
     expect(new TextDecoder().decode(micro?.bytes)).toBe('62,5 \u00b5g');
-    expect(attachmentIn('image/png', '%%%', '')).toBeNull();
-    expect(attachmentIn(undefined, '', '')).toBeNull();
+    expect(decodeAttachment('image/png', '%%%', '')).toBeNull();
+    expect(decodeAttachment(undefined, '', '')).toBeNull();
   });
 });

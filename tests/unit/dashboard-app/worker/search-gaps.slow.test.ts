@@ -3,14 +3,14 @@ import { toHex } from '#crypto';
 import { downloadAll } from '../../../../dashboard/app/worker/patient/download.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
-import type { Whose } from '../../../../dashboard/app/worker/record/resolve-access.ts';
+import type { ChartRef } from '../../../../dashboard/app/worker/record/resolve-access.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { shareWithBob, writeUnderLostKey } from '../../sdk/support/search-gaps.ts';
-import { allergy, contextOf, prepared } from './helpers.ts';
+import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 
 const NOW = new Date().toISOString();
 const MONTH = NOW.slice(0, 7);
-const PULSE = prepared({
+const PULSE = uploadRecordFixture({
   resourceType: 'Observation',
   status: 'final',
   category: [{ coding: [{ code: 'vital-signs' }] }],
@@ -18,10 +18,10 @@ const PULSE = prepared({
   effectiveDateTime: NOW,
   valueQuantity: { value: 71, unit: '/min', code: '/min', system: 'http://unitsofmeasure.org' },
 });
-const PENICILLIN = prepared(allergy('Penicillin', { recordedDate: NOW }));
+const PENICILLIN = uploadRecordFixture(allergyFixture('Penicillin', { recordedDate: NOW }));
 
 /** What the pages of a record are told: the gap of each proof, and why no allergy is listed. */
-async function told(context: WorkerContext, whose: Whose) {
+async function told(context: WorkerContext, whose: ChartRef) {
   const holds = await recordCalls['record.holds'](context, whose);
   const list = await recordCalls['record.list'](context, { ...whose, keywords: [], count: 10 });
   const search = await recordCalls['record.list'](context, { ...whose, keywords: ['penicillin'], count: 10 });
@@ -44,7 +44,7 @@ async function withPulse() {
 describe('the pages of a record', () => {
   it('never call it complete when it has entries under keys that the reader lacks', async () => {
     const { clinic, patient } = await withPulse();
-    const [alice, maria] = [contextOf(clinic.alice, 'doctor'), contextOf(clinic.maria)];
+    const [alice, maria] = [fakeWorkerContext(clinic.alice, 'doctor'), fakeWorkerContext(clinic.maria)];
     const whose = { patient: toHex(patient) };
     expect(await told(alice, whose)).toEqual({ gaps: [undefined], isComplete: true, allergies: null });
     await writeUnderLostKey(clinic, PENICILLIN);
@@ -57,7 +57,7 @@ describe('the pages of a record', () => {
   it('never call a share complete once records are out of its reach', async () => {
     const { clinic, patient } = await withPulse();
     const grant = await shareWithBob(clinic, ['vital-signs', 'allergy'], MONTH);
-    const [bob, whose] = [contextOf(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
+    const [bob, whose] = [fakeWorkerContext(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
     expect(await told(bob, whose)).toEqual({ gaps: [undefined], isComplete: true, allergies: 'unshared' });
     await clinic.maria.care.startGeneration(patient);
     await clinic.maria.records.upload({ patient, records: [PENICILLIN] });
@@ -70,10 +70,10 @@ describe('the pages of a record', () => {
 
   it('warn of an outdated share on the first page, although it covers nothing of that page', async () => {
     const { clinic, patient } = await withPulse();
-    const study = prepared({ resourceType: 'ImagingStudy', status: 'available', started: NOW });
+    const study = uploadRecordFixture({ resourceType: 'ImagingStudy', status: 'available', started: NOW });
     await clinic.maria.records.upload({ patient, records: [study] });
     const grant = await shareWithBob(clinic, ['imaging'], MONTH);
-    const [bob, whose] = [contextOf(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
+    const [bob, whose] = [fakeWorkerContext(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
     expect((await told(bob, whose)).gaps).toEqual([undefined]);
     await clinic.maria.care.startGeneration(patient);
     await clinic.maria.records.upload({ patient, records: [study] });
@@ -85,7 +85,10 @@ describe('the pages of a record', () => {
     await clinic.maria.records.upload({ patient, records: [PENICILLIN] });
     const grant = await shareWithBob(clinic, ['vital-signs'], MONTH);
     const whose = { patient: '', grant: toHex(grant) };
-    const { banner, sections } = await recordCalls['record.holds'](contextOf(clinic.bob, 'doctor'), whose);
+    const { banner, sections } = await recordCalls['record.holds'](
+      fakeWorkerContext(clinic.bob, 'doctor'),
+      whose,
+    );
     expect(banner).toMatchObject({ allergies: [], gap: 'unshared' });
     expect(new Set(sections.map(({ gap }) => gap))).toEqual(new Set(['unshared']));
   });

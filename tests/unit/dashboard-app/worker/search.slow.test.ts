@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { ENGLISH, phraseText, searchTermsOf, withYear } from '#client/clinical';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, searchTermsOf, completeQueryYear } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { admit, openClinic } from '../../sdk/support/clinic.ts';
+import { registerAndApprove, openClinic } from '../../sdk/support/clinic.ts';
 import type { Clinic } from '../../sdk/support/clinic.ts';
-import { allergy, contextOf, prepared } from './helpers.ts';
+import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 
 let clinic: Clinic;
 beforeAll(async () => {
@@ -13,7 +13,7 @@ beforeAll(async () => {
 describe('a search for a word', () => {
   it('finds by a part of it, despite a slip, by a flag and by a day; and opens no more where it stands as typed', async () => {
     const { network } = clinic;
-    const patient = await admit(network, 'rosa', 'patient');
+    const patient = await registerAndApprove(network, 'rosa', 'patient');
     const result = (text: string, day: string, flag: string) => ({
       resourceType: 'Observation',
       status: 'final',
@@ -28,13 +28,13 @@ describe('a search for a word', () => {
       result('Potassium in serum', '2026-11-13', 'H'),
       result('Sodium in urine', '2019-03-01', 'L'),
     ];
-    await patient.records.upload({ patient: patient.keys.id, records: results.map(prepared) });
-    const rosa = contextOf(patient);
+    await patient.records.upload({ patient: patient.keys.id, records: results.map(uploadRecordFixture) });
+    const rosa = fakeWorkerContext(patient);
     const found = async (typed: string) => {
       const input = { patient: '', keywords: [typed], count: 10 };
       const { lines, similar } = await recordCalls['record.list'](rosa, input);
       return [
-        lines.map(({ read }) => phraseText(read!.head, ENGLISH).split(' ')[0]).join(),
+        lines.map(({ read }) => renderPhrase(read!.head, ENGLISH_DISPLAY_MESSAGES).split(' ')[0]).join(),
         similar?.words.join(),
       ];
     };
@@ -62,7 +62,7 @@ describe('a search for a word', () => {
 
   it('takes a day without its year for the last such day, and knows what people call a measure', () => {
     const typed = ['20 Dec', '26-Dec', '27 december', '2 tablets', 'may'];
-    expect(typed.map((query) => withYear(query, new Date(2026, 11, 26, 9)))).toEqual([
+    expect(typed.map((query) => completeQueryYear(query, new Date(2026, 11, 26, 9)))).toEqual([
       '20 Dec 2026',
       '26-Dec 2026',
       '27 december 2025',
@@ -78,11 +78,11 @@ describe('a search for a word', () => {
   it('says when the institution was asked, which sees what matches', async () => {
     const { network } = clinic;
     // One category alone: questions go through each month of it.
-    const patient = await admit(network, 'quinn', 'patient');
-    const records = [prepared(allergy('Peanut', { recordedDate: '2026-11-02' }))];
+    const patient = await registerAndApprove(network, 'quinn', 'patient');
+    const records = [uploadRecordFixture(allergyFixture('Peanut', { recordedDate: '2026-11-02' }))];
     await patient.records.upload({ patient: patient.keys.id, records });
     const search = async (keywords: string[]): Promise<boolean> => {
-      const again = contextOf(network.client(patient.keys));
+      const again = fakeWorkerContext(network.client(patient.keys));
       return (await recordCalls['record.list'](again, { patient: '', keywords, count: 10 })).wasAsked;
     };
     expect(await search(['peanut'])).toBe(false);

@@ -5,12 +5,12 @@ import { createClient, unlockAccount } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { Connection } from '../../../../client/sdk/connection.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
-import { urlOf } from '../../sdk/support/fake-responses.ts';
-import { agentWords } from '../../../../dashboard/accounts/user-agent.ts';
+import { fetchUrl } from '../../sdk/support/fake-responses.ts';
+import { summarizeUserAgent } from '../../../../dashboard/accounts/user-agent.ts';
 import { backend, idOf } from '../fake-services.ts';
 import { HardeningServices } from '../hardening-services.ts';
-import { eventually, serveFake, trySignIn } from '../harness.ts';
-import type { Served } from '../harness.ts';
+import { eventually, startTestDashboard, trySignIn } from '../harness.ts';
+import type { TestDashboard } from '../harness.ts';
 
 const network = new FakeNetwork(backend);
 const nodeId = network.nodes[0]!.id;
@@ -21,14 +21,14 @@ const MINE = { name: 'maria', passphrase: 'a long passphrase of mine' };
 const opens = (secret: string) => ({ kind: 'passkey', prf: sha256(utf8(secret)) }) as const;
 
 const services = new HardeningServices(network);
-let served: Served;
+let served: TestDashboard;
 
 beforeAll(async () => {
   network.commit([]);
   for (const keys of [maria, bob]) {
     services.addAccount({ id: keys.id, publicKey: keys.sign.publicKey, secretKey: keys.sign.secretKey });
   }
-  served = await serveFake({ services });
+  served = await startTestDashboard({ services });
 });
 afterAll(async () => served.dashboard.stop());
 
@@ -89,7 +89,7 @@ describe('a change of credentials', () => {
     const [kept] = await lookups();
     const statuses: number[] = [];
     const { account } = clientOf(carol, async (input, init) => {
-      if (!urlOf(input).endsWith('/removal')) return await fetch(input, init);
+      if (!fetchUrl(input).endsWith('/removal')) return await fetch(input, init);
       const json = JSON.parse(init?.body as string) as object;
       for (const body of [{ ...json, lookup: kept }, json, json])
         statuses.push(await post('/wraps/removal', body, token));
@@ -206,7 +206,7 @@ describe('an account at its node', () => {
   });
 
   it('counts attempts to unlock against the address', async () => {
-    const strict = await serveFake({ limits: { signInRate: { perSecond: 0.001, burst: 2 } } });
+    const strict = await startTestDashboard({ limits: { signInRate: { perSecond: 0.001, burst: 2 } } });
     try {
       const attempt = () =>
         strict.ask({ method: 'POST', path: '/api/v1/unlock', json: { lookup: toHex(idOf('x')) } });
@@ -239,9 +239,9 @@ describe('the sessions of an account', () => {
     const sessions = await here.account.sessions();
     expect(sessions).toHaveLength(2);
     expect(sessions.filter(({ current }) => current)).toHaveLength(1);
-    expect(agentWords(CHROME)).toEqual({ browser: 'chrome', system: 'linux' });
-    expect(agentWords('curl/8')).toEqual({ browser: 'program', system: 'other' });
-    expect(agentWords(undefined)).toEqual({ browser: 'program', system: 'other' });
+    expect(summarizeUserAgent(CHROME)).toEqual({ browser: 'chrome', system: 'linux' });
+    expect(summarizeUserAgent('curl/8')).toEqual({ browser: 'program', system: 'other' });
+    expect(summarizeUserAgent(undefined)).toEqual({ browser: 'program', system: 'other' });
   });
 
   it('end one by one, and never another’s', async () => {

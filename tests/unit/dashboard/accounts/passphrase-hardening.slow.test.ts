@@ -12,13 +12,13 @@ import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
 import { connect, createClient, unlockAccount } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { Hardener, HARDENINGS_PER_HOUR, signHost } from '#node/services';
+import { PassphraseHardener, HARDENINGS_PER_HOUR, signHostStatement } from '#node/services';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
-import { statusOf, urlOf } from '../../sdk/support/fake-responses.ts';
+import { fakeStatus, fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { backend } from '../fake-services.ts';
 import { hardeningKeysOf as keysOf, HardeningServices } from '../hardening-services.ts';
-import { serveFake } from '../harness.ts';
-import type { Served } from '../harness.ts';
+import { startTestDashboard } from '../harness.ts';
+import type { TestDashboard } from '../harness.ts';
 
 const network = new FakeNetwork(backend);
 const { chainId } = network;
@@ -30,12 +30,12 @@ const clock = { now: () => network.timeMs };
 describe('a passphrase that other institutions take part in', () => {
   const services = new HardeningServices(network);
   const sent: { path: string; body: string }[] = [];
-  let served: Served;
+  let served: TestDashboard;
 
   /** Answers that a dishonest node gives in place of the true ones, by path. */
   let lies: Record<string, (body: string) => Response> = {};
   const wire: typeof fetch = async (input, init) => {
-    const url = new URL(urlOf(input));
+    const url = new URL(fetchUrl(input));
     const path = url.pathname.replace('/api/v1', '');
     if (typeof init?.body === 'string') sent.push({ path, body: init.body });
     return lies[path]?.(init?.body as string) ?? (await services.fetch(input, init));
@@ -61,7 +61,7 @@ describe('a passphrase that other institutions take part in', () => {
   beforeAll(async () => {
     network.commit([]);
     services.addAccount({ id: maria.id, publicKey: maria.sign.publicKey, secretKey: maria.sign.secretKey });
-    served = await serveFake({ services });
+    served = await startTestDashboard({ services });
   });
   afterEach(() => {
     lies = {};
@@ -130,7 +130,7 @@ describe('a passphrase that other institutions take part in', () => {
   });
 
   it('is guessed no faster than an institution answers in an hour', () => {
-    const hardener = new Hardener({
+    const hardener = new PassphraseHardener({
       backend,
       chainId,
       keys: network.nodes[1]!,
@@ -165,12 +165,12 @@ describe('a passphrase that other institutions take part in', () => {
     const unlock = { kind: 'passphrase', ...MINE } as const;
     const signIn = () =>
       connect({ node: served.origin, genesis: network.genesisBytes, backend, fetch: wire, unlock });
-    const claim = (id: Uint8Array) => () => Response.json(statusOf(network, toHex(id)));
+    const claim = (id: Uint8Array) => () => Response.json(fakeStatus(network, toHex(id)));
     lies = { '/status': claim(nodeId) };
     expect((await signIn()).keys.id).toEqual(maria.id);
     const other = network.nodes[1]!;
     // The other member signs its own host name for anybody who asks.
-    const relayed = signHost({ backend, chainId, keys: other }, 'phr.other.example');
+    const relayed = signHostStatement({ backend, chainId, keys: other }, 'phr.other.example');
     for (const hostSignature of [undefined, relayed, services.signHost(served.host)]) {
       const evaluateAlone = (body: string): Response => {
         const own = services.evaluate(0, fromHex((JSON.parse(body) as { blinded: string }).blinded));

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { utf8 } from '#crypto';
-import { ViewStore } from '../../../../dashboard/accounts/view-cache.ts';
+import { EncryptedViewCache } from '../../../../dashboard/accounts/view-cache.ts';
 import { idOf } from '../fake-services.ts';
 
 const DAY_MS = 86_400_000;
 const [maria, pia, home, holds] = [idOf('maria'), idOf('pia'), idOf('home'), idOf('holds')];
 
-function openedIn(directory: string): ViewStore {
-  const store = new ViewStore(join(directory, 'accounts.sqlite'));
+function openedIn(directory: string): EncryptedViewCache {
+  const store = new EncryptedViewCache(join(directory, 'accounts.sqlite'));
   onTestFinished(() => store.close());
   return store;
 }

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX } from '#client/sdk';
 import { FakeServices, personOf } from '../fake-services.ts';
-import { serveFake } from '../harness.ts';
-import type { Served } from '../harness.ts';
+import { startTestDashboard } from '../harness.ts';
+import type { TestDashboard } from '../harness.ts';
 
 /** A chain of blocks of chosen sizes. */
 class Chain extends FakeServices {
@@ -19,12 +19,12 @@ class Chain extends FakeServices {
   }
 }
 
-let served: Served | undefined;
+let served: TestDashboard | undefined;
 afterEach(async () => served?.dashboard.stop());
 
 async function heightsFrom(height: number, sizes: readonly number[]): Promise<number[] | number> {
   const services = new Chain(sizes);
-  served = await serveFake({ services });
+  served = await startTestDashboard({ services });
   const maria = personOf('maria');
   services.addAccount(maria);
   const token = await served.signIn(maria);

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { DASHBOARD_ERROR_CODES } from '#dashboard';
 import { REFUSAL_CODES } from '#consensus/ledger';
-import { ERROR_ROOMS } from '#cli';
+import { ERROR_GROUPS } from '#cli';
 import { errorSchema } from '#client/sdk';
 import { RECORDS_ERROR_CODES } from '#client/clinical';
 import { API_ERROR_CODES, ERROR_TEXTS, SERVICE_ERROR_CODES, ServiceError } from '#node/services';
 import { CLIENT_ERROR_CODES } from '../../../../node/api/client-error.ts';
-import { answerFor, describeFailure, HttpError } from '../../../../dashboard/api/errors.ts';
+import { toErrorResponse, describeFailure, HttpError } from '../../../../dashboard/api/errors.ts';
 
 describe('the guide', () => {
   it.each([
@@ -15,7 +15,7 @@ describe('the guide', () => {
     ['Dashboard', DASHBOARD_ERROR_CODES],
     ['Records', RECORDS_ERROR_CODES],
   ] as [string, readonly string[]][])('%s: explains every code, and no other', (name, codes) => {
-    const texts = ERROR_ROOMS.find((room) => room.name === name)?.texts ?? {};
+    const texts = ERROR_GROUPS.find((room) => room.name === name)?.texts ?? {};
     expect(Object.keys(texts).toSorted()).toEqual(codes.toSorted());
   });
 });
@@ -28,17 +28,17 @@ describe('the answer for an error', () => {
   });
 
   it.each(SERVICE_ERROR_CODES)('of a service with %s carries its code, words and facts', (code) => {
-    const answer = answerFor(new ServiceError(code, { reachable: 2 }));
+    const answer = toErrorResponse(new ServiceError(code, { reachable: 2 }));
     expect(errorSchema.parse(answer.body).error).toMatchObject({ code, facts: { reachable: 2 } });
     expect(answer.status).toBe(ERROR_TEXTS[code].status);
   });
 
   it('carries the headers of a refusal', () => {
-    expect(answerFor(new HttpError('method-refused', {}, { Allow: 'GET' }))).toMatchObject({
+    expect(toErrorResponse(new HttpError('method-refused', {}, { Allow: 'GET' }))).toMatchObject({
       status: 405,
       headers: { Allow: 'GET' },
     });
-    expect(answerFor(new ServiceError('rate-limited', { retryAfterMs: 1_001 })).headers).toEqual({
+    expect(toErrorResponse(new ServiceError('rate-limited', { retryAfterMs: 1_001 })).headers).toEqual({
       'Retry-After': '2',
     });
   });
@@ -46,7 +46,7 @@ describe('the answer for an error', () => {
   it.each([new Error('secret'), 'secret', { code: 'not-found', message: 'secret' }, undefined])(
     'that nobody foresaw is internal and shows nothing (%#)',
     (thrown) => {
-      const answer = answerFor(thrown);
+      const answer = toErrorResponse(thrown);
       expect(answer.status).toBe(500);
       expect(JSON.stringify([answer, describeFailure(thrown)])).not.toContain('secret');
     },

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { API_PREFIX, ROUTES } from '#client/sdk';
 import { openApiDocument } from '../../../../dashboard/api/openapi.ts';
 import { createHandlers } from '../../../../dashboard/api/handlers.ts';
-import type { HandlerParts } from '../../../../dashboard/api/handlers.ts';
-import { keyOf, methodsOf } from '../../../../dashboard/api/schemas.ts';
-import { serveFake } from '../harness.ts';
+import type { HandlerDeps } from '../../../../dashboard/api/handlers.ts';
+import { routeKey, allowedMethods } from '../../../../dashboard/api/schemas.ts';
+import { startTestDashboard } from '../harness.ts';
 
 interface Operation {
   operationId: string;
@@ -75,7 +75,7 @@ describe('the OpenAPI document', () => {
   });
 
   it('is what a node serves', async () => {
-    const served = await serveFake();
+    const served = await startTestDashboard();
     try {
       const reply = await served.ask({ path: '/api/v1/openapi.json' });
       expect(reply.json()).toEqual(JSON.parse(JSON.stringify(document)));
@@ -87,15 +87,15 @@ describe('the OpenAPI document', () => {
 
 describe('the route table', () => {
   it('has one handler for every route and none besides', () => {
-    const handlers = createHandlers({} as HandlerParts);
-    expect(Object.keys(handlers).toSorted()).toEqual(ROUTES.map((route) => keyOf(route)).toSorted());
+    const handlers = createHandlers({} as HandlerDeps);
+    expect(Object.keys(handlers).toSorted()).toEqual(ROUTES.map((route) => routeKey(route)).toSorted());
   });
 
   it('tells the methods of a path', () => {
-    expect(methodsOf('/api/v1/session').toSorted()).toEqual(['DELETE', 'POST']);
-    expect(methodsOf('/api/v1/ledger/7')).toEqual(['GET']);
-    expect(methodsOf('/api/v1/openapi.json')).toEqual(['GET']);
-    expect(methodsOf('/api/v1/openapiXjson')).toEqual([]);
-    expect(methodsOf('/api/v1/ledger/7/8')).toEqual([]);
+    expect(allowedMethods('/api/v1/session').toSorted()).toEqual(['DELETE', 'POST']);
+    expect(allowedMethods('/api/v1/ledger/7')).toEqual(['GET']);
+    expect(allowedMethods('/api/v1/openapi.json')).toEqual(['GET']);
+    expect(allowedMethods('/api/v1/openapiXjson')).toEqual([]);
+    expect(allowedMethods('/api/v1/ledger/7/8')).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { errorSchema, ROUTES } from '#client/sdk';
 import type { NodeStatus } from '#client/sdk';
 import { responseSchemaOf } from '../../../../dashboard/api/schemas.ts';
-import { serveFake } from '../harness.ts';
+import { startTestDashboard } from '../harness.ts';
 
 /** The fields that clients of release 0.1.0 accept in each answer. They reject an answer with any other, so never add to it. */
 const FIRST_RELEASE: Readonly<Record<string, string>> = {
@@ -61,7 +61,7 @@ it('an error has only the fields of release 0.1.0', () => {
 });
 
 it('GET /status leaves out every later field, and GET /status/details has them all', async () => {
-  const served = await serveFake();
+  const served = await startTestDashboard();
   onTestFinished(() => served.dashboard.stop());
   const { copies, ...basic } = served.services.statusWith(4, { fork: { height: 7, evidence: 'AA' } });
   const details: NodeStatus = {

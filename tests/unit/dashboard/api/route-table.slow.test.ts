@@ -2,18 +2,18 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ROUTES, errorSchema } from '#client/sdk';
 import { ERROR_TEXTS } from '#node/services';
 import { hexOf, personOf } from '../fake-services.ts';
-import { serveFake, transactionOf } from '../harness.ts';
-import type { Reply, Served } from '../harness.ts';
+import { startTestDashboard, transactionOf } from '../harness.ts';
+import type { TestResponse, TestDashboard } from '../harness.ts';
 import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, wantsMailServer } from '../route-samples.ts';
 
 const maria = personOf('maria');
-let served: Served;
+let served: TestDashboard;
 let token: string;
 
 beforeAll(async () => {
   // Limits have their own tests; here they would hide what is asked.
   const boundless = { perSecond: 1e6, burst: 1e6 };
-  served = await serveFake({
+  served = await startTestDashboard({
     limits: {
       addressRate: boundless,
       accountRate: boundless,
@@ -37,11 +37,11 @@ async function openSession(): Promise<void> {
 
 afterAll(async () => served.dashboard.stop());
 
-function codeOf(reply: Reply): string {
+function codeOf(reply: TestResponse): string {
   return errorSchema.parse(reply.json()).error.code;
 }
 
-function expectBaseline(reply: Reply): void {
+function expectBaseline(reply: TestResponse): void {
   const { headers } = reply;
   expect(headers['content-security-policy']).toContain("default-src 'none'");
   expect(headers['content-security-policy']).toContain("frame-ancestors 'none'");
@@ -170,7 +170,7 @@ describe.each(MATRIX_ROUTES.map((route) => ({ route, title: titleOf(route), acce
   },
 );
 
-function expectAccess(reply: Reply, expected: 'in' | number): void {
+function expectAccess(reply: TestResponse, expected: 'in' | number): void {
   expectBaseline(reply);
   if (expected === 'in') {
     expect(reply.status).toBeLessThan(300);
@@ -248,7 +248,7 @@ describe.each(BODY_ROUTES.map((route) => ({ route, title: titleOf(route) })))(
 describe('transactions', () => {
   beforeAll(openSession);
 
-  const post = (kind: string, sender: string, more: object = {}): Promise<Reply> =>
+  const post = (kind: string, sender: string, more: object = {}): Promise<TestResponse> =>
     served.ask({ method: 'POST', path: '/api/v1/transactions', json: transactionOf(kind, sender), ...more });
 
   it('takes a registration without a session', async () => {

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { KINDS } from '#consensus/ledger';
 import { ROUTES } from '#client/sdk';
-import type { Account } from '#node/services';
+import type { LedgerAccount } from '#node/services';
 import { authorize } from '../../../../dashboard/security/authorize.ts';
-import type { Access, Action, Actor } from '../../../../dashboard/security/authorize.ts';
+import type { ApiAccessLevel, RequestedAction, Requester } from '../../../../dashboard/security/authorize.ts';
 import { idOf } from '../fake-services.ts';
 
-const STATES: Account['state'][] = ['pending', 'active', 'refused', 'suspended', 'revoked'];
-const ACCESSES: Access[] = ['public', 'register-or-session', 'any-session', 'session', 'active'];
+const STATES: LedgerAccount['state'][] = ['pending', 'active', 'refused', 'suspended', 'revoked'];
+const ACCESSES: ApiAccessLevel[] = ['public', 'register-or-session', 'any-session', 'session', 'active'];
 
-const stranger: Actor = { kind: 'stranger' };
-const accountIn = (state: Account['state']): Actor => ({
+const stranger: Requester = { kind: 'stranger' };
+const accountIn = (state: LedgerAccount['state']): Requester => ({
   kind: 'account',
   account: {
     id: idOf('maria'),
@@ -28,7 +28,7 @@ describe('authorize', () => {
   });
 
   it('allows an access that nobody wrote down to nobody', () => {
-    const unknown = 'administrator' as Access;
+    const unknown = 'administrator' as ApiAccessLevel;
     for (const actor of [stranger, ...STATES.map(accountIn)]) {
       expect(authorize(actor, { access: unknown }).allowed).toBe(false);
     }
@@ -39,7 +39,7 @@ describe('authorize', () => {
     for (const state of ['refused', 'revoked'] as const) {
       for (const access of ACCESSES) {
         for (const transaction of transactions) {
-          const action: Action = transaction === undefined ? { access } : { access, transaction };
+          const action: RequestedAction = transaction === undefined ? { access } : { access, transaction };
           expect(authorize(accountIn(state), action).allowed).toBe(authorize(stranger, action).allowed);
         }
       }

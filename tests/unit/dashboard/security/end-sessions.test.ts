@@ -3,17 +3,17 @@ import { derivePersonKeys, sha256, toHex, utf8 } from '#crypto';
 import { createClient } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
-import { failure } from '../../sdk/support/clinic.ts';
+import { failureCode } from '../../sdk/support/clinic.ts';
 import { backend, FakeServices, idOf } from '../fake-services.ts';
-import { serveFake } from '../harness.ts';
-import type { Served } from '../harness.ts';
+import { startTestDashboard } from '../harness.ts';
+import type { TestDashboard } from '../harness.ts';
 
 const network = new FakeNetwork(backend);
 const nodeId = network.nodes[0]!.id;
 const people = Object.fromEntries(
   ['maria', 'bob', 'ingrid', 'foreign'].map((name) => [name, derivePersonKeys(backend, sha256(utf8(name)))]),
 );
-let served: Served;
+let served: TestDashboard;
 const services = Object.assign(new FakeServices(), { nodeId, chainId: network.chainId });
 
 beforeAll(async () => {
@@ -23,7 +23,7 @@ beforeAll(async () => {
   const accountOf = (name: string) => services.accounts.get(toHex(people[name]!.id))!;
   for (const name of ['ingrid', 'foreign']) accountOf(name).role = 'administrator';
   accountOf('foreign').home = idOf('another hospital');
-  served = await serveFake({ services });
+  served = await startTestDashboard({ services });
 });
 afterAll(async () => served.dashboard.stop());
 
@@ -53,9 +53,9 @@ describe('ending the sessions of somebody', () => {
     const [maria, bob, foreign, ingrid] = await Promise.all(
       ['maria', 'bob', 'foreign', 'ingrid'].map(signedIn),
     );
-    expect(await failure(bob!.account.endSessionsOf(people['maria']!.id))).toBe('forbidden');
-    expect(await failure(foreign!.account.endSessionsOf(people['maria']!.id))).toBe('forbidden');
-    expect(await failure(ingrid!.account.endSessionsOf(idOf('nobody')))).toBe('forbidden');
+    expect(await failureCode(bob!.account.endSessionsOf(people['maria']!.id))).toBe('forbidden');
+    expect(await failureCode(foreign!.account.endSessionsOf(people['maria']!.id))).toBe('forbidden');
+    expect(await failureCode(ingrid!.account.endSessionsOf(idOf('nobody')))).toBe('forbidden');
     const before = await maria!.account.sessions();
     expect(before.some(({ current }) => current)).toBe(true);
   });

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex, utf8, linkOf } from '#crypto';
 import { API_PREFIX, ROUTES } from '#client/sdk';
-import { keyOf } from '../../../../dashboard/api/schemas.ts';
+import { routeKey } from '../../../../dashboard/api/schemas.ts';
 import type { RouteKey } from '../../../../dashboard/api/schemas.ts';
 import { hexOf, idOf, personOf } from '../fake-services.ts';
 import type { Person } from '../fake-services.ts';
-import { serveFake, signatureOver, transactionOf } from '../harness.ts';
-import type { Ask, Reply, Served } from '../harness.ts';
+import { startTestDashboard, signatureOver, transactionOf } from '../harness.ts';
+import type { TestRequest, TestResponse, TestDashboard } from '../harness.ts';
 import { holdSampleBlock, sampleOf, titleOf } from '../route-samples.ts';
 
 const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor', 'device'] as const;
@@ -28,7 +28,7 @@ interface Belongings {
 
 interface Row {
   /** A request that names something of this person's. */
-  readonly ask: (named: Belongings, asker: Belongings) => Ask | Promise<Ask>;
+  readonly ask: (named: Belongings, asker: Belongings) => TestRequest | Promise<TestRequest>;
   /** Status for an active asker, by whose it is; one who waits gets 403 where only active accounts may. */
   readonly status: (owner: Owner, role: Role) => number;
   /** Whether the things of the one who is named may change by it; nobody else's ever do. */
@@ -37,10 +37,10 @@ interface Row {
   readonly isByAsker?: true;
 }
 
-let served: Served;
+let served: TestDashboard;
 
 const idText = ({ id }: Person): string => toHex(id);
-const to = (method: string, path: string, json?: unknown): Ask => ({
+const to = (method: string, path: string, json?: unknown): TestRequest => ({
   method,
   path: `${API_PREFIX}${path}`,
   ...(json === undefined ? {} : { json }),
@@ -179,7 +179,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
 
 beforeAll(async () => {
   const boundless = { perSecond: 1e6, burst: 1e6 };
-  served = await serveFake({
+  served = await startTestDashboard({
     limits: {
       addressRate: boundless,
       accountRate: boundless,
@@ -219,7 +219,7 @@ async function seenBy({ token }: Belongings): Promise<string> {
   return `${sessions.status} ${sessions.bytes.toString()} ${wraps.bytes.toString()}`;
 }
 
-function expectAnswer(reply: Reply, others: readonly Belongings[], row: Row, asker: Belongings): void {
+function expectAnswer(reply: TestResponse, others: readonly Belongings[], row: Row, asker: Belongings): void {
   const text = reply.bytes.toString();
   for (const { session, token, lookup } of others)
     for (const secret of [session, token, lookup]) expect(text).not.toContain(secret);
@@ -233,7 +233,7 @@ function expectAnswer(reply: Reply, others: readonly Belongings[], row: Row, ask
 
 it('names every route, so that a new one has to say whose things it can name', () => {
   const named = [...Object.keys(TABLE), 'GET /events'];
-  expect(named.toSorted()).toEqual(ROUTES.map(keyOf).toSorted());
+  expect(named.toSorted()).toEqual(ROUTES.map(routeKey).toSorted());
 });
 
 const ASKERS = ROLES.flatMap((role) => STATES.map((state) => ({ role, state })));

@@ -3,7 +3,7 @@ import { HARDENINGS_PER_HOUR } from '#node/services';
 import { KnownBrowsers } from '../../../../dashboard/security/known-browsers.ts';
 import { PASSPHRASE_POOLS, PassphraseBudget } from '../../../../dashboard/security/passphrase-budget.ts';
 import { hexOf, idOf, personOf } from '../fake-services.ts';
-import { ManualClock, serveFake } from '../harness.ts';
+import { ManualClock, startTestDashboard } from '../harness.ts';
 
 const HOSPITAL = '198.51.100.7';
 const VISITOR = '203.0.113.9';
@@ -92,7 +92,7 @@ describe('the cookie of a known browser', () => {
   });
 
   it('is given to approved accounts only, and gets them past a stranger at the same address', async () => {
-    const served = await serveFake({ options: { behindProxy: true, trustedNetworks: [HOSPITAL] } });
+    const served = await startTestDashboard({ options: { behindProxy: true, trustedNetworks: [HOSPITAL] } });
     onTestFinished(() => served.dashboard.stop());
     const cookieOf = async (name: string, state: 'active' | 'pending'): Promise<string | undefined> => {
       served.services.addAccount(personOf(name), state);

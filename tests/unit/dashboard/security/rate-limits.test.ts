@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { RateLimiter, addressKey } from '../../../../dashboard/security/rate-limits.ts';
 import { personOf } from '../fake-services.ts';
-import { ManualClock, serveFake, transactionOf, trySignIn } from '../harness.ts';
+import { ManualClock, startTestDashboard, transactionOf, trySignIn } from '../harness.ts';
 
 const RATE = { perSecond: 2, burst: 4 };
 
@@ -66,7 +66,7 @@ describe('a dashboard under load', () => {
   const maria = personOf('maria');
 
   it('limits strangers without touching who is signed in', async () => {
-    const served = await serveFake({ limits: { addressRate: { perSecond: 1, burst: 5 } } });
+    const served = await startTestDashboard({ limits: { addressRate: { perSecond: 1, burst: 5 } } });
     try {
       served.services.addAccount(maria);
       const token = await served.signIn(maria);
@@ -85,7 +85,7 @@ describe('a dashboard under load', () => {
   });
 
   it('limits an account by itself', async () => {
-    const served = await serveFake({ limits: { accountRate: { perSecond: 1, burst: 2 } } });
+    const served = await startTestDashboard({ limits: { accountRate: { perSecond: 1, burst: 2 } } });
     try {
       const bob = personOf('bob');
       served.services.addAccount(maria);
@@ -102,7 +102,7 @@ describe('a dashboard under load', () => {
 
   it('limits sign-ins and registrations of an address more than the rest', async () => {
     const low = { perSecond: 1, burst: 2 };
-    const served = await serveFake({ limits: { signInRate: low, registrationRate: low } });
+    const served = await startTestDashboard({ limits: { signInRate: low, registrationRate: low } });
     try {
       served.services.addAccount(maria);
       expect((await trySignIn(served.ask, served.services, maria)).status).toBe(200);
@@ -119,7 +119,7 @@ describe('a dashboard under load', () => {
   });
 
   it('behind a proxy counts the address that the proxy saw, not what a client claims', async () => {
-    const served = await serveFake({
+    const served = await startTestDashboard({
       limits: { addressRate: { perSecond: 1, burst: 2 } },
       options: { behindProxy: true },
     });
@@ -138,7 +138,7 @@ describe('a dashboard under load', () => {
   });
 
   it('without a proxy believes no X-Forwarded-For', async () => {
-    const served = await serveFake({ limits: { addressRate: { perSecond: 1, burst: 2 } } });
+    const served = await startTestDashboard({ limits: { addressRate: { perSecond: 1, burst: 2 } } });
     try {
       const ask = async (forwarded: string): Promise<number> =>
         (await served.ask({ path: '/api/v1/status', headers: { 'x-forwarded-for': forwarded } })).status;

@@ -2,14 +2,14 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createLogger } from '#node/runtime';
 import { LINES_PER_MINUTE_MAX, SecurityLog } from '../../../../dashboard/security/security-log.ts';
 import { hexOf, idOf, personOf } from '../fake-services.ts';
-import { ManualClock, recordingLogger, serveFake, trySignIn } from '../harness.ts';
-import type { LogLine, Served } from '../harness.ts';
+import { ManualClock, recordingLogger, startTestDashboard, trySignIn } from '../harness.ts';
+import type { LogLine, TestDashboard } from '../harness.ts';
 
 const maria = personOf('maria');
-const running: Served[] = [];
+const running: TestDashboard[] = [];
 
-async function serve(init: Parameters<typeof serveFake>[0] = {}): Promise<Served> {
-  const served = await serveFake(init);
+async function serve(init: Parameters<typeof startTestDashboard>[0] = {}): Promise<TestDashboard> {
+  const served = await startTestDashboard(init);
   running.push(served);
   served.services.addAccount(maria);
   return served;
@@ -19,7 +19,7 @@ afterEach(async () => {
   for (const served of running.splice(0)) await served.dashboard.stop();
 });
 
-const linesOf = (served: Served, event: string): LogLine[] =>
+const linesOf = (served: TestDashboard, event: string): LogLine[] =>
   served.logger.lines.filter((line) => line.event === event);
 
 describe('the log of a node', () => {

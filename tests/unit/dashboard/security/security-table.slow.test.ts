@@ -5,16 +5,16 @@ import { DIST } from '../../../../dashboard/assets.ts';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../../../dashboard/security/sessions.ts';
 import { personOf } from '../fake-services.ts';
-import { serveFake } from '../harness.ts';
-import type { Ask, Reply, Served } from '../harness.ts';
+import { startTestDashboard } from '../harness.ts';
+import type { TestRequest, TestResponse, TestDashboard } from '../harness.ts';
 import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, wantsMailServer } from '../route-samples.ts';
 
 const maria = personOf('maria');
 const bob = personOf('bob');
-const running: Served[] = [];
+const running: TestDashboard[] = [];
 
-async function serve(init: Parameters<typeof serveFake>[0] = {}): Promise<Served> {
-  const served = await serveFake(init);
+async function serve(init: Parameters<typeof startTestDashboard>[0] = {}): Promise<TestDashboard> {
+  const served = await startTestDashboard(init);
   running.push(served);
   holdSampleBlock(served.services);
   for (const person of [maria, bob]) served.services.addAccount(person);
@@ -32,9 +32,9 @@ const SHUT = ASKED.filter(({ access }) => access !== 'public');
 
 /** The status of every route, in the order of the table. */
 async function statuses(
-  served: Served,
+  served: TestDashboard,
   routes: typeof ASKED,
-  more: (route: (typeof ASKED)[number]) => Partial<Ask>,
+  more: (route: (typeof ASKED)[number]) => Partial<TestRequest>,
 ): Promise<string[]> {
   const found: string[] = [];
   for (const route of routes) {
@@ -69,7 +69,7 @@ describe('the session column, over every route', () => {
     expect(await statuses(served, SHUT, () => ({ token }))).toEqual(each(SHUT, 401));
   });
 
-  it.each<[string, (token: string, origin: string) => Partial<Ask>]>([
+  it.each<[string, (token: string, origin: string) => Partial<TestRequest>]>([
     ['in the query', () => ({})],
     [
       'in two cookies',
@@ -137,12 +137,12 @@ describe('the rate column, over every route', () => {
 });
 
 describe('the framing and cache columns, over every route and every page', () => {
-  let served: Served;
+  let served: TestDashboard;
   let pages: string[];
 
   beforeAll(async () => {
     await ensureBuilt();
-    served = await serveFake();
+    served = await startTestDashboard();
     holdSampleBlock(served.services);
     served.services.addAccount(maria);
     const patterns = JSON.parse(readFileSync(new URL('routes.json', DIST), 'utf8')) as string[];
@@ -150,7 +150,7 @@ describe('the framing and cache columns, over every route and every page', () =>
   });
   afterAll(async () => served.dashboard.stop());
 
-  const unsafe = ({ headers, status }: Reply): string[] => {
+  const unsafe = ({ headers, status }: TestResponse): string[] => {
     const policy = String(headers['content-security-policy']);
     const wanted: [string, boolean][] = [
       [`answers ${status}`, status < 300],

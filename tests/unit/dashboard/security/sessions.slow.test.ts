@@ -6,11 +6,11 @@ import {
   SESSION_ABSOLUTE_MS,
   SESSION_IDLE_MS,
   Sessions,
-  tokenOf,
+  readSessionToken,
 } from '../../../../dashboard/security/sessions.ts';
 import { FakeServices, backend, idOf, personOf } from '../fake-services.ts';
-import { ManualClock, serveFake, signatureOver, trySignIn } from '../harness.ts';
-import type { Reply, Served } from '../harness.ts';
+import { ManualClock, startTestDashboard, signatureOver, trySignIn } from '../harness.ts';
+import type { TestResponse, TestDashboard } from '../harness.ts';
 
 const maria = personOf('maria');
 const bob = personOf('bob');
@@ -125,7 +125,7 @@ describe('the token of a request', () => {
     ],
     [{}, undefined],
   ])('of %j is %j', (headers, expected) => {
-    expect(tokenOf(headers)).toEqual(expected);
+    expect(readSessionToken(headers)).toEqual(expected);
   });
 });
 
@@ -177,16 +177,16 @@ describe('challenges', () => {
 });
 
 describe('signing in', () => {
-  let served: Served;
+  let served: TestDashboard;
 
   beforeEach(async () => {
-    served = await serveFake();
+    served = await startTestDashboard();
     served.services.addAccount(maria);
   });
 
   afterEach(async () => served.dashboard.stop());
 
-  const state = (token: string | undefined, headers: Record<string, string> = {}): Promise<Reply> =>
+  const state = (token: string | undefined, headers: Record<string, string> = {}): Promise<TestResponse> =>
     served.ask({
       method: 'POST',
       path: '/api/v1/state',
@@ -195,7 +195,7 @@ describe('signing in', () => {
       headers,
     });
 
-  const answer = (challenge: string, signature: string, person = maria): Promise<Reply> =>
+  const answer = (challenge: string, signature: string, person = maria): Promise<TestResponse> =>
     served.ask({
       method: 'POST',
       path: '/api/v1/session',
@@ -218,7 +218,7 @@ describe('signing in', () => {
   it('gives a browser a cookie that no script can read, and no token', async () => {
     const publicOrigin = 'https://north.example';
     await served.dashboard.stop();
-    served = await serveFake({ options: { publicOrigin, behindProxy: true } });
+    served = await startTestDashboard({ options: { publicOrigin, behindProxy: true } });
     served.services.addAccount(maria);
     const headers = { origin: publicOrigin, host: 'north.example' };
     const reply = await trySignIn(served.ask, served.services, maria, headers);

@@ -33,7 +33,7 @@ export const ACTORS = {
 export const HOMES = { maria: 'north', tom: 'east' } as const;
 export type Patient = keyof typeof HOMES;
 
-export interface Scene {
+export interface MatrixFixture {
   chain: Consortium;
   requests: Record<Patient, Uint8Array>;
   /** Waiting for the countersignature, and over. */
@@ -43,7 +43,7 @@ export interface Scene {
 }
 
 /** Recoveries whose window has passed, guardianships, cover and emergencies of both patients. */
-function addCare(chain: Consortium): Scene['emergencies'] {
+function addCare(chain: Consortium): MatrixFixture['emergencies'] {
   for (const name of ['gwen', 'gus', 'gil']) chain.admit(name, 'patient', 'west');
   for (const name of ['dora', 'ed']) chain.admit(name, 'doctor', 'east');
   const reason = null;
@@ -78,7 +78,7 @@ function addCare(chain: Consortium): Scene['emergencies'] {
 }
 
 /** Both patients with everything that a kind can be about. */
-export function scene(chain = standardConsortium()): Scene {
+export function createMatrixFixture(chain = standardConsortium()): MatrixFixture {
   chain.admit('dan', 'doctor', 'east');
   chain.assign('tom', 'dan', 'east');
   chain.must('tom', 'device.enrol', chain.device('tom', 'watch'));
@@ -110,7 +110,7 @@ export function scene(chain = standardConsortium()): Scene {
  * Adds what the kinds of version 4 need. Each patient's custodian is a reader, and her guardian and cover are none. She has
  * a running grant that waits for its second part, an erasure request, and a recovery that a suspended doctor disputes.
  */
-export function addVersion4(played: Scene): Scene {
+export function addVersion4(played: MatrixFixture): MatrixFixture {
   const { chain } = played;
   for (const patient of ['maria', 'tom'] as const) {
     const { id } = person(patient);
@@ -127,8 +127,8 @@ export function addVersion4(played: Scene): Scene {
 }
 
 /** The scene under the newest version of the rules; `scene()` is under the first. */
-export const newestScene = (): Scene =>
-  addVersion4(scene(addStandardActors(new Consortium(genesisOf('test', RULES_KNOWN)))));
+export const newestScene = (): MatrixFixture =>
+  addVersion4(createMatrixFixture(addStandardActors(new Consortium(genesisOf('test', RULES_KNOWN)))));
 
 const RUNNING_NONCE = 4;
 const CUSTODIAN = { maria: 'alice', tom: 'dan' } as const;
@@ -141,7 +141,7 @@ export function bodyOf(
   kind: TransactionKind,
   sender: string,
   patient: Patient,
-  { requests, emergencies, proposals }: Scene,
+  { requests, emergencies, proposals }: MatrixFixture,
 ) {
   const id = person(patient).id;
   const untilMs = chain.timeMs + DAY_MS;

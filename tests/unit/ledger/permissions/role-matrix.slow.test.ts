@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { TRANSACTION_KINDS } from '#consensus/ledger';
 import type { Bodies } from '#consensus/ledger';
-import { ACTORS, bodyOf, HOMES, newestScene, scene } from './matrix-fixture.ts';
-import type { Patient, Scene } from './matrix-fixture.ts';
+import { ACTORS, bodyOf, HOMES, newestScene, createMatrixFixture } from './matrix-fixture.ts';
+import type { Patient, MatrixFixture } from './matrix-fixture.ts';
 
 /**
  * Every role, every kind, towards the patient it belongs to (maria, north) and towards another (tom, east), with bodies
@@ -37,7 +37,7 @@ const WORDS: Record<string, string> = {
   'rules-settled': 'settled',
 };
 
-function matrixOf(played: Scene): string {
+function matrixOf(played: MatrixFixture): string {
   const { chain } = played;
   const rows = TRANSACTION_KINDS.map((kind) => {
     const cells = Object.values(ACTORS).map((name) => {
@@ -57,7 +57,7 @@ function matrixOf(played: Scene): string {
 }
 
 test('who may do what under version 1: towards the own patient / towards another', () => {
-  expect(matrixOf(scene())).toMatchInlineSnapshot(`
+  expect(matrixOf(createMatrixFixture())).toMatchInlineSnapshot(`
     "
                           stranger      applicant     patient       guardian      device        custodian     cover         doctor        delegate      researcher    auditor       administrator suspended
     person.register       +             known         known         known         known         known         known         known         known         known         known         known         known

@@ -4,8 +4,8 @@ import { readPerson, TRANSACTION_KINDS } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { person } from '../consortium.ts';
 import type { Consortium } from '../consortium.ts';
-import { ACTORS, bodyOf, newestScene, scene } from './matrix-fixture.ts';
-import type { Scene } from './matrix-fixture.ts';
+import { ACTORS, bodyOf, newestScene, createMatrixFixture } from './matrix-fixture.ts';
+import type { MatrixFixture } from './matrix-fixture.ts';
 
 /**
  * Every kind towards a patient in every state she can be in: who of one of each role may still do it. A right that
@@ -38,7 +38,7 @@ const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
 };
 
 /** About Maria, also where the other matrix takes somebody in another state. */
-function bodyAbout(chain: Consortium, kind: TransactionKind, sender: string, played: Scene): unknown {
+function bodyAbout(chain: Consortium, kind: TransactionKind, sender: string, played: MatrixFixture): unknown {
   if (kind === 'recovery.start') return { person: MARIA, ...chain.keyChange('maria', 'recovered once more') };
   const isDecision = /^person\.(approve|refuse|suspend|reinstate)$/.test(kind);
   return isDecision ? { person: MARIA, reason: null } : bodyOf(chain, kind, sender, 'maria', played);
@@ -64,7 +64,7 @@ function aboutAnother(body: unknown, id: Uint8Array): unknown {
   return replaced > 0 ? made : undefined;
 }
 
-function matrixOf(played: Scene): string {
+function matrixOf(played: MatrixFixture): string {
   // Nothing of hers is under way that would hide who may begin it.
   played.chain.must('gwen', 'recovery.veto', { person: MARIA });
   const chains = Object.values(STATES).map((enter) => {
@@ -97,7 +97,7 @@ function matrixOf(played: Scene): string {
 }
 
 test('who may do what towards a patient under version 1, in every state of hers', () => {
-  expect(matrixOf(scene())).toMatchInlineSnapshot(`
+  expect(matrixOf(createMatrixFixture())).toMatchInlineSnapshot(`
     "
      | active | suspended | erased | pending | refused
     person.register | stranger | stranger | stranger | - | -

@@ -6,7 +6,7 @@ import { encodeEvidence } from '#consensus/pbft';
 import type { SignedVote } from '#consensus/pbft';
 import { readCount, readItem, validatorsOf } from '#consensus/ledger';
 import type { UnverifiedProxyAnswer } from '#client/sdk';
-import { ProxyWorld } from '../../node/proxy/proxy-fixture.ts';
+import { ProxyFixture } from '../../node/proxy/proxy-fixture.ts';
 import { backend, id32, INSTITUTIONS, node, standardConsortium } from '../consortium.ts';
 import type { Consortium, InstitutionName } from '../consortium.ts';
 
@@ -122,7 +122,7 @@ describe('evidence against a proxy', () => {
     return bodyOf({ payload, signature });
   };
   const world = async () => {
-    const made = await ProxyWorld.create();
+    const made = await ProxyFixture.create();
     const access = made.access(['vital']);
     const answer = await made.ask('east', access);
     if (typeof answer === 'string') throw new Error(answer);

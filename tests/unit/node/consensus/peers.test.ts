@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ConsensusPeers } from '../../../../node/consensus/peers.ts';
-import type { PeersInit } from '../../../../node/consensus/peers.ts';
+import type { ConsensusPeersInit } from '../../../../node/consensus/peers.ts';
 
 /** Peers whose transport fails with this code; nothing else of them is used by `send`. */
 function failing(code: string): ConsensusPeers {
@@ -11,7 +11,7 @@ function failing(code: string): ConsensusPeers {
     ports: { transport: { send, broadcast: () => undefined } },
     seats: { idOf: () => new Uint8Array(32) },
   };
-  return new ConsensusPeers(parts as PeersInit);
+  return new ConsensusPeers(parts as ConsensusPeersInit);
 }
 
 test('an answer to a validator that left a moment ago is dropped, and any other failure is not hidden', () => {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { RestingDriver, ServingGate } from '#node/runtime';
+import { RestartableDriver, ServingGate } from '#node/runtime';
 import type { ConsensusDriver } from '#node/runtime';
 
 /** Drivers that note what is asked of them; with `isFailing` each fails while it is stopped. */
 function world({ isFailing = false } = {}) {
   const steps: string[] = [];
   let made = 0;
-  const driver = new RestingDriver(() => {
+  const driver = new RestartableDriver(() => {
     const number = ++made;
     const { promise: failure, resolve } = Promise.withResolvers<string>();
     const note = (step: string) => async () => void steps.push(`${step} ${number}`);

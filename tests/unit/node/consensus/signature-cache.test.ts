@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rememberingSignatures, SIGNATURES_REMEMBERED } from '../../../../node/consensus/signature-cache.ts';
+import { withSignatureCache, SIGNATURE_CACHE_SIZE } from '../../../../node/consensus/signature-cache.ts';
 import { backend } from '../../ledger/consortium.ts';
 
 const { publicKey, secretKey } = backend.signatures.keyPair(new Uint8Array(32).fill(7));
@@ -12,7 +12,7 @@ function counted(answer?: boolean): { checks: number; verify: typeof backend.sig
     made.checks += 1;
     return answer ?? backend.signatures.verify(...args);
   };
-  const remembering = rememberingSignatures({ ...backend, signatures: { ...backend.signatures, verify } });
+  const remembering = withSignatureCache({ ...backend, signatures: { ...backend.signatures, verify } });
   made.verify = (...args) => remembering.signatures.verify(...args);
   return made;
 }
@@ -41,11 +41,11 @@ test('a signature is forgotten for the next that has its place, and for no other
     return bytes;
   };
   for (let round = 0; round < 2; round++)
-    for (let place = 0; place < SIGNATURES_REMEMBERED; place++)
+    for (let place = 0; place < SIGNATURE_CACHE_SIZE; place++)
       memory.verify(at(place, 1), message, publicKey);
-  expect(memory.checks).toBe(SIGNATURES_REMEMBERED);
+  expect(memory.checks).toBe(SIGNATURE_CACHE_SIZE);
   for (const next of [at(7, 2), at(7, 1), at(6, 1), at(8, 1)]) memory.verify(next, message, publicKey);
-  expect(memory.checks).toBe(SIGNATURES_REMEMBERED + 2);
+  expect(memory.checks).toBe(SIGNATURE_CACHE_SIZE + 2);
 });
 
 test('a place that was never taken vouches for nothing, and a taken one for no other byte', () => {
@@ -70,7 +70,7 @@ test('what it signed with its own key is not checked, and counts under no other 
     return backend.signatures.verify(...args);
   };
   const own = { publicKey, secretKey };
-  const { signatures } = rememberingSignatures(
+  const { signatures } = withSignatureCache(
     { ...backend, signatures: { ...backend.signatures, verify } },
     own,
   );

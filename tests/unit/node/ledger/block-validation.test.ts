@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import type { Header } from '#consensus';
 import { id32 } from '../../ledger/consortium.ts';
-import { Chain } from '../test-chain.ts';
+import { TestChain } from '../test-chain.ts';
 
 const WRONG = id32('wrong');
 
 /** A block with one transaction, and a second node that has not executed it yet. */
 function proposal() {
-  const [proposer, validator] = [new Chain(), new Chain()];
+  const [proposer, validator] = [new TestChain(), new TestChain()];
   for (const chain of [proposer, validator]) chain.say(2, 'north', 'east', 'south', 'west');
   proposer.application.mempool.admit(proposer.propose(), true);
   const block = proposer.build();

@@ -2,10 +2,10 @@ import { expect, test, vi } from 'vitest';
 import { bitmapOf, decodeBlock, encodeBlock, lastCommitHashOf } from '#consensus';
 import type { CommitCertificate } from '#consensus';
 import { backend } from '../../ledger/consortium.ts';
-import { Chain } from '../test-chain.ts';
+import { TestChain } from '../test-chain.ts';
 
 test("a block's certificate of its parent is checked, unless it is the one that the parent was committed with here", async () => {
-  const chain = new Chain();
+  const chain = new TestChain();
   await chain.commit();
   const next = chain.build();
   const own = next.lastCommit!;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { LastHeights } from '../../../../node/ledger/height-ring-buffer.ts';
+import { HeightRingBuffer } from '../../../../node/ledger/height-ring-buffer.ts';
 
 test('keeps the last few heights, and gives back each value that makes room', () => {
-  const kept = new LastHeights<string>(3);
+  const kept = new HeightRingBuffer<string>(3);
   expect([1, 2, 3, 4].map((height) => kept.put(height, `of ${height}`))).toEqual([
     undefined,
     undefined,
@@ -20,7 +20,7 @@ test('keeps the last few heights, and gives back each value that makes room', ()
 });
 
 test('takes no value for that of another height after a leap', () => {
-  const kept = new LastHeights<string>(3);
+  const kept = new HeightRingBuffer<string>(3);
   kept.put(1, 'old');
   kept.put(101, 'new');
   expect([kept.at(100), kept.at(101)]).toEqual([undefined, 'new']);

@@ -2,7 +2,7 @@ import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
 import { DirectoryLists, systemClock } from '#node/runtime';
 import { link, node, person } from '../../ledger/consortium.ts';
-import { Chain, silent } from '../test-chain.ts';
+import { TestChain, silentLogger } from '../test-chain.ts';
 
 const BLOCKS = 40;
 /** The newest decoded transactions are remembered, up to 4 MB of them. */
@@ -13,12 +13,12 @@ type Constructor = abstract new (...args: never[]) => object;
 const alive = (kind: Constructor): number => queryObjects(kind as never, { format: 'count' });
 
 test('a node remembers the state, and neither its past nor the blocks that led to it', async () => {
-  const chain = new Chain();
+  const chain = new TestChain();
   const { application, signer, store } = chain;
   const lists = new DirectoryLists({
     store,
     clock: systemClock,
-    logger: silent,
+    logger: silentLogger,
     height: () => application.height,
     decode: application.decode,
   });

@@ -3,14 +3,14 @@ import { encode, equalBytes, toHex } from '#crypto';
 import { decodeBlock, encodeBlock } from '#consensus';
 import { membersAt, readRuleChange } from '#consensus/ledger';
 import type { CommittedBlock } from '#node/runtime';
-import { RulesTalk } from '../../../../node/network/version-exchange.ts';
-import { statusOf } from '../../../../node/monitoring/status.ts';
+import { VersionExchange } from '../../../../node/network/version-exchange.ts';
+import { buildNodeStatus } from '../../../../node/monitoring/status.ts';
 import { Consortium, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
-import { Chain } from '../test-chain.ts';
+import { TestChain } from '../test-chain.ts';
 
 describe('a proposal of newer rules', () => {
   test('waits while version 1 is in force until every node has said that it knows them, and names who has not', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     await chain.commit();
     chain.say(2, 'north', 'east', 'south');
     const facts = { version: 2, institutions: 'west' };
@@ -23,7 +23,7 @@ describe('a proposal of newer rules', () => {
   });
 
   test('is not prepared in a new block that comes too early, and counts in one that a quorum has committed', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     await chain.commit();
     chain.say(2, ...INSTITUTIONS);
     chain.application.mempool.admit(chain.propose(), true);
@@ -38,7 +38,7 @@ describe('a proposal of newer rules', () => {
   });
 
   test('later needs a quorum alone: nobody holds up the others', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     await chain.commit();
     await chain.adopt();
     while (chain.application.rules.version === 1) await chain.commit();
@@ -51,7 +51,7 @@ describe('a proposal of newer rules', () => {
 });
 
 test('a node that does not know the rules in force keeps its store as it is, takes nothing, and goes on after its update', async () => {
-  const chain = new Chain();
+  const chain = new TestChain();
   await chain.commit();
   await chain.adopt();
   while (chain.application.rules.version === 1) await chain.commit();
@@ -77,7 +77,7 @@ test('a node that does not know the rules in force keeps its store as it is, tak
 });
 
 test('headers say from which block on older programs would not find what is there, and all nodes make the same of the blocks', async () => {
-  const chain = new Chain();
+  const chain = new TestChain();
   chain.restart(3);
   const { signer } = chain;
   const blocks: CommittedBlock[] = [];
@@ -106,7 +106,7 @@ test('headers say from which block on older programs would not find what is ther
   expect(blocks.map(({ block: { header } }) => header.version)).toEqual(
     blocks.map((_, i) => (i + 1 < since ? 1 : 2)),
   );
-  const replayed = new Chain();
+  const replayed = new TestChain();
   replayed.restart(3);
   for (const { block, certificate } of blocks)
     await replayed.application.commit(decodeBlock(encodeBlock(block)), certificate);
@@ -119,9 +119,9 @@ describe('what nodes say of their programs', () => {
   const idOf = (name: string): Uint8Array => node(name).id;
 
   /** Asks three others once; each answers as it is told. */
-  async function asked(answers: Record<string, () => Promise<Uint8Array>>): Promise<RulesTalk> {
+  async function asked(answers: Record<string, () => Promise<Uint8Array>>): Promise<VersionExchange> {
     const timers: (() => void)[] = [];
-    const talk = new RulesTalk({
+    const talk = new VersionExchange({
       self: idOf('north'),
       own: { rules: 2, release: '0.2.0' },
       network: {
@@ -153,7 +153,7 @@ describe('what nodes say of their programs', () => {
   test('tells people who is not ready, and that this node itself has to be updated', async () => {
     const talk = await asked({ east: () => Promise.resolve(encode([3, '0.3.0'])) });
     const status = (inForce: number) =>
-      statusOf({
+      buildNodeStatus({
         name: 'north',
         network: 'test',
         devnet: false,

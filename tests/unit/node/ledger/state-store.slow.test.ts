@@ -5,7 +5,7 @@ import { expect, it, vi } from 'vitest';
 import { sha256, toHex, utf8 } from '#crypto';
 import { LedgerState, StoredStates } from '#consensus/ledger';
 import type { StateChange } from '#consensus/ledger';
-import { StateKeeper } from '#node/runtime';
+import { StateStore } from '#node/runtime';
 import { copyLedger, openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
@@ -46,7 +46,7 @@ function expectWhole(directory: string): number {
   const store = openLedgerStore(directory);
   const { height } = store.pages().saved;
   const expected = stateAt(store.head()?.height ?? 0);
-  const state = new StateKeeper({ store }).open(expected.root);
+  const state = new StateStore({ store }).open(expected.root);
   const keys = changesAt(3).map(([key]) => key);
   expect(toHex(state.root)).toBe(toHex(expected.root));
   expect(Buffer.compare(state.prove(keys), expected.prove(keys))).toBe(0);
@@ -81,7 +81,7 @@ it('killed at any moment of a commit, a node has every block and its state', asy
   const pages = store.pages();
   const copies: string[] = [];
   watchPages(store, 25, () => copies.push(copyOf(directory)));
-  const keeper = new StateKeeper({ store, limits: LIMITS });
+  const keeper = new StateStore({ store, limits: LIMITS });
   let state = stateAt(0);
   for (let height = 1; height <= BLOCKS; height++) {
     const held = state;
@@ -120,7 +120,7 @@ it('a store of the first release gets its pages, and goes on where it was killed
   expect(upgraded.stateRows.baseHeight).toBe(BLOCKS - 1);
   watchPages(upgraded, 10, () => copies.push(copyOf(directory)));
   const { root } = stateAt(BLOCKS);
-  expect(toHex(new StateKeeper({ store: upgraded, limits: LIMITS }).open(root).root)).toBe(toHex(root));
+  expect(toHex(new StateStore({ store: upgraded, limits: LIMITS }).open(root).root)).toBe(toHex(root));
   upgraded.close();
   expect(copies.length).toBeGreaterThan(2);
   for (const copy of copies) expectWhole(copy);
@@ -134,7 +134,7 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
   const directory = scratchDirectory();
   const store = openLedgerStore(directory);
   for (let height = 1; height <= 3; height++) commit(store, height);
-  new StateKeeper({ store, limits: STORED_AT_ONCE }).open(stateAt(3).root);
+  new StateStore({ store, limits: STORED_AT_ONCE }).open(stateAt(3).root);
   const older = copyOf(directory);
   store.close();
   const file = join(directory, FILE);
@@ -147,7 +147,7 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
     bytes[at] = (bytes[at] ?? 0) ^ 1;
     writeFileSync(file, bytes);
     const opened = openLedgerStore(directory);
-    const keeper = new StateKeeper({ store: opened });
+    const keeper = new StateStore({ store: opened });
     const state = keeper.open(stateAt(3).root);
     try {
       for (const [key] of stateAt(3).entries()) state.get(key);
@@ -163,7 +163,7 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
   expectWhole(directory);
   const another = openLedgerStore(older);
   commit(another, 4);
-  new StateKeeper({ store: another, limits: STORED_AT_ONCE }).open(stateAt(4).root);
+  new StateStore({ store: another, limits: STORED_AT_ONCE }).open(stateAt(4).root);
   another.close();
   cpSync(join(older, FILE), file);
   expect(expectWhole(directory)).toBe(4);
@@ -173,9 +173,9 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
 function large(weight: number, changedBytesMax: number) {
   const store = openLedgerStore(scratchDirectory());
   commit(store, 1);
-  for (const _step of new StateKeeper({ store, limits: STORED_AT_ONCE }).storeAll());
+  for (const _step of new StateStore({ store, limits: STORED_AT_ONCE }).storeAll());
   vi.spyOn(StoredStates.prototype, 'weight', 'get').mockReturnValue(weight);
-  const keeper = () => new StateKeeper({ store, limits: { heldBytesMax: 0, changedBytesMax } });
+  const keeper = () => new StateStore({ store, limits: { heldBytesMax: 0, changedBytesMax } });
   return { store, keeper, [Symbol.dispose]: () => (vi.restoreAllMocks(), store.close()) };
 }
 /** What the changes of a block count for in a state of a million keys. */

@@ -1,15 +1,15 @@
 import { expect, test, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
-import { judgingInParts } from '#node/runtime';
+import { withTimeSlicedValidation } from '#node/runtime';
 import { backend, node, person } from '../../ledger/consortium.ts';
-import { Chain } from '../test-chain.ts';
+import { TestChain } from '../test-chain.ts';
 
 const TRANSACTIONS = 30;
 const CHECK_MS = 3;
 
 test('a full block that a node catches up with leaves others their turns, and no signature is checked twice', async () => {
-  const [ahead, behind] = [new Chain(), new Chain()];
+  const [ahead, behind] = [new TestChain(), new TestChain()];
   await ahead.commit();
   const { block, certificate } = ahead.application.blockAt(1) ?? {};
   await behind.application.commit(decodeBlock(block!), decodeCertificate(certificate!));
@@ -35,7 +35,7 @@ test('a full block that a node catches up with leaves others their turns, and no
     turn = setImmediate(count);
   };
   let turn = setImmediate(count);
-  const judging = judgingInParts(application);
+  const judging = withTimeSlicedValidation(application);
   expect(await judging.validate(full, true)).toEqual({ ok: true });
   clearImmediate(turn);
   expect(turns).toBeGreaterThanOrEqual(5);

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import {
-  BLOCKS_AT_REST,
-  Gathering,
-  GATHERING_MS_MAX,
-  REGULARS_MIN,
-  WAITS_IN_VAIN_MAX,
+  LINGER_BACKOFF_BLOCKS,
+  BatchLinger,
+  LINGER_MS_MAX,
+  REPEAT_SENDERS_MIN,
+  WASTED_LINGERS_MAX,
 } from '../../../../node/mempool/batch-linger.ts';
 
 const senders = (count: number, from = 0) =>
@@ -13,7 +13,7 @@ const senders = (count: number, from = 0) =>
 
 function proposer() {
   const node = { waiting: senders(0), works: 0, timers: new Set<{ run: () => void; ms: number }>() };
-  const gathering = new Gathering({
+  const gathering = new BatchLinger({
     clock: {
       now: () => 0,
       setTimeout: (run, ms) => {
@@ -46,7 +46,7 @@ test('a block waits for senders who fill every second one, until nine in ten are
 test('it is made without them when its time is over, and no timer outlives a block or a stop', () => {
   const { node, gathering, waitsAfter } = proposer();
   waitsAfter(senders(20), senders(20), senders(20));
-  expect([...node.timers].map(({ ms }) => ms)).toEqual([GATHERING_MS_MAX]);
+  expect([...node.timers].map(({ ms }) => ms)).toEqual([LINGER_MS_MAX]);
   for (const timer of node.timers) if (node.timers.delete(timer)) timer.run();
   expect([gathering.isOn(), node.works]).toEqual([false, 1]);
   expect(waitsAfter(senders(20))).toEqual([true]);
@@ -57,16 +57,16 @@ test('it is made without them when its time is over, and no timer outlives a blo
 test('nobody waits for many who each send once, nor for a few, however much they send', () => {
   const crowds = Array.from({ length: 6 }, (_, i) => senders(100, 100 * i));
   expect(proposer().waitsAfter(...crowds)).not.toContain(true);
-  const few = [...senders(REGULARS_MIN - 1), ...senders(REGULARS_MIN - 1)];
+  const few = [...senders(REPEAT_SENDERS_MIN - 1), ...senders(REPEAT_SENDERS_MIN - 1)];
   expect(proposer().waitsAfter(few, few, few)).not.toContain(true);
 });
 
 test('senders who never come in time are waited for seldom, and again once they do', () => {
   const { waitsAfter } = proposer();
-  const turns = Array.from({ length: 2 + WAITS_IN_VAIN_MAX + 3 * (BLOCKS_AT_REST + 1) }, (_, i) =>
+  const turns = Array.from({ length: 2 + WASTED_LINGERS_MAX + 3 * (LINGER_BACKOFF_BLOCKS + 1) }, (_, i) =>
     senders(20, 20 * (i % 2)),
   );
-  expect(waitsAfter(...turns).filter(Boolean)).toHaveLength(WAITS_IN_VAIN_MAX + 3);
+  expect(waitsAfter(...turns).filter(Boolean)).toHaveLength(WASTED_LINGERS_MAX + 3);
   const last = turns.at(-1)!;
   expect(waitsAfter(last, last, last)).toEqual([true, true, true]);
 });

@@ -5,7 +5,7 @@ import { checkTransaction, hashTransaction, readPerson, TransactionDecoder } fro
 import { Mempool, TransactionRelay } from '#node/runtime';
 import { SubmissionLog } from '#storage';
 import type { OpenBlock } from '../../../../node/consensus/ports.ts';
-import { HANDOVER_PATIENCE_MS, HANDOVERS_MAX } from '../../../../node/mempool/transaction-forwarder.ts';
+import { FORWARD_TIMEOUT_MS, FORWARD_ATTEMPTS_MAX } from '../../../../node/mempool/transaction-forwarder.ts';
 import { decodeBatch } from '../../../../node/mempool/transaction-batch.ts';
 import { backend, id32, person, standardConsortium } from '../../ledger/consortium.ts';
 import type { Consortium } from '../../ledger/consortium.ts';
@@ -155,9 +155,9 @@ describe('the way to the next proposer', () => {
     from.relay.submit(wires[0]!);
     await from.pass(10);
     from.relay.submit(wires[1]!);
-    await from.pass(HANDOVER_PATIENCE_MS - 20);
+    await from.pass(FORWARD_TIMEOUT_MS - 20);
     expect(from.gossiped).toEqual([]);
-    await from.pass(HANDOVER_PATIENCE_MS + 20);
+    await from.pass(FORWARD_TIMEOUT_MS + 20);
     expect(from.gossiped.flatMap(wiresIn)).toEqual(wires);
     for (const bytes of from.gossiped) other.relay.receive(bytes);
     expect(other.mempool.size).toBe(2);
@@ -168,13 +168,13 @@ describe('the way to the next proposer', () => {
     const node = new Node(chain);
     node.open = near(1, SECOND);
     node.relay.submit(report(chain));
-    for (let height = 2; height <= HANDOVERS_MAX + 2; height++) {
+    for (let height = 2; height <= FORWARD_ATTEMPTS_MAX + 2; height++) {
       expect([node.handed.length, node.gossiped.length]).toEqual([height - 1, 0]);
       node.open = { height, proposer: THIRD, isNear: false };
-      await node.pass(3 * HANDOVER_PATIENCE_MS);
+      await node.pass(3 * FORWARD_TIMEOUT_MS);
       node.commit(chain, [], near(height, THIRD));
     }
-    expect([node.handed.length, node.gossiped.length]).toEqual([HANDOVERS_MAX + 1, 1]);
+    expect([node.handed.length, node.gossiped.length]).toEqual([FORWARD_ATTEMPTS_MAX + 1, 1]);
   });
 
   test('all hear of it at once when the proposer is away or of an earlier release', () => {
@@ -195,7 +195,7 @@ describe('the way to the next proposer', () => {
     from.relay.submit(wire);
     to.relay.handover.receive(from.handed[0]!.bytes);
     chain.must('north-admin-1', 'person.suspend', { person: person('alice').id, reason: null });
-    await Promise.all([from.pass(HANDOVER_PATIENCE_MS), to.pass(HANDOVER_PATIENCE_MS)]);
+    await Promise.all([from.pass(FORWARD_TIMEOUT_MS), to.pass(FORWARD_TIMEOUT_MS)]);
     expect(await settled).toMatchObject({ kind: 'refused', refusal: { code: 'sender-not-active' } });
     expect([from.mempool.hasReady, to.mempool.hasReady, from.gossiped.length]).toEqual([false, false, 0]);
   });

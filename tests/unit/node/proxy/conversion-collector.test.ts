@@ -3,12 +3,12 @@ import { toHex } from '#crypto';
 import { ServiceError } from '#node/services';
 import type { ReleaseRequest } from '#client/sdk';
 import { collectConversions, collectReleases } from '../../../../node/services/conversion-collector.ts';
-import type { ConversionsInit } from '../../../../node/services/conversion-collector.ts';
+import type { ConversionCollectorInit } from '../../../../node/services/conversion-collector.ts';
 import { INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
-import { ProxyWorld } from './proxy-fixture.ts';
+import { ProxyFixture } from './proxy-fixture.ts';
 
 describe('a node that collects conversions', () => {
-  let world: ProxyWorld;
+  let world: ProxyFixture;
   let access: Uint8Array;
   const asked: string[] = [];
   const timers: (() => void)[] = [];
@@ -16,7 +16,7 @@ describe('a node that collects conversions', () => {
   const silent = new Set<string>();
 
   beforeEach(async () => {
-    world = await ProxyWorld.create();
+    world = await ProxyFixture.create();
     access = world.access(['vital']);
     asked.length = 0;
     timers.length = 0;
@@ -25,7 +25,7 @@ describe('a node that collects conversions', () => {
 
   const nameOf = (id: Uint8Array): string =>
     INSTITUTIONS.find((name) => toHex(node(name).id) === toHex(id)) ?? '';
-  const parts = (): ConversionsInit => ({
+  const parts = (): ConversionCollectorInit => ({
     nodeId: node('north').id,
     proxy: world.proxy('north'),
     state: () => world.chain.state,

@@ -3,19 +3,19 @@ import { createSharing, emergencySecret, equalBytes } from '#crypto';
 import { hashTransaction, nodesOf } from '#consensus/ledger';
 import { decodeReleaseAnswer, encodeReleaseRequest, verifyReleaseAnswer } from '#client/sdk';
 import type { ReleaseItem } from '#client/sdk';
-import { decodeProxyReply, Proxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
 import { backend, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import type { InstitutionName } from '../../ledger/consortium.ts';
-import { ProxyWorld } from './proxy-fixture.ts';
+import { ProxyFixture } from './proxy-fixture.ts';
 
 const signal = new AbortController().signal;
 
 describe('a node asked for its part', () => {
-  let world: ProxyWorld;
+  let world: ProxyFixture;
   let emergency: Uint8Array;
 
   beforeEach(async () => {
-    world = await ProxyWorld.create();
+    world = await ProxyFixture.create();
     deposit(3);
     const wire = world.chain.sign('bob', 'emergency.request', world.chain.emergency('maria'));
     world.chain.apply(wire);
@@ -51,7 +51,7 @@ describe('a node asked for its part', () => {
   const itemOf = (name: string, slot = 0): ReleaseItem => ({ record: world.recordId(name), slot });
 
   async function ask(name: InstitutionName, items: ReleaseItem[], id = emergency) {
-    const request = Proxy.releaseRequest({ ground: 'emergency', id, items });
+    const request = ReencryptionProxy.releaseRequest({ ground: 'emergency', id, items });
     const reply = decodeProxyReply(await world.proxy(name).answer(request, signal));
     return 'refused' in reply ? reply.refused : decodeReleaseAnswer(reply.answer);
   }

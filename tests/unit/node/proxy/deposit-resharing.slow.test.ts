@@ -30,10 +30,10 @@ import {
 } from '#consensus/ledger';
 import type { EmergencySharing } from '#consensus/ledger';
 import { decodeReleaseAnswer } from '#client/sdk';
-import { decodeProxyReply, Proxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
 import { backend, DAY_MS, node, person } from '../../ledger/consortium.ts';
 import type { InstitutionName } from '../../ledger/consortium.ts';
-import { ResharingWorld } from './resharing-fixture.ts';
+import { ResharingFixture } from './resharing-fixture.ts';
 
 const FOUR = ['north', 'east', 'south', 'west'] as const;
 const FIVE = [...FOUR, 'fifth'] as const;
@@ -42,11 +42,11 @@ const maria = person('maria');
 const bob = person('bob');
 const signal = new AbortController().signal;
 
-let scene: ResharingWorld;
+let scene: ResharingFixture;
 let emergency: Uint8Array;
 
 beforeEach(async () => {
-  scene = await ResharingWorld.create();
+  scene = await ResharingFixture.create();
   deposit('emergency', 3);
   deposit('recovery', 4);
   emergency = requested();
@@ -101,7 +101,7 @@ async function released(
   world.nowMs = world.chain.timeMs;
   const items = kind === 'emergency' ? [{ record: world.recordId('vital'), slot: 0 }] : [];
   const id = kind === 'emergency' ? emergency : maria.id;
-  const request = Proxy.releaseRequest({ ground: kind, id, items });
+  const request = ReencryptionProxy.releaseRequest({ ground: kind, id, items });
   const reply = decodeProxyReply(await world.proxy(name as InstitutionName).answer(request, signal));
   if ('refused' in reply) return reply.refused;
   const { box, index, height, node: holder } = decodeReleaseAnswer(reply.answer);

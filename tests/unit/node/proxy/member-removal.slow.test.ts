@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { grantIdOf } from '#crypto';
 import { readReshared, readSchedule, RESHARE_WINDOW_MS } from '#consensus/ledger';
 import { DAY_MS, GRANT_NONCE, node, person } from '../../ledger/consortium.ts';
-import { ResharingWorld } from './resharing-fixture.ts';
+import { ResharingFixture } from './resharing-fixture.ts';
 
 const FOUR = ['north', 'east', 'south', 'west'] as const;
 const FIVE = [...FOUR, 'fifth'] as const;
@@ -10,8 +10,8 @@ const NONCE = new Uint8Array(16).fill(GRANT_NONCE);
 const OPENED = 'plaintext of vital';
 
 /** Rules of version 2, and a fifth institution that has just joined: the grant is still held by the first four. */
-async function grown(): Promise<ResharingWorld> {
-  const scene = await ResharingWorld.create();
+async function grown(): Promise<ResharingFixture> {
+  const scene = await ResharingFixture.create();
   scene.adoptRules();
   const { chain } = scene.world;
   // Another one has boxes that nobody can open.
@@ -35,7 +35,7 @@ describe('nobody leaves before shares have moved', () => {
   });
 
   test('control: under version 1 one departure after the other takes the grant along', async () => {
-    const scene = await ResharingWorld.create();
+    const scene = await ResharingFixture.create();
     scene.join('fifth', 'west', 'north', 'east');
     scene.leave('north', 'east', 'south', 'west', 'fifth');
     scene.join('sixth', 'east', 'south', 'west', 'fifth');
@@ -70,7 +70,7 @@ describe('nobody leaves before shares have moved', () => {
   });
 
   test('a node says it once for an epoch, for the present one, and not before the rules are in force', async () => {
-    const early = await ResharingWorld.create();
+    const early = await ResharingFixture.create();
     expect(early.send('north', 'reshare.finish', { epoch: 1 })).toBe('rules-not-in-force');
     const scene = await grown();
     expect(scene.send('north', 'reshare.finish', { epoch: 2 })).toBe('reshare-not-due');

@@ -15,7 +15,7 @@ import { hashTransaction, nodesOf, readNextSequence } from '#consensus/ledger';
 import type { Bodies } from '#consensus/ledger';
 import { decodeProxyAnswer } from '#client/sdk';
 import type { UnverifiedProxyAnswer } from '#client/sdk';
-import { decodeProxyReply, Proxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
 import { backend, DAY_MS, node, person, standardConsortium } from '../../ledger/consortium.ts';
 import type { Consortium } from '../../ledger/consortium.ts';
 
@@ -24,7 +24,7 @@ export const NONCE = new Uint8Array(16).fill(9);
 const nonceOf = (name: string): Uint8Array => sha256(utf8(`record ${name}`));
 
 /** A consortium with real sealed records of Maria and Tom, a real grant of Alice to Bob, and every node's proxy. */
-export class ProxyWorld {
+export class ProxyFixture {
   readonly chain: Consortium = standardConsortium();
   readonly blocks = new Map<string, Uint8Array>();
   readonly fetched: string[] = [];
@@ -54,8 +54,8 @@ export class ProxyWorld {
     this.nowMs = this.chain.timeMs;
   }
 
-  static async create(): Promise<ProxyWorld> {
-    const world = new ProxyWorld();
+  static async create(): Promise<ProxyFixture> {
+    const world = new ProxyFixture();
     await world.anchor('alice', 'maria', 'vital', world.vitals);
     await world.anchor('tom', 'tom', 'toms', world.vitals);
     world.grant();
@@ -177,8 +177,8 @@ export class ProxyWorld {
     return hashTransaction(wire);
   }
 
-  proxy(name: string, own: Backend = backend): Proxy {
-    return new Proxy({
+  proxy(name: string, own: Backend = backend): ReencryptionProxy {
+    return new ReencryptionProxy({
       backend: own,
       keys: node(name),
       chainId: this.chain.chainId,
@@ -211,7 +211,10 @@ export class ProxyWorld {
 
   /** What a proxy says to an access id: its decoded answer, or the code of its refusal. */
   async ask(name: string, access: Uint8Array): Promise<UnverifiedProxyAnswer | string> {
-    const reply = await this.proxy(name).answer(Proxy.request(access), new AbortController().signal);
+    const reply = await this.proxy(name).answer(
+      ReencryptionProxy.request(access),
+      new AbortController().signal,
+    );
     const decoded = decodeProxyReply(reply);
     return 'refused' in decoded ? decoded.refused : decodeProxyAnswer(decoded.answer);
   }

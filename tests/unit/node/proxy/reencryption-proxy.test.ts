@@ -12,14 +12,14 @@ import {
 } from '#crypto';
 import { readAccess, readGrant, readRecord } from '#consensus/ledger';
 import { verifyProxyAnswer } from '#client/sdk';
-import { decodeProxyReply, Proxy } from '#node/proxy';
-import { VerifiedHeaders } from '../../../../node/proxy/anchored-header.ts';
+import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
+import { VerifiedHeaderCache } from '../../../../node/proxy/anchored-header.ts';
 import { backend, DAY_MS, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
-import { ProxyWorld } from './proxy-fixture.ts';
+import { ProxyFixture } from './proxy-fixture.ts';
 
 describe('a proxy converts', () => {
   test('what a committed access request names: three answers open the record, each proven and signed', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     const grant = readGrant(world.chain.get, world.grantId)!;
     const entry = readAccess(world.chain.get, access)!;
@@ -64,7 +64,7 @@ describe('a proxy converts', () => {
 
 describe('a proxy refuses', () => {
   test('an access request that no block holds: no audit, no key', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     for (const name of INSTITUTIONS) {
       expect(await world.ask(name, new Uint8Array(32).fill(7))).toBe('access-unknown');
     }
@@ -72,7 +72,7 @@ describe('a proxy refuses', () => {
   });
 
   test('every request, when the grant was revoked after it: a banked request converts nothing', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const banked = world.access(['vital']);
     const unsent = world.requestFor(['vital']);
     expect(await world.ask('north', banked)).toMatchObject({ access: banked });
@@ -82,7 +82,7 @@ describe('a proxy refuses', () => {
   });
 
   test('when the revocation commits while it is at work', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     let revoked = false;
     world.onFetch = () => {
@@ -93,7 +93,7 @@ describe('a proxy refuses', () => {
   });
 
   test('a delegate of an institution that was removed, from its last block on', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const end = world.chain.exchange('fifth', 'east');
     const access = world.access(['vital']);
     world.chain.advance(end - 1);
@@ -103,7 +103,7 @@ describe('a proxy refuses', () => {
   });
 
   test('an old access request, an expired grant, a suspended delegate', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     world.chain.height += world.chain.genesis.parameters.accessWindowHeights;
     expect(await world.ask('east', access)).toMatchObject({ access });
@@ -118,14 +118,14 @@ describe('a proxy refuses', () => {
   });
 
   test('while its view is not confirmed by a quorum', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     world.fresh = false;
     expect(await world.ask('south', access)).toBe('stale-view');
   });
 
   test('everything, once two blocks of one height were certified', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     expect(typeof (await world.ask('east', access))).toBe('object');
     world.forked = true;
@@ -133,17 +133,17 @@ describe('a proxy refuses', () => {
   });
 
   test('a rekey or slot that is not there', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     expect(await world.ask('south', world.access(['vital'], { slot: 5 }))).toBe('slot-unknown');
   });
 
   test('a record of another patient: the ledger does not even take the request', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     expect(world.chain.apply(world.requestFor(['toms']))).toBe('other-patient');
   });
 
   test("junk anchored around another record's capsule, and a header re-anchored under another name", async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const target = readRecord(world.chain.get, world.recordId('vital'))!;
     const stolen = decodeRecordHeader(world.blocks.get(target.header.toString())!).slots[0]!;
     // The accomplice seals a record of his own lane and puts the stolen capsule where his own was.
@@ -159,7 +159,7 @@ describe('a proxy refuses', () => {
   });
 
   test('a true header that its own writer made for another chain, record, patient or writer', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const alice = person('alice');
     const own = {
       chainId: world.chain.chainId,
@@ -184,7 +184,7 @@ describe('a proxy refuses', () => {
   });
 
   test('a header is verified once, however often it is asked for, and its erasure counts all the same', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     let verified = 0;
     const verify: Backend['signatures']['verify'] = (signature, message, publicKey) => {
       verified += 1;
@@ -194,7 +194,7 @@ describe('a proxy refuses', () => {
     const own = Object.create(backend, { signatures: { value: signatures } }) as Backend;
     const proxy = world.proxy('north', own);
     const ask = async (): Promise<string> => {
-      const request = Proxy.request(world.access(['vital']));
+      const request = ReencryptionProxy.request(world.access(['vital']));
       const reply = decodeProxyReply(await proxy.answer(request, new AbortController().signal));
       return 'refused' in reply ? reply.refused : 'converted';
     };
@@ -203,7 +203,7 @@ describe('a proxy refuses', () => {
     expect(first).toBeGreaterThan(0);
     for (let i = 0; i < 3; i++) expect(await ask()).toBe('converted');
     expect(verified).toBe(first);
-    const request = Proxy.request(world.access(['vital']));
+    const request = ReencryptionProxy.request(world.access(['vital']));
     world.chain.must('maria', 'record.erase', {
       patient: person('maria').id,
       records: [world.recordId('vital')],
@@ -213,7 +213,7 @@ describe('a proxy refuses', () => {
   });
 
   test('what is remembered is bounded, and only what held', () => {
-    const known = new VerifiedHeaders(2);
+    const known = new VerifiedHeaderCache(2);
     let asked = 0;
     const check = (name: string, holds = true): boolean =>
       known.check(name, () => {
@@ -229,7 +229,7 @@ describe('a proxy refuses', () => {
   });
 
   test('malformed requests of every kind, in one uniform way', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
     const signal = new AbortController().signal;
     const malformed = [
@@ -239,7 +239,7 @@ describe('a proxy refuses', () => {
       encode({ access: 'text' }),
       encode({ access: new Uint8Array(31) }),
       encode([1, 2, 3]),
-      Proxy.request(new Uint8Array(32)).slice(1),
+      ReencryptionProxy.request(new Uint8Array(32)).slice(1),
     ];
     for (const bytes of malformed) {
       expect(await proxy.answer(bytes, signal)).toEqual(encode({ refused: 'malformed' }));

@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import { sha256, toHex, uint64 } from '#crypto';
-import { Proxy, REFUSALS_MAX, REFUSALS_UNKNOWN_MAX } from '#node/proxy';
+import { ReencryptionProxy, REFUSALS_MAX, REFUSALS_UNKNOWN_MAX } from '#node/proxy';
 import { person } from '../../ledger/consortium.ts';
 import { RefusalLog } from '../../../../node/proxy/refusal-log.ts';
 import { openLedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
-import { ProxyWorld } from './proxy-fixture.ts';
+import { ProxyFixture } from './proxy-fixture.ts';
 
 const signal = new AbortController().signal;
 
 describe('what a proxy refused', () => {
   test('is kept for the patient, the delegate and an auditor, and for nobody else', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
     const access = world.access(['vital']);
-    await proxy.answer(Proxy.request(access), signal);
+    await proxy.answer(ReencryptionProxy.request(access), signal);
     const readers = ['maria', 'bob', 'alice', 'tom'].map((name) => ({
       id: person(name).id,
       role: 'patient',
@@ -24,9 +24,9 @@ describe('what a proxy refused', () => {
 
     world.chain.must('alice', 'grant.revoke', { grant: world.grantId });
     world.nowMs += 5;
-    await proxy.answer(Proxy.request(access), signal);
+    await proxy.answer(ReencryptionProxy.request(access), signal);
     world.nowMs += 7;
-    await proxy.answer(Proxy.request(access), signal);
+    await proxy.answer(ReencryptionProxy.request(access), signal);
     const expected = {
       access,
       code: 'grant-revoked',
@@ -41,9 +41,9 @@ describe('what a proxy refused', () => {
   });
 
   test('is for an auditor alone when no block holds the request, and rubbish is not kept', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
-    await proxy.answer(Proxy.request(new Uint8Array(32).fill(7)), signal);
+    await proxy.answer(ReencryptionProxy.request(new Uint8Array(32).fill(7)), signal);
     await proxy.answer(new Uint8Array([1, 2, 3]), signal);
     expect(proxy.refusals({ id: person('maria').id, role: 'patient' })).toEqual([]);
     expect(proxy.refusals({ id: person('maria').id, role: 'auditor' })).toMatchObject([

@@ -21,22 +21,22 @@ import {
 import type { Bodies, Grant, Transaction } from '#consensus/ledger';
 import { Resharer } from '#node/proxy';
 import { backend, node, person } from '../../ledger/consortium.ts';
-import { ProxyWorld } from './proxy-fixture.ts';
+import { ProxyFixture } from './proxy-fixture.ts';
 
 /** A grant of Alice to Bob among four institutions, a fifth that joins, and every node's resharer on one chain. */
-export class ResharingWorld {
-  readonly world: ProxyWorld;
+export class ResharingFixture {
+  readonly world: ProxyFixture;
   /** What the ledger said to every transaction of a node. */
   readonly answers: string[] = [];
   readonly #resharers = new Map<string, Resharer>();
   #changedAtMs = 0;
 
-  private constructor(world: ProxyWorld) {
+  private constructor(world: ProxyFixture) {
     this.world = world;
   }
 
-  static async create(): Promise<ResharingWorld> {
-    return new ResharingWorld(await ProxyWorld.create());
+  static async create(): Promise<ResharingFixture> {
+    return new ResharingFixture(await ProxyFixture.create());
   }
 
   get grant(): Grant {

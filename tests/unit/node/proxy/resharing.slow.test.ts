@@ -10,7 +10,7 @@ import {
 } from '#consensus/ledger';
 import type { UnverifiedProxyAnswer } from '#client/sdk';
 import { backend, node, person } from '../../ledger/consortium.ts';
-import { ResharingWorld } from './resharing-fixture.ts';
+import { ResharingFixture } from './resharing-fixture.ts';
 
 const FOUR = ['north', 'east', 'south', 'west'] as const;
 const FIVE = [...FOUR, 'fifth'] as const;
@@ -18,8 +18,8 @@ const OPENED = 'plaintext of vital';
 const names = (ids: readonly { node: Uint8Array }[]): string[] =>
   ids.map((one) => FIVE.find((name) => toHex(node(name).id) === toHex(one.node)) ?? 'nobody').toSorted();
 
-async function grown(): Promise<ResharingWorld> {
-  const scene = await ResharingWorld.create();
+async function grown(): Promise<ResharingFixture> {
+  const scene = await ResharingFixture.create();
   scene.join('fifth', 'west', 'north', 'east');
   return scene;
 }
@@ -164,7 +164,7 @@ describe('after a fifth institution has joined', () => {
 
 describe('the ledger refuses', () => {
   test('a deal of something else, twice, by who holds nothing, for another epoch, or when nothing changed', async () => {
-    const still = await ResharingWorld.create();
+    const still = await ResharingFixture.create();
     const early = {
       owner: still.grant.id,
       epoch: 1,
@@ -247,7 +247,7 @@ describe('after an institution has left', () => {
   });
 
   test('and was lost with its disk: another in its place serves what it served', async () => {
-    const scene = await ResharingWorld.create();
+    const scene = await ResharingFixture.create();
     scene.join('fifth', 'west', 'south', 'east');
     scene.leave('north', 'west', 'south', 'east', 'fifth');
     // North never dealt: the three others are the threshold.

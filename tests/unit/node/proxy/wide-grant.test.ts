@@ -3,15 +3,15 @@ import { combine, decodeRecordHeader, deriveCompartment, openRecord, sha256, slo
 import type { CID, Compartment } from '#crypto';
 import { hashTransaction, readAudit, readAuditCount, readGrant, readRecord } from '#consensus/ledger';
 import { backend, person } from '../../ledger/consortium.ts';
-import { ProxyWorld } from './proxy-fixture.ts';
+import { ProxyFixture } from './proxy-fixture.ts';
 
 const VITALS = { category: 'vital-signs', generation: 0, period: '2026-11' };
 const PROXIES = ['north', 'south', 'west'] as const;
 
-let world: ProxyWorld;
+let world: ProxyFixture;
 
 beforeEach(async () => {
-  world = await ProxyWorld.create();
+  world = await ProxyFixture.create();
   // In charge of Maria since today: the ledger lets her grant, and nobody has sealed her any seed.
   world.chain.assign('maria', 'carol', 'north');
 });

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { linkOf, toHex, uint32 } from '#crypto';
 import type { PrivateRow } from '#storage';
-import { OwnCopies } from '../../../../node/replication/local-inventory.ts';
+import { LocalInventory } from '../../../../node/replication/local-inventory.ts';
 
 /** A disk with so many records, and the rows that outlive a process. */
 function diskOf(count: number) {
   const headers = Array.from({ length: count + 10 }, (_, i) => linkOf('raw', uint32(i)));
   const rows = new Map<string, Uint8Array | null>();
   const disk = { count, lost: new Set<number>(), looks: 0, writes: 0 };
-  const start = async (): Promise<OwnCopies> => {
-    const own = new OwnCopies({
+  const start = async (): Promise<LocalInventory> => {
+    const own = new LocalInventory({
       rows: {
         get: (room, key) => rows.get(room + toHex(key)) ?? undefined,
         write: (written: Iterable<PrivateRow>) => {

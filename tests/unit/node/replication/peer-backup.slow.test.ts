@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { deriveNodeKeys, nobleBackend, sha256, toHex, utf8 } from '#crypto';
 import type { NodeKeys } from '#crypto';
-import { encodeSafekeeping, Safekeeping } from '#node/replication';
+import { encodePeerBackupMessage, PeerBackup } from '#node/replication';
 import { NetworkError } from '#node/network';
 import { WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
 import { logger, TestClock } from './replication-fixture.ts';
@@ -17,7 +17,7 @@ afterEach(() => rmSync(scratch, { recursive: true, force: true }));
 interface House {
   readonly keys: NodeKeys;
   readonly rows: Map<string, Uint8Array>;
-  safekeeping: Safekeeping;
+  safekeeping: PeerBackup;
   isUp: boolean;
   isOld: boolean;
 }
@@ -62,9 +62,9 @@ class Houses {
     this.wraps.close();
   }
 
-  #open(own: Omit<House, 'safekeeping'>): Safekeeping {
+  #open(own: Omit<House, 'safekeeping'>): PeerBackup {
     const others = (): House[] => this.houses.filter(({ isUp, keys }) => isUp && keys !== own.keys);
-    return new Safekeeping({
+    return new PeerBackup({
       backend: nobleBackend,
       keys: own.keys,
       rows: {
@@ -82,7 +82,7 @@ class Houses {
         const house = others().find(({ keys }) => keys.id === node);
         if (house === undefined) throw new NetworkError('not-connected');
         if (house.isOld) throw new NetworkError('refused');
-        return await house.safekeeping.answer(own.keys.id, encodeSafekeeping(request));
+        return await house.safekeeping.answer(own.keys.id, encodePeerBackupMessage(request));
       },
     });
   }

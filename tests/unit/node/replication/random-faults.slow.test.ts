@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { sha256, utf8 } from '#crypto';
-import { HOLDER_AWAY_MS } from '#node/replication';
-import { DiskWorld } from './replication-fixture.ts';
+import { HOLDER_TIMEOUT_MS } from '#node/replication';
+import { ReplicationFixture } from './replication-fixture.ts';
 import type { Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
@@ -23,7 +23,7 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i))(
   async (seed) => {
     const draw = drawing(seed);
     const size = [4, 7, 10][seed % 3]!;
-    const world = new DiskWorld(size);
+    const world = new ReplicationFixture(size);
     world.write(40);
     await world.clock.pass(MINUTE_MS);
     for (let round = 0; round < ROUNDS; round += 1) {
@@ -32,7 +32,7 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i))(
       for (const disk of away) await (draw(2) === 0 ? world.stop(disk) : world.lose(disk));
       for (let i = draw(4); i > 0; i -= 1) {
         world.write(draw(10));
-        await world.clock.pass(draw(HOLDER_AWAY_MS));
+        await world.clock.pass(draw(HOLDER_TIMEOUT_MS));
         const restarted = world.disks[draw(size)]!;
         if (away.has(restarted)) continue;
         await world.stop(restarted);

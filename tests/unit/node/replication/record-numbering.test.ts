@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
-import { RecordRegister } from '#node/replication';
+import { RecordNumbering } from '#node/replication';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
-import { admit, openClinic, readings } from '../../sdk/support/clinic.ts';
+import { registerAndApprove, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import type { Clinic } from '../../sdk/support/clinic.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
@@ -23,7 +23,7 @@ describe('the numbers of records', () => {
       for (const [i, { block, certificate }] of network.chain.slice(from).entries())
         store.commit({ height: from + i + 1, block, certificate, changes: [] });
     };
-    const register = new RecordRegister({
+    const register = new RecordNumbering({
       store,
       height: () => store.head()?.height ?? 0,
       state: () => network.state,
@@ -32,20 +32,20 @@ describe('the numbers of records', () => {
     });
     return { directory, register, follow, store };
   };
-  const all = ({ register }: { register: RecordRegister }): void => {
+  const all = ({ register }: { register: RecordNumbering }): void => {
     while (register.advance(2));
   };
 
   beforeAll(async () => {
     clinic = await openClinic();
-    const tom = await admit(clinic.network, 'tom', 'patient');
+    const tom = await registerAndApprove(clinic.network, 'tom', 'patient');
     uploaded = [];
     for (const [client, count] of [
       [clinic.maria, 3],
       [tom, 1],
       [clinic.maria, 2],
     ] as const) {
-      const records = readings(count, undefined, uploaded.length + 7);
+      const records = wearableReadings(count, undefined, uploaded.length + 7);
       uploaded.push(...(await client.records.upload({ patient: client.keys.id, records })));
     }
   });

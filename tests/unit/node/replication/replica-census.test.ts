@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { sha256 } from '#crypto';
-import { Census } from '../../../../node/replication/replica-census.ts';
-import { MemberCopies } from '../../../../node/replication/peer-inventory.ts';
-import { RecordSet, SECTION_RECORDS } from '../../../../node/replication/record-bitmap.ts';
+import { ReplicaCensus } from '../../../../node/replication/replica-census.ts';
+import { PeerInventory } from '../../../../node/replication/peer-inventory.ts';
+import { RecordBitmap, SECTION_RECORDS } from '../../../../node/replication/record-bitmap.ts';
 import { fc } from '../../../seeded.ts';
 
 const RECORDS = 100;
@@ -17,8 +17,8 @@ const said = fc.record({
   isNear: fc.boolean(),
 });
 
-function setOf(list: readonly boolean[]): RecordSet {
-  const set = new RecordSet();
+function setOf(list: readonly boolean[]): RecordBitmap {
+  const set = new RecordBitmap();
   for (const [number, isIn] of list.entries()) set.set(number, isIn);
   return set;
 }
@@ -34,7 +34,7 @@ test('counts words of records as one would count record by record', () => {
   fc.assert(
     fc.property(world, ({ held, gone, to, copies, members }) => {
       const others = members.map((one, i) => {
-        const member = new MemberCopies(Uint8Array.of(1 + i), one.isRecent ? NOW_MS : 0);
+        const member = new PeerInventory(Uint8Array.of(1 + i), one.isRecent ? NOW_MS : 0);
         member.takeSection(0, setOf(one.held).section(0));
         member.take({ marks: new Uint8Array(8), through: one.through }, RECORDS + 1, NOW_MS);
         for (const number of one.refuted) member.proved(number, false);
@@ -42,8 +42,16 @@ test('counts words of records as one would count record by record', () => {
       });
       const near = others.filter((_, i) => members[i]?.isNear);
       const own = { held: setOf(held), gone: setOf(gone) };
-      const isInReach = (member: MemberCopies) => near.includes(member);
-      const census = new Census({ self, own, others, isInReach, copies, awayMs: AWAY_MS, nowMs: NOW_MS });
+      const isInReach = (member: PeerInventory) => near.includes(member);
+      const census = new ReplicaCensus({
+        self,
+        own,
+        others,
+        isInReach,
+        copies,
+        awayMs: AWAY_MS,
+        nowMs: NOW_MS,
+      });
       census.count(0, to);
 
       const lacksOf = (number: number): number =>
@@ -69,11 +77,11 @@ test('counts words of records as one would count record by record', () => {
 });
 
 test('asks about no more single records of a million that lack a copy than it has work for', () => {
-  const own = { held: new RecordSet(), gone: new RecordSet() };
+  const own = { held: new RecordBitmap(), gone: new RecordBitmap() };
   for (let i = 0; i < 16; i += 1) own.held.replace(i, new Uint8Array(SECTION_RECORDS / 8).fill(0xff));
-  const member = new MemberCopies(Uint8Array.of(1), 0);
+  const member = new PeerInventory(Uint8Array.of(1), 0);
   const asked = vi.spyOn(member, 'holds');
-  const census = new Census({
+  const census = new ReplicaCensus({
     self,
     own,
     others: [member],

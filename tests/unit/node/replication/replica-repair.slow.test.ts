@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { HOLDER_AWAY_MS } from '#node/replication';
-import { DiskWorld } from './replication-fixture.ts';
+import { HOLDER_TIMEOUT_MS } from '#node/replication';
+import { ReplicationFixture } from './replication-fixture.ts';
 import type { Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
 
-let world: DiskWorld;
-const open = (size: number, records = 60): DiskWorld => {
-  world = new DiskWorld(size);
+let world: ReplicationFixture;
+const open = (size: number, records = 60): ReplicationFixture => {
+  world = new ReplicationFixture(size);
   world.write(records);
   return world;
 };
@@ -67,7 +67,7 @@ describe('copies of records', () => {
     await world.clock.pass(MINUTE_MS);
     const [gone, ...others] = world.disks as [Disk, ...Disk[]];
     await world.stop(gone);
-    await world.clock.pass(HOLDER_AWAY_MS - MINUTE_MS);
+    await world.clock.pass(HOLDER_TIMEOUT_MS - MINUTE_MS);
     expect(world.sent).toBe(0);
     await world.clock.pass(2 * MINUTE_MS);
     const held = world.records.map((record) => world.holders(record).filter((disk) => disk !== gone).length);
@@ -81,7 +81,7 @@ describe('copies of records', () => {
     const [gone, ...others] = world.disks as [Disk, ...Disk[]];
     await world.stop(gone);
     for (let i = 0; i < 3; i += 1) {
-      await world.clock.pass(HOLDER_AWAY_MS / 3 + MINUTE_MS);
+      await world.clock.pass(HOLDER_TIMEOUT_MS / 3 + MINUTE_MS);
       for (const disk of others) {
         await world.stop(disk);
         world.start(disk);
@@ -192,7 +192,7 @@ describe('copies of records', () => {
     await world.lose(witness);
     world.start(witness);
     for (const disk of others.slice(1)) world.start(disk);
-    await world.clock.pass(HOLDER_AWAY_MS + MINUTE_MS);
+    await world.clock.pass(HOLDER_TIMEOUT_MS + MINUTE_MS);
     expect(held.size).toBe(3);
     expect(status(witness)).toMatchObject({ short: 60, away: 60, lost: 0 });
     world.start(others[0]!);

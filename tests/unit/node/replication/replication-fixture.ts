@@ -1,7 +1,7 @@
 import { linkOf, sha256, toHex, uint32, utf8 } from '#crypto';
 import type { CID } from '#crypto';
-import { CopyKeeper } from '#node/replication';
-import { decodeCopiesRequest, encodeCopies } from '../../../../node/replication/repair-messages.ts';
+import { ReplicaRepair } from '#node/replication';
+import { decodeRepairRequest, encodeRepairMessage } from '../../../../node/replication/repair-messages.ts';
 import { NetworkError, replicaCount } from '#node/network';
 import { placement } from '#storage';
 import type { PrivateRow } from '#storage';
@@ -49,7 +49,7 @@ export interface Disk {
   readonly id: Uint8Array;
   blocks: Map<string, Uint8Array>;
   rows: Map<string, Uint8Array>;
-  keeper: CopyKeeper;
+  keeper: ReplicaRepair;
   isUp: boolean;
   /** Says that it holds everything, and answers every proof with nothing. */
   lies: boolean;
@@ -70,7 +70,7 @@ interface Written {
 }
 
 /** Institutions with disks that can be lost, and a ledger that all of them know. */
-export class DiskWorld {
+export class ReplicationFixture {
   readonly clock = new TestClock();
   readonly disks: Disk[] = [];
   readonly records: Written[] = [];
@@ -162,7 +162,7 @@ export class DiskWorld {
     return disk;
   }
 
-  #keeper(own: Omit<Disk, 'keeper'>): CopyKeeper {
+  #keeper(own: Omit<Disk, 'keeper'>): ReplicaRepair {
     // As the ledger has it, unless that was lost as well.
     let count = own.rows.size === 0 ? 0 : this.records.length;
     const record = (number: number) => {
@@ -174,7 +174,7 @@ export class DiskWorld {
         if (value === null) own.rows.delete(toHex(key));
         else own.rows.set(toHex(key), value);
     };
-    return new CopyKeeper({
+    return new ReplicaRepair({
       self: own.id,
       members: () => this.disks.map(({ id }) => id),
       connected: () => this.disks.filter((disk) => disk.isUp && disk.id !== own.id).map(({ id }) => id),
@@ -208,9 +208,9 @@ export class DiskWorld {
       ask: async (id, request) => {
         const disk = this.#reach(id, own);
         if (disk.isOld) throw new NetworkError('refused');
-        const bytes = encodeCopies(request);
+        const bytes = encodeRepairMessage(request);
         if (!disk.lies) return await disk.keeper.answer(bytes);
-        return this.#lie(decodeCopiesRequest(bytes).kind);
+        return this.#lie(decodeRepairRequest(bytes).kind);
       },
       lacking: async (id, cids) => {
         const { blocks, lies } = this.#reach(id, own);
@@ -244,11 +244,11 @@ export class DiskWorld {
     const through = this.records.length;
     switch (kind) {
       case 'summary':
-        return encodeCopies({ through, marks: sha256(uint32(through)).subarray(0, 8) });
+        return encodeRepairMessage({ through, marks: sha256(uint32(through)).subarray(0, 8) });
       case 'section':
-        return encodeCopies({ bits: new Uint8Array(8192).fill(255) });
+        return encodeRepairMessage({ bits: new Uint8Array(8192).fill(255) });
       default:
-        return encodeCopies({ proof: new Uint8Array(32) });
+        return encodeRepairMessage({ proof: new Uint8Array(32) });
     }
   }
 }

@@ -2,11 +2,11 @@ import { afterEach, expect, it } from 'vitest';
 import { linkOf, sha256, uint32, utf8 } from '#crypto';
 import type { CID } from '#crypto';
 import { Scrub } from '#node/replication';
-import { AttachmentKeeper, BlockLinks } from '#node/runtime';
+import { AttachmentFetcher, BlockReferences } from '#node/runtime';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
-import { DiskWorld, logger, TestClock } from './replication-fixture.ts';
+import { ReplicationFixture, logger, TestClock } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
 const ATTACHMENT = 3;
@@ -18,14 +18,14 @@ afterEach(async () => {
 /** A node that keeps attachments which the others have too. */
 function openKeeper(count: number, store: LedgerStore = openLedgerStore(scratchDirectory())) {
   const clock = new TestClock();
-  const links = new BlockLinks(store);
+  const links = new BlockReferences(store);
   const blocks = Array.from({ length: count }, (_, i) => utf8(`sealed ${i}`));
   const cids = blocks.map((bytes) => linkOf('raw', bytes));
   const elsewhere = new Map(cids.map((cid, i) => [cid.toString(), blocks[i]!]));
   const here = new Map(elsewhere);
   store.write(cids.flatMap((cid, i) => links.link(sha256(uint32(i)), new Uint8Array(32), [cid], ATTACHMENT)));
   let asked = 0;
-  const attachments = new AttachmentKeeper({
+  const attachments = new AttachmentFetcher({
     store,
     clock,
     logger,
@@ -98,7 +98,7 @@ it('finds an attachment that rotted before anybody reads it', async () => {
 });
 
 it('finds a record that rotted, and the others bring it back', async () => {
-  const world = new DiskWorld(4);
+  const world = new ReplicationFixture(4);
   closing.push(() => world.close());
   world.write(500);
   await world.clock.pass(MINUTE_MS);

@@ -4,19 +4,27 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate } from '#consensus';
 import { hashTransaction } from '#consensus/ledger';
-import { answerPast, readPast, StateKeeper } from '#node/runtime';
+import { serveBackfill, readBackfillProgress, StateStore } from '#node/runtime';
 import { createNodeServices } from '#node/services';
 import { copyLedger } from '#storage';
 import { INSTITUTIONS, node } from '../../ledger/consortium.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
-import { decodeWire, encodeWire } from '../../../../node/consensus/messages.ts';
-import { Chain, silent } from '../test-chain.ts';
-import { HONEST, killedAtEachMoment, LIAR, liesOf, register, Source, until } from './sync-fixture.ts';
-import type { Tell } from './sync-fixture.ts';
+import { decodePeerMessage, encodePeerMessage } from '../../../../node/consensus/messages.ts';
+import { TestChain, silentLogger } from '../test-chain.ts';
+import {
+  HONEST,
+  restartsAfterEachCrashPoint,
+  LIAR,
+  forgedResponses,
+  register,
+  SourceChain,
+  until,
+} from './sync-fixture.ts';
+import type { ResponseTamperer } from './sync-fixture.ts';
 
 const LEFT_AT = 4;
 const OWN = utf8('own');
-const source = new Source();
+const source = new SourceChain();
 const { joining, follow } = source;
 /** That of block 2 is the first. */
 const transactions: Uint8Array[] = [];
@@ -33,16 +41,16 @@ beforeAll(async () => {
 afterAll(() => source.store.close());
 
 /** A member that was there for the first blocks, with a row of its own and its state in pages. */
-async function absent(): Promise<Chain> {
-  const chain = new Chain();
+async function absent(): Promise<TestChain> {
+  const chain = new TestChain();
   await follow(chain, LEFT_AT);
   chain.store.put('room', OWN, OWN);
-  Array.from(new StateKeeper(chain).storeRows(chain.application.state.entries(), LEFT_AT));
+  Array.from(new StateStore(chain).storeRows(chain.application.state.entries(), LEFT_AT));
   chain.restart(2);
   return chain;
 }
 
-function expectLevel({ application, store }: Chain): void {
+function expectLevel({ application, store }: TestChain): void {
   expect(application.head()).toEqual(source.application.head());
   expect([...application.state.entries()]).toEqual([...source.application.state.entries()]);
   for (let at = 1; at <= LEFT_AT; at += 1) expect(store.blockAt(at)).toEqual(source.store.blockAt(at));
@@ -50,7 +58,7 @@ function expectLevel({ application, store }: Chain): void {
 }
 
 /** Takes the blocks that it lacks; then it has every one, and knows where each transaction is. */
-async function expectWhole(chain: Chain): Promise<void> {
+async function expectWhole(chain: TestChain): Promise<void> {
   const { past } = joining(chain);
   past.start();
   await until(() => past.isWhole);
@@ -62,8 +70,8 @@ async function expectWhole(chain: Chain): Promise<void> {
   chain.store.close();
 }
 
-async function expectUntouched(chain: Chain): Promise<void> {
-  expect([chain.application.height, readPast(chain.store)]).toEqual([LEFT_AT, undefined]);
+async function expectUntouched(chain: TestChain): Promise<void> {
+  expect([chain.application.height, readBackfillProgress(chain.store)]).toEqual([LEFT_AT, undefined]);
   await follow(chain);
   await expectWhole(chain);
 }
@@ -77,19 +85,21 @@ describe('a member that was away for long', () => {
     expect(await returning.leap()).toBe(true);
     expect([shares[0]! < 0.1, shares.at(-1), shares]).toEqual([true, 1, shares.toSorted((a, b) => a - b)]);
     expectLevel(chain);
-    expect(readPast(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
+    expect(readBackfillProgress(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
     expect(chain.store.blockAt(LEFT_AT + 1)).toBeUndefined();
     await goOn(2);
     await follow(chain);
     // As a crash leaves it: the database does not know the newest blocks.
-    const crashed = new Chain(chain.copy());
+    const crashed = new TestChain(chain.copy());
     chain.store.close();
     await expectWhole(crashed);
   });
 
   test('is whole after a kill at any moment, before the leap or after it', async () => {
     const heights = new Set<number>();
-    const killed = await killedAtEachMoment(source, await absent(), ({ returning }) => returning.leap());
+    const killed = await restartsAfterEachCrashPoint(source, await absent(), ({ returning }) =>
+      returning.leap(),
+    );
     expect(killed.length).toBeGreaterThan(5);
     for (const chain of killed) {
       heights.add(chain.application.height);
@@ -106,7 +116,7 @@ describe('a member that was away for long', () => {
     await follow(chain);
     await goOn(3);
     expect(await joining(chain).returning.leap()).toBe(true);
-    expect(readPast(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
+    expect(readBackfillProgress(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
     chain.restart(2);
     await expectWhole(chain);
   });
@@ -123,7 +133,7 @@ describe('a member that was away for long', () => {
     await chain.store.allSynced();
     await copyLedger(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
     chain.store.close();
-    await expectWhole(new Chain(backup));
+    await expectWhole(new TestChain(backup));
   });
 
   test('drops a waiting transaction that a missed block has', async () => {
@@ -157,9 +167,9 @@ describe('a member that was away for long', () => {
     store.close();
   });
 
-  test.each(liesOf(source))('is not misled by %s', async (_name, lie) => {
+  test.each(forgedResponses(source))('is not misled by %s', async (_name, lie) => {
     const chain = await absent();
-    const tell: Tell = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
+    const tell: ResponseTamperer = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
     expect(await joining(chain, { tell, peers: [LIAR] }).returning.leap()).toBe(false);
     expect(chain.application.height).toBe(LEFT_AT);
     expect(await joining(chain, { tell, peers: [LIAR, HONEST] }).returning.leap()).toBe(true);
@@ -175,7 +185,7 @@ describe('a member that was away for long', () => {
     ['the pieces come too slowly', { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) }],
     [
       'it is shown other blocks than it missed',
-      { tellPast: () => answerPast(source.application, encode(2)) },
+      { tellPast: () => serveBackfill(source.application, encode(2)) },
     ],
   ])('goes on block by block when %s', async (_name, init) => {
     const chain = await absent();
@@ -184,7 +194,7 @@ describe('a member that was away for long', () => {
   });
 
   test('takes no state of a chain that does not go on from its own head', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     await chain.commit();
     await register(chain, 'somebody else');
     expect(await joining(chain).returning.leap()).toBe(false);
@@ -193,9 +203,9 @@ describe('a member that was away for long', () => {
   });
 
   test('takes no state under rules that it does not know, and takes it after an update', async () => {
-    const newer = new Source();
+    const newer = new SourceChain();
     await newer.commit();
-    const chain = new Chain();
+    const chain = new TestChain();
     await newer.follow(chain);
     await newer.adopt();
     for (let i = 0; i < 4; i += 1) await newer.commit();
@@ -213,7 +223,7 @@ describe('a member that was away for long', () => {
     let [newest, looks] = [LEFT_AT, 0];
     const { returning, asked } = joining(chain, {
       newest: () => ((looks += 1), newest),
-      logger: { ...silent, warn: (_facts, event) => void events.push(event) },
+      logger: { ...silentLogger, warn: (_facts, event) => void events.push(event) },
       tell: (_peer, said, request) => {
         if (request.length === 0) rests.push([...chain.store.coming.rows()].length);
         return rests.length === 1 && request[1] === 6 ? null : said;
@@ -235,10 +245,10 @@ describe('a member that was away for long', () => {
 });
 
 describe('while it was away an institution joined, and left again', () => {
-  let changed: Source;
+  let changed: SourceChain;
 
   beforeAll(async () => {
-    changed = new Source();
+    changed = new SourceChain();
     const { signer } = changed;
     await changed.commit();
     await changed.decide(signer.sign('north-admin-1', 'membership.admit', signer.application('fifth', 6)));
@@ -252,7 +262,7 @@ describe('while it was away an institution joined, and left again', () => {
   afterAll(() => changed.store.close());
 
   test.each([1, 7])('it proves both changes to others at once, having left at block %i', async (height) => {
-    const chain = new Chain();
+    const chain = new TestChain();
     await changed.follow(chain, height);
     const { returning, past } = changed.joining(chain);
     expect(await returning.leap()).toBe(true);
@@ -265,8 +275,8 @@ describe('while it was away an institution joined, and left again', () => {
   });
 
   test('it takes nothing from a member that keeps the changes to itself', async () => {
-    const chain = new Chain();
-    const tell: Tell = (_peer, said, request) => (request.length === 0 ? said.with(2, {}) : said);
+    const chain = new TestChain();
+    const tell: ResponseTamperer = (_peer, said, request) => (request.length === 0 ? said.with(2, {}) : said);
     const { begin } = changed.joining(chain, { tell });
     const offers = await begin.look();
     expect([offers.length, await begin.take(offers[0]!), chain.application.height]).toEqual([1, false, 0]);
@@ -274,14 +284,14 @@ describe('while it was away an institution joined, and left again', () => {
   });
 
   test('it keeps no false certificate that comes with the block of a change', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     const tellPast = (_peer: Uint8Array, bytes: Uint8Array): Uint8Array => {
-      const said = decodeWire(bytes);
+      const said = decodePeerMessage(bytes);
       const blocks = (said.kind === 'range' ? said.blocks : []).map(({ block, certificate }) => ({
         block,
         certificate: encodeCertificate({ ...decodeCertificate(certificate), round: 1 }),
       }));
-      return encodeWire({ kind: 'range', blocks });
+      return encodePeerMessage({ kind: 'range', blocks });
     };
     await changed.joining(chain, { tellPast }).begin.run();
     expect(chain.application.changes()).toEqual(changed.application.changes());

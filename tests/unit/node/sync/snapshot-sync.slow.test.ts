@@ -1,12 +1,20 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode } from '#crypto';
-import { answerPast, readPast } from '#node/runtime';
-import { Chain } from '../test-chain.ts';
-import { HONEST, killedAtEachMoment, LIAR, liesOf, register, Source, until } from './sync-fixture.ts';
-import type { Tell } from './sync-fixture.ts';
+import { serveBackfill, readBackfillProgress } from '#node/runtime';
+import { TestChain } from '../test-chain.ts';
+import {
+  HONEST,
+  restartsAfterEachCrashPoint,
+  LIAR,
+  forgedResponses,
+  register,
+  SourceChain,
+  until,
+} from './sync-fixture.ts';
+import type { ResponseTamperer } from './sync-fixture.ts';
 
 const BLOCKS = 12;
-const source = new Source();
+const source = new SourceChain();
 const { joining, follow } = source;
 
 beforeAll(async () => {
@@ -18,7 +26,7 @@ afterAll(() => source.store.close());
 
 describe('a node without a ledger', () => {
   test('begins with the state of the others, votes on it, and has the blocks before afterwards', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     const { begin, past, asked, woken } = joining(chain);
     await begin.run();
     const { height } = source.application;
@@ -41,7 +49,7 @@ describe('a node without a ledger', () => {
   });
 
   test('goes on after a kill with the pieces that it has', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     let pieces = 0;
     let all = 0;
     const broken = joining(chain, {
@@ -66,19 +74,21 @@ describe('a node without a ledger', () => {
   test('is whole after a kill at any moment of its beginning', async () => {
     const { height } = source.application;
     const heights = new Set<number>();
-    for (const chain of await killedAtEachMoment(source, new Chain(), ({ begin }) => begin.run())) {
+    for (const chain of await restartsAfterEachCrashPoint(source, new TestChain(), ({ begin }) =>
+      begin.run(),
+    )) {
       heights.add(chain.application.height);
       await joining(chain).begin.run();
       expect(chain.application.head()).toEqual(source.application.head());
       expect(chain.application.state.root).toEqual(source.application.state.root);
-      expect(readPast(chain.store)).toEqual({ done: 0, all: height });
+      expect(readBackfillProgress(chain.store)).toEqual({ done: 0, all: height });
       chain.store.close();
     }
     expect([...heights]).toEqual([0, height]);
   });
 
   test('begins with the state as it was offered while blocks go on', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     let isChanged = false;
     const { height } = source.application;
     const { begin } = joining(chain, {
@@ -97,36 +107,39 @@ describe('a node without a ledger', () => {
     chain.store.close();
   });
 
-  test.each(liesOf(source))('is not misled by %s, and takes the state from the next', async (_name, lie) => {
-    const chain = new Chain();
-    const tell: Tell = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
-    const { begin } = joining(chain, { tell, peers: [LIAR, HONEST] });
-    await begin.run();
-    expect(chain.application.head()).toEqual(source.application.head());
-    expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
-    chain.store.close();
-  });
+  test.each(forgedResponses(source))(
+    'is not misled by %s, and takes the state from the next',
+    async (_name, lie) => {
+      const chain = new TestChain();
+      const tell: ResponseTamperer = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
+      const { begin } = joining(chain, { tell, peers: [LIAR, HONEST] });
+      await begin.run();
+      expect(chain.application.head()).toEqual(source.application.head());
+      expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
+      chain.store.close();
+    },
+  );
 
   test('begins with the first block where the ledger is small, or nobody has one', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     const { begin, asked } = joining(chain, { tell: () => null });
     await begin.run();
     expect(asked).toHaveLength(1);
-    expect([chain.application.height, readPast(chain.store)]).toEqual([0, undefined]);
+    expect([chain.application.height, readBackfillProgress(chain.store)]).toEqual([0, undefined]);
     await follow(chain);
     expect(chain.application.state.root).toEqual(source.application.state.root);
     chain.store.close();
   });
 
   test('takes older blocks from nobody who changes them', async () => {
-    const chain = new Chain();
+    const chain = new TestChain();
     const lies: Uint8Array[] = [];
     const { begin, past } = joining(chain, {
       peers: [LIAR, HONEST],
       tellPast: (peer, said) => {
         if (peer !== LIAR) return said;
         lies.push(said);
-        return answerPast(source.application, encode(2 + lies.length));
+        return serveBackfill(source.application, encode(2 + lies.length));
       },
     });
     await begin.run();

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { decode, encode } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
-import { answerChanges, ChangesAhead, judgingInParts } from '#node/runtime';
-import { FAR_BLOCKS } from '../../../../node/sync/state-diff-sync.ts';
+import { serveStateDiffs, StateDiffSync, withTimeSlicedValidation } from '#node/runtime';
+import { STATE_DIFF_LAG_MIN } from '../../../../node/sync/state-diff-sync.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
-import { Chain, silent } from '../test-chain.ts';
+import { TestChain, silentLogger } from '../test-chain.ts';
 
 const BLOCKS = 8;
 const REGISTERED = 2;
@@ -13,7 +13,7 @@ const [HONEST, LIAR] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 /** Of successive blocks: key, value, key, value. */
 type Told = (Uint8Array | null)[][];
 
-const source = new Chain();
+const source = new TestChain();
 
 beforeAll(async () => {
   await source.commit();
@@ -32,21 +32,21 @@ afterAll(() => source.store.close());
 /** A node that takes all blocks of the source, and hears from each peer what `tell` makes of the truth. */
 async function join(
   tell: (peer: Uint8Array, told: Told) => unknown,
-  { peers = [HONEST], newest = BLOCKS + FAR_BLOCKS, from = new Chain(), through = BLOCKS } = {},
+  { peers = [HONEST], newest = BLOCKS + STATE_DIFF_LAG_MIN, from = new TestChain(), through = BLOCKS } = {},
 ) {
   const asked: Uint8Array[] = [];
-  const ahead = new ChangesAhead({
+  const ahead = new StateDiffSync({
     application: from.application,
     clock: { now: () => from.nowMs, setTimeout: () => () => undefined },
-    logger: silent,
+    logger: silentLogger,
     newest: () => newest,
     peers: () => peers,
     ask: async (peer, request) => {
       asked.push(peer);
-      return encode(tell(peer, decode(answerChanges(source.store.stateRows, request), 2 ** 20) as Told));
+      return encode(tell(peer, decode(serveStateDiffs(source.store.stateRows, request), 2 ** 20) as Told));
     },
   });
-  const judging = judgingInParts(from.application, ahead);
+  const judging = withTimeSlicedValidation(from.application, ahead);
   const verify = vi.spyOn(backend.signatures, 'verify');
   const check = vi.spyOn(from.application, 'check');
   for (let at = from.application.height + 1; at <= through; at += 1) {

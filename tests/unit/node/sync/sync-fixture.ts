@@ -2,19 +2,19 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { decode, encode } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
-import { answerPast, Joining, PastBlocks, Returning, StateOffers } from '#node/runtime';
+import { serveBackfill, SnapshotSync, Backfill, LagDetector, SnapshotServer } from '#node/runtime';
 import { backend, node, person } from '../../ledger/consortium.ts';
-import { Chain, silent } from '../test-chain.ts';
+import { TestChain, silentLogger } from '../test-chain.ts';
 
 export const [HONEST, LIAR] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 
 /** An answer as it was decoded: changed on purpose, so of any form. */
 // oxlint-disable-next-line typescript/no-explicit-any
-type Said = any;
-export type Tell = (peer: Uint8Array, said: Said, request: number[]) => unknown;
+type DecodedResponse = any;
+export type ResponseTamperer = (peer: Uint8Array, said: DecodedResponse, request: number[]) => unknown;
 
-interface Peers extends Partial<ConstructorParameters<typeof Returning>[0]> {
-  readonly tell?: Tell;
+interface Peers extends Partial<ConstructorParameters<typeof LagDetector>[0]> {
+  readonly tell?: ResponseTamperer;
   readonly peers?: readonly Uint8Array[];
   readonly pieceWeightMax?: number;
   readonly tellPast?: (peer: Uint8Array, said: Uint8Array) => Uint8Array;
@@ -24,7 +24,7 @@ interface Peers extends Partial<ConstructorParameters<typeof Returning>[0]> {
 }
 
 /** Gives the transaction. */
-export async function register(chain: Chain, name: string): Promise<Uint8Array> {
+export async function register(chain: TestChain, name: string): Promise<Uint8Array> {
   const { publicKeys: keys } = person(name);
   const body = { role: 'patient', home: node('north').id, keys, profile: null } as const;
   const wire = chain.signer.sign(name, 'person.register', body);
@@ -38,9 +38,9 @@ export async function until(isThere: () => boolean): Promise<void> {
 }
 
 /** The ledger of the members that stayed. */
-export class Source extends Chain {
+export class SourceChain extends TestChain {
   /** What another node does with members that give what `tell` makes of the truth. */
-  readonly joining = (chain: Chain, init: Peers = {}) => {
+  readonly joining = (chain: TestChain, init: Peers = {}) => {
     const { tell = (_peer, said) => said, tellPast = (_peer, said) => said, peers = [HONEST] } = init;
     const clock = {
       now: () => Date.now() + (init.aheadMs?.() ?? 0),
@@ -53,7 +53,7 @@ export class Source extends Chain {
     const asked: unknown[] = [];
     const limits = { heightMin: 1, weightMin: 1, pieceWeightMax: init.pieceWeightMax ?? 1_000 };
     const stayed = { now: () => 0, setTimeout: () => () => undefined };
-    const offers = new StateOffers({ application: this.application, clock: stayed, limits });
+    const offers = new SnapshotServer({ application: this.application, clock: stayed, limits });
     const { application, store, signer } = chain;
     const own = {
       backend,
@@ -61,17 +61,17 @@ export class Source extends Chain {
       application,
       store,
       clock,
-      logger: init.logger ?? silent,
+      logger: init.logger ?? silentLogger,
     };
     let blocks = 0;
-    const past = new PastBlocks({
+    const past = new Backfill({
       ...own,
       peers: () => peers,
-      ask: async (peer, request) => tellPast(peer, answerPast(this.application, request)),
+      ask: async (peer, request) => tellPast(peer, serveBackfill(this.application, request)),
       onBlocks: () => (blocks += 1),
     });
     const blocksFrom = (peer: Uint8Array, height: number) => past.blocksFrom(peer, height);
-    const begin = new Joining({
+    const begin = new SnapshotSync({
       ...own,
       peers: () => peers,
       needed: () => peers.length,
@@ -82,7 +82,7 @@ export class Source extends Chain {
       },
       blocksFrom,
     });
-    const returning = new Returning({
+    const returning = new LagDetector({
       ...own,
       joining: begin,
       blocksFrom,
@@ -96,7 +96,7 @@ export class Source extends Chain {
   };
 
   /** Goes on with the blocks that were made here since. */
-  readonly follow = async (chain: Chain, height = this.application.height): Promise<void> => {
+  readonly follow = async (chain: TestChain, height = this.application.height): Promise<void> => {
     for (let at = chain.application.height + 1; at <= height; at += 1) {
       const { block, certificate } = this.application.blockAt(at)!;
       await chain.application.commit(decodeBlock(block.slice()), decodeCertificate(certificate.slice()));
@@ -105,11 +105,11 @@ export class Source extends Chain {
 }
 
 /** The node started anew from its disk as it was at each pause of a run, after the leap, and between the two steps of that. */
-export async function killedAtEachMoment(
-  source: Source,
-  chain: Chain,
-  run: (parts: ReturnType<Source['joining']>) => Promise<unknown>,
-): Promise<Chain[]> {
+export async function restartsAfterEachCrashPoint(
+  source: SourceChain,
+  chain: TestChain,
+  run: (parts: ReturnType<SourceChain['joining']>) => Promise<unknown>,
+): Promise<TestChain[]> {
   const disks: string[] = [];
   const onPause = (): void => void disks.push(chain.copy());
   onPause();
@@ -119,17 +119,20 @@ export async function killedAtEachMoment(
   cpSync(join(disks[0]!, 'state.pages'), join(disks.at(-1)!, 'state.pages'));
   onPause();
   chain.store.close();
-  return disks.map((directory) => new Chain(directory));
+  return disks.map((directory) => new TestChain(directory));
 }
 
-export function liesOf(source: Source): [string, (said: Said, request: number[]) => unknown][] {
+export function forgedResponses(
+  source: SourceChain,
+): [string, (said: DecodedResponse, request: number[]) => unknown][] {
   const other = new Uint8Array(32).fill(7);
-  const pieceOf = (change: (rows: Said) => unknown) => (said: Said, request: number[]) =>
-    request.length === 0 ? said : change(said);
+  const pieceOf =
+    (change: (rows: DecodedResponse) => unknown) => (said: DecodedResponse, request: number[]) =>
+      request.length === 0 ? said : change(said);
   return [
     ['a row less', pieceOf((rows) => rows.slice(2))],
     ['a row more', pieceOf((rows) => [...rows, new Uint8Array(32).fill(255), other])],
-    ['another value', pieceOf(([key, , ...rows]: Said) => [key, other, ...rows])],
+    ['another value', pieceOf(([key, , ...rows]: DecodedResponse) => [key, other, ...rows])],
     ['no rows', pieceOf(() => [])],
     ['a state that it does not keep', pieceOf(() => null)],
     ['something else', pieceOf(() => 'rows')],
@@ -149,7 +152,7 @@ export function liesOf(source: Source): [string, (said: Said, request: number[])
     [
       'a first piece that leaves room before it',
       (said, request) => {
-        const isPiece = (one: Said): boolean => typeof one !== 'number';
+        const isPiece = (one: DecodedResponse): boolean => typeof one !== 'number';
         if (request.length === 0) said[3].find(isPiece)[1] = new Uint8Array(32).with(31, 1);
         return said;
       },

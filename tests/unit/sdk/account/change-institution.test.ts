@@ -4,8 +4,8 @@ import { MOVE_WINDOW_MS } from '#consensus/ledger';
 import { emptyProfile, identityInputs } from '#client/sdk';
 import type { Identity, PhrClient } from '#client/sdk';
 import { toHex } from '#crypto';
-import { askToMove, listMoves, receiveMoved } from '../../../../cli/commands/move.ts';
-import { failure } from '../support/clinic.ts';
+import { runMoveRequest, runMoveList, runMoveReceive } from '../../../../cli/commands/move.ts';
+import { failureCode } from '../support/clinic.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 
 const PIA: Identity = { familyName: 'Sørensen', givenNames: 'Pia', birthDate: '1961-03-09' };
@@ -27,7 +27,7 @@ beforeEach(async () => {
 
 /** One step of `phr move` as a person whose client is there; its JSON. */
 async function step(
-  run: typeof askToMove,
+  run: typeof runMoveRequest,
   client: PhrClient,
   values: Record<string, string | boolean> = {},
 ): Promise<Record<string, unknown>> {
@@ -50,10 +50,10 @@ describe('a patient who moves', () => {
     const [move] = await south.people.moving(network.nodes[2]!.id);
     expect(await south.profiles.of(move!.patient)).toEqual(profile);
     expect(await east.profiles.of(move!.patient)).toBeUndefined();
-    expect(await failure(east.identities.check(pia.keys.id, PIA))).not.toBe('nothing thrown');
+    expect(await failureCode(east.identities.check(pia.keys.id, PIA))).not.toBe('nothing thrown');
     const { identifiers, matches } = await south.identities.check(pia.keys.id, PIA);
     expect(matches).toEqual([]);
-    expect(await failure(south.people.receive(pia.keys.id, { identifiers }))).toBe('window-open');
+    expect(await failureCode(south.people.receive(pia.keys.id, { identifiers }))).toBe('window-open');
     network.timeMs += MOVE_WINDOW_MS;
     await south.people.receive(pia.keys.id, { identifiers });
     expect((await pia.people.myself())?.home).toEqual(network.nodes[2]!.id);
@@ -72,15 +72,15 @@ describe('a patient who moves', () => {
     const nameOf = (node: number): string =>
       network.genesis.institutions.find(({ id }) => toHex(id) === toHex(network.nodes[node]!.id))!.name;
     const [name, { id }] = [nameOf(2), network.nodes[2]!];
-    expect(await step(askToMove, pia, { home: name })).toMatchObject({ home: toHex(id) });
+    expect(await step(runMoveRequest, pia, { home: name })).toMatchObject({ home: toHex(id) });
     const person = toHex(pia.keys.id);
-    expect(await step(listMoves, south)).toMatchObject([{ person, from: toHex(network.nodes[0]!.id) }]);
+    expect(await step(runMoveList, south)).toMatchObject([{ person, from: toHex(network.nodes[0]!.id) }]);
     network.timeMs += MOVE_WINDOW_MS;
     const seen = { person, family: 'Sörensen', given: 'Pia', 'birth-date': '1961-03-09' };
-    expect(await step(receiveMoved, south, seen)).toMatchObject({ person, matches: [] });
-    expect(await step(listMoves, south)).toEqual([]);
-    await expect(step(askToMove, pia, { home: 'nowhere' })).rejects.toThrow('names 0 members');
-    await step(askToMove, pia, { home: nameOf(0) });
-    expect(await step(askToMove, pia, { home: name })).toMatchObject({ home: null });
+    expect(await step(runMoveReceive, south, seen)).toMatchObject({ person, matches: [] });
+    expect(await step(runMoveList, south)).toEqual([]);
+    await expect(step(runMoveRequest, pia, { home: 'nowhere' })).rejects.toThrow('names 0 members');
+    await step(runMoveRequest, pia, { home: nameOf(0) });
+    expect(await step(runMoveRequest, pia, { home: name })).toMatchObject({ home: null });
   });
 });

@@ -8,7 +8,7 @@ import { decodeBlock } from '#consensus';
 import { decode, toHex, utf8 } from '#crypto';
 import { IDENTITY_EVALUATIONS_MAX, IDENTITY_SEARCHES_PER_DAY, IdentityOracle } from '#node/services';
 import { decodeIdentityReply } from '../../../../node/services/identity-oracle.ts';
-import { failure } from '../support/clinic.ts';
+import { failureCode } from '../support/clinic.ts';
 import { rowsInMemory } from '../support/fake-identities.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 
@@ -62,7 +62,7 @@ describe('one person, several institutions', () => {
     const home = await apply('pia again', 0);
     const { identifiers } = await administrators[0]!.identities.check(home, { ...PIA, number });
     const approval = administrators[0]!.people.approve(home, { identifiers });
-    expect(await failure(approval)).toBe('identifier-taken');
+    expect(await failureCode(approval)).toBe('identifier-taken');
   });
 
   test('an institution that is away, has no key or uses another one is named, never taken for no match', async () => {
@@ -84,7 +84,7 @@ describe('one person, several institutions', () => {
     const north = keyless.client(keyless.administrators[0]![0]!);
     const client = keyless.client(keyless.person('pia'));
     await client.people.register({ role: 'patient', home: keyless.nodes[0]!.id });
-    expect(await failure(north.identities.check(client.keys.id, PIA))).toBe('no-access');
+    expect(await failureCode(north.identities.check(client.keys.id, PIA))).toBe('no-access');
   });
 
   test.each(['doctor', 'auditor'] as const)(
@@ -93,7 +93,7 @@ describe('one person, several institutions', () => {
       const pia = await approveChecked('pia', 0, PIA);
       const doctor = network.client(network.person('doctor'), { node: 1 });
       await doctor.people.register({ role, home: network.nodes[1]!.id });
-      expect(await failure(doctor.identities.find(PIA))).toBe('forbidden');
+      expect(await failureCode(doctor.identities.find(PIA))).toBe('forbidden');
       // A doctor needs two of them.
       for (const keys of network.administrators[1]!) {
         const { remaining } = await network.client(keys, { node: 1 }).people.approve(doctor.keys.id);
@@ -109,15 +109,15 @@ describe('one person, several institutions', () => {
       expect(unchecked).toContainEqual({ institution: network.nodes[0]!.id, code: 'limit-reached' });
       network.timeMs += 24 * 3_600_000;
       expect(await doctor.identities.find(PIA)).toMatchObject(found);
-      expect(await failure(network.client(network.person('pia')).identities.find(PIA))).toBe('forbidden');
+      expect(await failureCode(network.client(network.person('pia')).identities.find(PIA))).toBe('forbidden');
     },
   );
 
   test('an institution publishes one key for good, and only its own', async () => {
-    expect(await failure(administrators[0]!.identities.publishKey())).toBe('identity-key-exists');
+    expect(await failureCode(administrators[0]!.identities.publishKey())).toBe('identity-key-exists');
     const fresh = new FakeNetwork(backend);
     const east = fresh.client(fresh.administrators[1]![0]!, { node: 0 });
-    expect(await failure(east.identities.publishKey())).toBe('identity-key-invalid');
+    expect(await failureCode(east.identities.publishKey())).toBe('identity-key-invalid');
   });
 
   test('whoever looks first publishes the key of the institution, and nobody a second time', async () => {
@@ -127,7 +127,7 @@ describe('one person, several institutions', () => {
     const { height } = fresh;
     await north.identities.ensureKey();
     expect(fresh.height).toBe(height);
-    expect(await failure(north.identities.publishKey())).toBe('identity-key-exists');
+    expect(await failureCode(north.identities.publishKey())).toBe('identity-key-exists');
   });
 
   test('nothing personal goes over the wire or onto the ledger, and two checks have nothing in common', async () => {
@@ -244,7 +244,7 @@ describe('guessing', () => {
       return unchecked.map(({ code }) => code);
     };
     for (let day = 1; day <= 6; day += 1) expect(await guess(day)).toEqual([]);
-    expect(await failure(guess(7))).toBe('no-access');
+    expect(await failureCode(guess(7))).toBe('no-access');
     const registered = network.chain.flatMap(({ block }) =>
       decodeBlock(block).transactions.map((wire) => decodeTransaction(wire).transaction.kind),
     );
@@ -279,12 +279,12 @@ describe('guessing', () => {
   test('is for administrators of the institution, about an application that is open there', async () => {
     const applicant = await apply('pia', 1);
     const patient = network.client(network.person('pia'), { node: 1 });
-    expect(await failure(patient.identities.check(applicant, PIA))).toBe('forbidden');
+    expect(await failureCode(patient.identities.check(applicant, PIA))).toBe('forbidden');
     const foreign = network.client(network.administrators[0]![0]!, { node: 1 });
-    expect(await failure(foreign.identities.check(applicant, PIA))).toBe('forbidden');
-    expect(await failure(administrators[0]!.identities.check(applicant, PIA))).toBe('forbidden');
+    expect(await failureCode(foreign.identities.check(applicant, PIA))).toBe('forbidden');
+    expect(await failureCode(administrators[0]!.identities.check(applicant, PIA))).toBe('forbidden');
     await administrators[1]!.people.approve(applicant);
-    expect(await failure(administrators[1]!.identities.check(applicant, PIA))).toBe('forbidden');
+    expect(await failureCode(administrators[1]!.identities.check(applicant, PIA))).toBe('forbidden');
   });
 });
 

@@ -1,20 +1,20 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { toHex } from '#crypto';
 import { newRecoveryCode } from '#client/sdk';
-import { AccountNode, byCode, countReadable, passkey } from '../support/account-node.ts';
-import { failure, openClinic, readings } from '../support/clinic.ts';
+import { FakeAccountNode, recoveryCodeUnlock, countReadable, passkey } from '../support/account-node.ts';
+import { failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
 
 it('an interrupted replacement of keys never locks the person out and can be resumed, after any write', async () => {
   const { network, maria } = await openClinic();
-  const node = await AccountNode.open(network);
+  const node = await FakeAccountNode.open(network);
   onTestFinished(() => node.served.dashboard.stop());
   const patient = maria.keys.id;
-  await maria.records.upload({ patient, records: readings(1) });
+  await maria.records.upload({ patient, records: wearableReadings(1) });
   await maria.emergencies.optIn({ patient });
   let code = maria.account.recoveryCode();
   const resumedWith = new Set<string>();
   for (let writes = 1, isDone = false; !isDone; writes += 1) {
-    const old = await node.connect(byCode(code));
+    const old = await node.connect(recoveryCodeUnlock(code));
     await old.account.addPasskey({ ...passkey(code), label: 'Phone' });
     await old.recoveries.deposit({ passphrase: null });
     const recoveryCode = newRecoveryCode(network.backend);
@@ -27,23 +27,23 @@ it('an interrupted replacement of keys never locks the person out and can be res
       if (moment === 'after' && isWrite) left -= 1;
       if (left <= 0) throw new TypeError('connection lost');
     };
-    isDone = (await failure(old.rotation.replaceKeys({ recoveryCode }))) === 'nothing thrown';
+    isDone = (await failureCode(old.rotation.replaceKeys({ recoveryCode }))) === 'nothing thrown';
     node.intercept = () => undefined;
 
     // Only what the person has on paper or on her phone is used from here on.
-    const found = await node.connect(byCode(recoveryCode));
+    const found = await node.connect(recoveryCodeUnlock(recoveryCode));
     const hasOld = await node.opens(passkey(code));
     const isNew = found.keys.former !== undefined && toHex(found.keys.id) === toHex(patient);
     resumedWith.add(`${hasOld ? 'old' : ''} ${isNew ? 'new' : ''}`.trim());
     if (isNew) await found.rotation.resume();
     else await (await node.connect(passkey(code))).rotation.replaceKeys({ recoveryCode });
 
-    const client = await node.connect(byCode(recoveryCode));
+    const client = await node.connect(recoveryCodeUnlock(recoveryCode));
     expect(await countReadable(client)).toBe(1);
     expect((await client.account.wraps()).map(({ isStale }) => isStale)).toEqual([false, false]);
     expect(await client.recoveries.isDeposited(patient)).toBe(false);
     expect(await client.recoveries.outdated([{ patient, holder: patient }])).toEqual([false]);
-    expect(await node.opens(byCode(code))).toBe(false);
+    expect(await node.opens(recoveryCodeUnlock(code))).toBe(false);
     code = recoveryCode;
   }
   expect([...resumedWith]).toEqual(['old', 'old new', 'new']);

@@ -6,8 +6,15 @@ import { keysUnderId, newRecoveryCode, openVault, reviewAccess, sealVault } from
 import type { Profile, Progress } from '#client/sdk';
 import { PatientRegistration } from '#client/fhir';
 import { RecoveredAccounts } from '../../../../node/indexes/recovered-accounts.ts';
-import { AccountNode, byCode, countReadable, passkey } from '../support/account-node.ts';
-import { admit, everything, failure, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import { FakeAccountNode, recoveryCodeUnlock, countReadable, passkey } from '../support/account-node.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+} from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 const DAY_MS = 86_400_000;
@@ -24,12 +31,12 @@ const PROFILE: Profile = {
   message: '',
 };
 
-const opened: AccountNode[] = [];
+const opened: FakeAccountNode[] = [];
 afterEach(() => Promise.all(opened.splice(0).map(({ served }) => served.dashboard.stop())));
 
-async function open(rules = RULES_KNOWN): Promise<Clinic & { node: AccountNode; recoveryCode: string }> {
+async function open(rules = RULES_KNOWN): Promise<Clinic & { node: FakeAccountNode; recoveryCode: string }> {
   const clinic = await openClinic(rules);
-  const node = await AccountNode.open(clinic.network);
+  const node = await FakeAccountNode.open(clinic.network);
   opened.push(node);
   return { ...clinic, node, recoveryCode: newRecoveryCode(clinic.network.backend) };
 }
@@ -38,7 +45,7 @@ async function open(rules = RULES_KNOWN): Promise<Clinic & { node: AccountNode; 
 async function newestGeneration({ network }: Clinic, keys: PersonKeys, patient: Uint8Array): Promise<number> {
   const headers = { authorization: `Bearer ${network.tokenOf(keys.id)}` };
   const thief = network.clientOver(keys, (input, init) => network.fetchOf(0)(input, { ...init, headers }));
-  await failure(thief.care.fetchKeys(patient));
+  await failureCode(thief.care.fetchKeys(patient));
   return Math.max(
     -1,
     ...thief.vault.keyrings.flatMap(({ seeds }) => seeds.map(({ generation }) => generation)),
@@ -59,24 +66,24 @@ describe('taking over an account that a registrar made', () => {
         keep: (patient) => (letter = patient.recoveryCode),
       });
       await registration.register({ resourceType: 'Patient', name: [{ family: 'Smith' }] }, 'Patient', {});
-      const before = await node.connect(byCode(letter));
+      const before = await node.connect(recoveryCodeUnlock(letter));
       await network.client(before.keys).signIn();
       const patient = before.keys.id;
-      await alice.records.upload({ patient, records: readings(2) });
+      await alice.records.upload({ patient, records: wearableReadings(2) });
       // The control: until the takeover the letter opens everything.
-      expect(await countReadable(await node.connect(byCode(letter)))).toBe(2);
+      expect(await countReadable(await node.connect(recoveryCodeUnlock(letter)))).toBe(2);
       expect(await newestGeneration(clinic, before.keys, patient)).toBe(0);
 
       const { client: john } = await before.rotation.replaceKeys({ recoveryCode });
       const { height: since } = network;
-      await alice.records.upload({ patient, records: readings(3, undefined, 2) });
-      const { hits } = await john.records.search({ ...everything(patient), keywords: '*' });
+      await alice.records.upload({ patient, records: wearableReadings(3, undefined, 2) });
+      const { hits } = await john.records.search({ ...selectAllRecords(patient), keywords: '*' });
       const later = hits.filter(({ height }) => height > since);
 
       expect(later.map(({ compartment }) => compartment.generation)).toEqual([1, 1, 1]);
       expect(await newestGeneration(clinic, before.keys, patient)).toBeLessThan(1);
-      expect(await node.opens(byCode(letter))).toBe(false);
-      expect(await countReadable(await node.connect(byCode(recoveryCode)))).toBe(5);
+      expect(await node.opens(recoveryCodeUnlock(letter))).toBe(false);
+      expect(await countReadable(await node.connect(recoveryCodeUnlock(recoveryCode)))).toBe(5);
     },
   );
 
@@ -132,7 +139,11 @@ describe('replacing keys', () => {
     await old.account.addRecoveryCode();
     // Whoever else has the keys can fill the list.
     for (let i = 0; i < 14; i += 1) await old.account.addPasskey({ ...passkey(`phone ${i}`), label: '' });
-    const credentials = () => [{ kind: 'passphrase', ...OLD } as const, passkey('phone 0'), byCode(oldCode)];
+    const credentials = () => [
+      { kind: 'passphrase', ...OLD } as const,
+      passkey('phone 0'),
+      recoveryCodeUnlock(oldCode),
+    ];
     for (const way of credentials()) expect(await node.opens(way)).toBe(true);
 
     const renamed = { ...OLD, name: 'another name' };
@@ -144,7 +155,7 @@ describe('replacing keys', () => {
 
     for (const way of credentials()) expect(await node.opens(way)).toBe(false);
     await expect(node.connect(passkey('phone 0'))).rejects.toMatchObject({ code: 'open-failed' });
-    expect(await failure(old.people.myself())).toBe('unauthorized');
+    expect(await failureCode(old.people.myself())).toBe('unauthorized');
     expect(await node.opens({ kind: 'passphrase', ...NEW })).toBe(true);
     expect(await client.account.wraps()).toHaveLength(3);
     await expect(client.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toThrow(
@@ -155,11 +166,11 @@ describe('replacing keys', () => {
   it('seals each patient’s keyring to a doctor’s new keys, and keeps open those that it cannot seal yet', async () => {
     const clinic = await open();
     const { network, node, maria, alice, administrators, recoveryCode } = clinic;
-    const nina = await admit(network, 'nina', 'patient');
+    const nina = await registerAndApprove(network, 'nina', 'patient');
     await administrators[0]!.care.assign(nina.keys.id, alice.keys.id);
     await nina.care.acceptAssignment(alice.keys.id);
     for (const { keys } of [maria, nina])
-      await alice.records.upload({ patient: keys.id, records: readings(2) });
+      await alice.records.upload({ patient: keys.id, records: wearableReadings(2) });
     await administrators[0]!.people.suspend(nina.keys.id);
     const steps: Progress[] = [];
 
@@ -172,7 +183,7 @@ describe('replacing keys', () => {
     expect(await newestGeneration(clinic, alice.keys, maria.keys.id)).toBeLessThan(1);
     expect(pending).toEqual([nina.keys.id]);
     await administrators[0]!.people.reinstate(nina.keys.id);
-    const again = await node.connect(byCode(recoveryCode));
+    const again = await node.connect(recoveryCodeUnlock(recoveryCode));
     expect(await countReadable(again, nina.keys.id)).toBe(2);
     expect((await again.rotation.resume())?.pending).toEqual([]);
     // The keyrings no longer depend on the former roots at the node.
@@ -198,13 +209,13 @@ describe('replacing keys', () => {
       for (let i = 0; i < 2; i += 1) {
         const recoveryCode = newRecoveryCode(network.backend);
         await client.rotation.replaceKeys({ recoveryCode });
-        client = await node.connect(byCode(recoveryCode));
+        client = await node.connect(recoveryCodeUnlock(recoveryCode));
       }
       expect(await client.profiles.of(person)).toEqual(PROFILE);
       const bare = network.client(
         keysUnderId(derivePersonKeys(network.backend, client.keys.root), client.keys.id),
       );
-      expect(await failure(bare.profiles.of(person))).toBe('record-invalid');
+      expect(await failureCode(bare.profiles.of(person))).toBe('record-invalid');
     }
   });
 
@@ -253,7 +264,7 @@ describe('replacing keys', () => {
     const old = await node.connect(maria.keys);
     await old.account.addPasskey({ ...passkey('phone'), label: 'Phone' });
     network.tampering.swallows = true;
-    expect(await failure(old.rotation.replaceKeys({ recoveryCode }))).not.toBe('nothing thrown');
+    expect(await failureCode(old.rotation.replaceKeys({ recoveryCode }))).not.toBe('nothing thrown');
     expect(await node.opens(passkey('phone'))).toBe(true);
   });
 });

@@ -3,7 +3,14 @@ import { derivePersonKeys, sha256, utf8 } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
 import { keysUnderId, verifyReceipt } from '#client/sdk';
 import type { Hit } from '#client/sdk';
-import { everything, failure, NOVEMBER, openClinic, readings, textsOf } from '../support/clinic.ts';
+import {
+  selectAllRecords,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+  resourceTexts,
+} from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 describe('new keys under an old id', () => {
@@ -15,7 +22,7 @@ describe('new keys under an old id', () => {
   it('let a doctor go on, and what she signed and sealed before stays readable', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
-    await alice.records.upload({ patient, records: readings(2) });
+    await alice.records.upload({ patient, records: wearableReadings(2) });
     const next = derivePersonKeys(network.backend, sha256(utf8('alice 2')));
     await maria.care.startGeneration(patient);
     await alice.care.fetchKeys(patient);
@@ -26,17 +33,21 @@ describe('new keys under an old id', () => {
     await maria.care.fetchKeys(patient);
     await maria.care.startGeneration(patient);
     const again = network.client(keys);
-    const found = await again.records.search({ ...everything(patient), keywords: '*' });
-    expect(textsOf(await again.records.openAll(found.hits))).toEqual(textsOf(readings(2)));
-    expect(textsOf(await maria.records.openAll(found.hits))).toEqual(textsOf(readings(2)));
+    const found = await again.records.search({ ...selectAllRecords(patient), keywords: '*' });
+    expect(resourceTexts(await again.records.openAll(found.hits))).toEqual(
+      resourceTexts(wearableReadings(2)),
+    );
+    expect(resourceTexts(await maria.records.openAll(found.hits))).toEqual(
+      resourceTexts(wearableReadings(2)),
+    );
     const report = { patient, records: [], action: 'open' } as const;
-    expect(await failure(alice.submit('access.report', report))).toBe('signature-invalid');
+    expect(await failureCode(alice.submit('access.report', report))).toBe('signature-invalid');
   });
 
   it('leave a delegate’s receipts good: those written before, and one that is put together afterwards', async () => {
     const { network, maria, bob } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(1) });
+    await maria.records.upload({ patient, records: wearableReadings(1) });
     const { grant } = await maria.sharing.grant({
       patient,
       delegate: bob.keys.id,
@@ -64,7 +75,7 @@ describe('new keys under an old id', () => {
     expect(after.receipts).toHaveLength(1);
     // The former key signs nothing any more, so it makes no receipt for a new access.
     const late = bob.submit('access.request', { grant, items, purpose });
-    expect(await failure(late)).toBe('signature-invalid');
+    expect(await failureCode(late)).toBe('signature-invalid');
   });
 
   it('come back by two administrators after the window, unless somebody objects', async () => {
@@ -83,9 +94,9 @@ describe('new keys under an old id', () => {
     await maria.recoveries.veto(id);
     expect((await maria.recoveries.find(id))?.status).toBe('vetoed');
     await start();
-    expect(await failure(administrators[1]!.recoveries.finish(id))).toBe('window-open');
+    expect(await failureCode(administrators[1]!.recoveries.finish(id))).toBe('window-open');
     network.timeMs += RECOVERY_WINDOW_MS;
-    expect(await failure(administrators[0]!.recoveries.finish(id))).toBe('already-decided-by-sender');
+    expect(await failureCode(administrators[0]!.recoveries.finish(id))).toBe('already-decided-by-sender');
     await administrators[1]!.recoveries.finish(id);
     const again = network.client(keysUnderId(next, id));
     await again.signIn();

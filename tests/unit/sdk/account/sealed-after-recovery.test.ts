@@ -3,7 +3,14 @@ import { derivePersonKeys, sha256, utf8 } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
 import { keysUnderId } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { admit, everything, failure, openClinic, readings, textsOf } from '../support/clinic.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  openClinic,
+  wearableReadings,
+  resourceTexts,
+} from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 /** New keys for somebody who lost everything, without a deposit: two administrators and seven days. */
@@ -20,8 +27,8 @@ async function recover({ network, administrators }: Clinic, lost: PhrClient): Pr
 }
 
 const opened = async (client: PhrClient, patient: Uint8Array): Promise<string[]> => {
-  const { hits } = await client.records.search({ ...everything(patient), keywords: '*' });
-  return textsOf(await client.records.openAll(hits));
+  const { hits } = await client.records.search({ ...selectAllRecords(patient), keywords: '*' });
+  return resourceTexts(await client.records.openAll(hits));
 };
 
 describe('a record that is sealed to keys that went', () => {
@@ -33,51 +40,53 @@ describe('a record that is sealed to keys that went', () => {
   it('is found to be so, and a doctor in charge seals it to the new keys', async () => {
     const { maria, alice, bob } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(2) });
+    await maria.records.upload({ patient, records: wearableReadings(2) });
     const pair = [{ patient, holder: patient }];
     expect(await alice.recoveries.outdated(pair)).toEqual([false]);
     const again = await recover(clinic, maria);
-    expect(await failure(opened(again, patient))).toBe('record-invalid');
+    expect(await failureCode(opened(again, patient))).toBe('record-invalid');
     expect(await again.recoveries.outdated(pair)).toEqual([true]);
     expect(await again.recoveries.helpers(patient)).toEqual([alice.keys.id]);
     // Nobody takes the keys of the doctor's patient away by starting anew, and nobody else can help.
-    expect(await failure(again.recoveries.startAnew())).toBe('contended');
-    expect(await failure(bob.care.giveKeys(patient, patient))).toBe('no-access');
+    expect(await failureCode(again.recoveries.startAnew())).toBe('contended');
+    expect(await failureCode(bob.care.giveKeys(patient, patient))).toBe('no-access');
     await alice.care.startGeneration(patient);
-    expect(await failure(opened(again, patient))).toBe('record-invalid');
+    expect(await failureCode(opened(again, patient))).toBe('record-invalid');
     await alice.care.giveKeys(patient, patient);
-    expect(await opened(again, patient)).toEqual(textsOf(readings(2)));
+    expect(await opened(again, patient)).toEqual(resourceTexts(wearableReadings(2)));
     expect(await again.recoveries.outdated(pair)).toEqual([false]);
-    await again.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 23)) });
+    await again.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 23)) });
     expect(await opened(alice, patient)).toHaveLength(3);
   });
 
   it('opens with the root from before, and with no other', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(2) });
+    await maria.records.upload({ patient, records: wearableReadings(2) });
     const again = await recover(clinic, maria);
-    expect(await failure(again.recoveries.regainWith(network.backend.random(32)))).toBe('record-invalid');
+    expect(await failureCode(again.recoveries.regainWith(network.backend.random(32)))).toBe('record-invalid');
     const { categories, height } = await again.recoveries.regainWith(maria.keys.root);
     expect(categories).toContain('vital-signs');
     expect(height).toBe((await again.head()).height);
-    expect(await opened(again, patient)).toEqual(textsOf(readings(2)));
+    expect(await opened(again, patient)).toEqual(resourceTexts(wearableReadings(2)));
     expect(await again.recoveries.outdated([{ patient, holder: patient }])).toEqual([false]);
   });
 
   it('of which nobody has the keys is left behind, and a new one begins', async () => {
     const { network, maria } = clinic;
-    const tom = await admit(network, 'tom', 'patient');
+    const tom = await registerAndApprove(network, 'tom', 'patient');
     const patient = tom.keys.id;
-    await tom.records.upload({ patient, records: readings(2) });
+    await tom.records.upload({ patient, records: wearableReadings(2) });
     const again = await recover(clinic, tom);
     expect(await again.recoveries.helpers(patient)).toEqual([]);
-    const [another] = readings(1, Date.UTC(2026, 10, 23));
-    expect(await failure(again.records.upload({ patient, records: [another!] }))).toBe('record-invalid');
+    const [another] = wearableReadings(1, Date.UTC(2026, 10, 23));
+    expect(await failureCode(again.records.upload({ patient, records: [another!] }))).toBe('record-invalid');
     await again.recoveries.startAnew();
     await again.records.upload({ patient, records: [another!] });
-    expect(await opened(again, patient)).toEqual(textsOf([another!]));
-    expect(await failure(maria.records.search({ ...everything(patient), keywords: '*' }))).toBe('no-access');
+    expect(await opened(again, patient)).toEqual(resourceTexts([another!]));
+    expect(await failureCode(maria.records.search({ ...selectAllRecords(patient), keywords: '*' }))).toBe(
+      'no-access',
+    );
   });
 
   it('is told apart from that of a doctor whose own keys changed', async () => {
@@ -97,17 +106,17 @@ describe('a record that is sealed to keys that went', () => {
 it('a patient who loses her keys a second time gets the new record back from her doctor, and chooses its readers again', async () => {
   const clinic = await openClinic();
   const { network, alice, administrators } = clinic;
-  const first = await recover(clinic, await admit(network, 'tom', 'patient'));
+  const first = await recover(clinic, await registerAndApprove(network, 'tom', 'patient'));
   const patient = first.keys.id;
   await first.recoveries.startAnew();
   await administrators[0]!.care.assign(patient, alice.keys.id);
   await first.care.acceptAssignment(alice.keys.id);
   await alice.care.giveKeys(patient, patient);
-  await alice.records.upload({ patient, records: readings(1) });
+  await alice.records.upload({ patient, records: wearableReadings(1) });
   const second = await recover(clinic, first);
   expect(await second.recoveries.helpers(patient)).toEqual([alice.keys.id]);
   await alice.care.giveKeys(patient, patient);
-  await second.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 23)) });
+  await second.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 23)) });
   expect([(await opened(second, patient)).length, (await opened(alice, patient)).length]).toEqual([2, 1]);
   await second.care.giveKeys(patient, alice.keys.id);
   expect(await opened(alice, patient)).toHaveLength(2);

@@ -3,22 +3,31 @@ import { derivePersonKeys } from '#crypto';
 import { OBJECTION_WINDOW_MS, RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
 import { keysUnderId } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { admit, everything, failure, openClinic, readings } from '../support/clinic.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  openClinic,
+  wearableReadings,
+} from '../support/clinic.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
 async function opened(client: PhrClient, patient: Uint8Array): Promise<number> {
   const { categories } = await client.care.fetchKeys(patient).catch(() => ({ categories: [] }));
   if (categories.length === 0) return 0;
-  const { hits } = await client.records.search({ ...everything(patient), keywords: '*' });
+  const { hits } = await client.records.search({ ...selectAllRecords(patient), keywords: '*' });
   return (await client.records.openAll(hits)).length;
 }
 
 it('lets a guardian whom only administrators chose neither read nor erase, until the patient accepts him', async () => {
   const { network, maria, administrators } = await openClinic();
   const patient = maria.keys.id;
-  await maria.records.upload({ patient, records: readings(5) });
-  const [straw, brief] = [await admit(network, 'straw', 'patient'), await admit(network, 'brief', 'patient')];
+  await maria.records.upload({ patient, records: wearableReadings(5) });
+  const [straw, brief] = [
+    await registerAndApprove(network, 'straw', 'patient'),
+    await registerAndApprove(network, 'brief', 'patient'),
+  ];
   const appoint = async ({ keys }: PhrClient, days: number): Promise<void> => {
     await administrators[0]!.guardians.propose({
       patient,
@@ -30,16 +39,16 @@ it('lets a guardian whom only administrators chose neither read nor erase, until
   await appoint(straw, 90);
   // This one runs out, which makes the patient's client start a new generation by itself.
   await appoint(brief, 7.5);
-  expect(await failure(straw.erasure.request(patient, 'person'))).toBe('not-permitted');
+  expect(await failureCode(straw.erasure.request(patient, 'person'))).toBe('not-permitted');
   network.timeMs += OBJECTION_WINDOW_MS + DAY_MS;
   await straw.erasure.request(patient, 'person');
   await network.client(maria.keys).care.renewKeys(patient);
   expect(await opened(straw, patient)).toBe(0);
-  expect(await failure(straw.erasure.erasePerson(patient))).toBe('window-open');
+  expect(await failureCode(straw.erasure.erasePerson(patient))).toBe('window-open');
   expect(await maria.erasure.requests(patient)).toMatchObject([{ by: straw.keys.id, records: null }]);
   await maria.erasure.cancel(patient);
   await maria.guardians.end(patient, straw.keys.id);
-  expect(await failure(maria.guardians.accept(straw.keys.id))).toBe('not-found');
+  expect(await failureCode(maria.guardians.accept(straw.keys.id))).toBe('not-found');
 
   await appoint(straw, 90);
   await maria.guardians.accept(straw.keys.id);
@@ -51,14 +60,14 @@ it('hears a suspended patient against a recovery, and gives the new keys nothing
   const { backend, chainId } = network;
   const [one, two] = administrators as [PhrClient, PhrClient];
   const patient = maria.keys.id;
-  await maria.records.upload({ patient, records: readings(5) });
+  await maria.records.upload({ patient, records: wearableReadings(5) });
   const keys = derivePersonKeys(backend, backend.random(32));
   const signature = signKeyChange(backend, chainId, patient, keys.publicKeys, keys.sign.secretKey);
   await one.people.suspend(patient);
   await one.recoveries.start({ person: patient, keys: keys.publicKeys, signature });
   await maria.recoveries.veto(patient);
   network.timeMs += RECOVERY_WINDOW_MS;
-  expect(await failure(two.recoveries.finish(patient))).toBe('recovery-disputed');
+  expect(await failureCode(two.recoveries.finish(patient))).toBe('recovery-disputed');
 
   await alice.recoveries.endorse((await alice.recoveries.find(patient))!);
   await two.recoveries.finish(patient);
@@ -73,8 +82,8 @@ it('hears a suspended patient against a recovery, and gives the new keys nothing
 it('gives a guardian the keys by acceptance under the earlier rules too', async () => {
   const { network, maria, administrators } = await openClinic(3);
   const patient = maria.keys.id;
-  await maria.records.upload({ patient, records: readings(1) });
-  const gwen = await admit(network, 'gwen', 'patient');
+  await maria.records.upload({ patient, records: wearableReadings(1) });
+  const gwen = await registerAndApprove(network, 'gwen', 'patient');
   await administrators[0]!.guardians.propose({
     patient,
     guardian: gwen.keys.id,

@@ -21,7 +21,7 @@ import {
   verifyTwoCertificates,
 } from '#client/sdk';
 import type { Hit, ProxyAnswerItem, SharedOpening } from '#client/sdk';
-import { everything, failure, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import { selectAllRecords, failureCode, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { byTier } from '../../../tier.ts';
@@ -64,7 +64,7 @@ describe('a receipt', () => {
   beforeAll(async () => {
     clinic = await openClinic();
     const { network, maria, alice, bob } = clinic;
-    await maria.records.upload({ patient: maria.keys.id, records: readings(2) });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(2) });
     ({ grant } = await alice.sharing.grant({
       patient: maria.keys.id,
       delegate: bob.keys.id,
@@ -73,7 +73,7 @@ describe('a receipt', () => {
       purpose: 'TREAT',
       expiresAtMs: network.timeMs + 86_400_000,
     }));
-    hits = (await maria.records.search({ ...everything(maria.keys.id), keywords: '*' })).hits;
+    hits = (await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' })).hits;
     shared = await bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
     receipt = shared.receipts[0]!;
   });
@@ -167,7 +167,9 @@ describe('a receipt', () => {
   it('is made before anything is opened: a node that hides the block of the access gets nothing opened', async () => {
     const { network, bob } = clinic;
     network.tampering.ledger = () => network.chain[2]!;
-    expect(await failure(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe('proof-invalid');
+    expect(await failureCode(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe(
+      'proof-invalid',
+    );
     network.tampering.ledger = (found) => {
       const block = decodeBlock(found.block);
       return {
@@ -175,7 +177,9 @@ describe('a receipt', () => {
         block: encodeBlock({ ...block, transactions: [...block.transactions, sha256(new Uint8Array())] }),
       };
     };
-    expect(await failure(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe('proof-invalid');
+    expect(await failureCode(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe(
+      'proof-invalid',
+    );
   });
 
   it('covers every record of an access in one file', async () => {
@@ -259,7 +263,7 @@ describe('a receipt', () => {
       tell(0);
       network.tampering.isLate = (keys) => keys === network.nodes[3];
       const before = bob.evidence.length;
-      expect(await failure(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe(
+      expect(await failureCode(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe(
         'not-enough-conversions',
       );
       expect(bob.evidence).toHaveLength(before + 1);
@@ -273,7 +277,7 @@ describe('a receipt', () => {
     const other = network.headerFor(network.height, network.timeMs + 7, network.state.root, []);
     const certificate = encodeCertificate(network.certify(other, network.nodes.slice(1)));
     network.tampering.state = (answer) => ({ ...answer, header: encodeHeader(other), certificate });
-    expect(await failure(witness.people.myself())).toBe('ledger-forked');
+    expect(await failureCode(witness.people.myself())).toBe('ledger-forked');
     const alarm = witness.evidence[0]!;
     const check = (file: Uint8Array) => verifyTwoCertificates(network.backend, network.genesisBytes, file);
     expect(check(alarm).signedBoth).toHaveLength(2);

@@ -4,7 +4,7 @@ import type { Connection } from '../../../../client/sdk/connection.ts';
 import { ClientError } from '../../../../node/api/client-error.ts';
 import type { CallOptions } from '../../../../client/sdk/transport/call-options.ts';
 import { ReportSender } from '../../../../client/sdk/audit/report-sender.ts';
-import { submitSideBySide } from '../../../../client/sdk/ledger/submit-batch.ts';
+import { submitBatch } from '../../../../client/sdk/ledger/submit-batch.ts';
 
 describe('audit lines of concurrent callers', () => {
   /** A sender whose batches are committed one by one, by `commitNext`. */
@@ -98,7 +98,7 @@ describe('transactions that need no order', () => {
   const run = async (...bodies: string[]) => {
     const pool = new Pool();
     const submit = () => Promise.reject(new Error('nothing was out of turn'));
-    const done = await submitSideBySide(pool.connection, bodies, { send: pool.send, submit }, {});
+    const done = await submitBatch(pool.connection, bodies, { send: pool.send, submit }, {});
     return { blocks: pool.blocks, done: done.map(({ status }) => status === 'fulfilled') };
   };
 

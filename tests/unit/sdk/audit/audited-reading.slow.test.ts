@@ -3,9 +3,9 @@ import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { contextOf } from '../../../bench/dashboard/worker-context.ts';
-import { everything, failure, openClinic, readings } from '../support/clinic.ts';
-import { memoryStore } from '../support/memory-report-store.ts';
+import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
+import { selectAllRecords, failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
+import { memoryReportStore } from '../support/memory-report-store.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -14,10 +14,10 @@ async function scene(rules = RULES_KNOWN) {
   const clinic = await openClinic(rules);
   const { network, maria, alice } = clinic;
   const patient = maria.keys.id;
-  await maria.records.upload({ patient, records: readings(3) });
-  const reportStore = memoryStore();
+  await maria.records.upload({ patient, records: wearableReadings(3) });
+  const reportStore = memoryReportStore();
   const start = (who: PhrClient = alice): PhrClient => network.client(who.keys, { reportStore });
-  const search = { ...everything(patient), keywords: '*' };
+  const search = { ...selectAllRecords(patient), keywords: '*' };
   const doctor = start();
   const { hits } = await doctor.records.search(search);
   await alice.care.fetchKeys(patient);
@@ -57,10 +57,10 @@ describe('reading somebody else’s record', () => {
   it('is refused for a suspended patient under earlier rules, searches included', async () => {
     const { administrators, patient, doctor, start, search, hits } = await scene(3);
     await administrators[0]!.people.suspend(patient);
-    expect(await failure(doctor.records.openAll(hits, { reports: 'later' }))).toBe('person-not-active');
-    expect(await failure(doctor.records.openEach(hits).next())).toBe('person-not-active');
+    expect(await failureCode(doctor.records.openAll(hits, { reports: 'later' }))).toBe('person-not-active');
+    expect(await failureCode(doctor.records.openEach(hits).next())).toBe('person-not-active');
     const { records } = start();
-    for (const _ of [1, 2]) expect(await failure(records.search(search))).toBe('person-not-active');
+    for (const _ of [1, 2]) expect(await failureCode(records.search(search))).toBe('person-not-active');
     await administrators[0]!.people.reinstate(patient);
     expect(await doctor.records.openAll(hits)).toHaveLength(3);
   });
@@ -68,7 +68,7 @@ describe('reading somebody else’s record', () => {
   it('gets a new line when a page shows it from memory more than an hour later', async () => {
     const { network, patient, doctor, ids, opened } = await scene();
     const show = () =>
-      recordCalls['record.open'](contextOf(doctor), { patient: toHex(patient), record: ids[0]! });
+      recordCalls['record.open'](benchWorkerContext(doctor), { patient: toHex(patient), record: ids[0]! });
     await show();
     await show();
     expect(await opened()).toEqual([ids[0]]);
@@ -83,7 +83,7 @@ describe('reading without a quorum', () => {
     const { network, maria, alice, patient, reportStore, doctor, start, hits, ids, opened } = await scene();
     network.tampering = { isStopped: true };
     expect(await doctor.records.openAll(hits)).toHaveLength(3);
-    expect(await failure(doctor.records.flushReports())).toBe('no-quorum');
+    expect(await failureCode(doctor.records.flushReports())).toBe('no-quorum');
     const disk = [...reportStore.boxes].map(([name, box]) => name + toHex(box)).join();
     for (const id of [...ids, toHex(patient), toHex(alice.keys.id)]) expect(disk).not.toContain(id);
 
@@ -94,7 +94,7 @@ describe('reading without a quorum', () => {
     expect(await records.pendingReports()).toBe(3);
     await Promise.all([records.flushReports(), records.flushReports()]);
     expect([await opened(), await records.pendingReports()]).toEqual([ids, 0]);
-    expect(await failure(doctor.records.openAll(hits))).toBe('not-permitted');
+    expect(await failureCode(doctor.records.openAll(hits))).toBe('not-permitted');
   });
 
   it('sends a line that was stored before the doctor replaced her keys', async () => {
@@ -103,7 +103,7 @@ describe('reading without a quorum', () => {
     await doctor.records.openAll(hits);
     network.tampering = {};
     const { keys } = await alice.rotation.rotate(network.person('alice again'));
-    expect(await failure(network.client(keys, { reportStore }).records.flushReports())).toBe(
+    expect(await failureCode(network.client(keys, { reportStore }).records.flushReports())).toBe(
       'record-invalid',
     );
     await network.client({ ...keys, former: [alice.keys] }, { reportStore }).records.flushReports();
@@ -118,7 +118,7 @@ describe('reading without a quorum', () => {
     const { hits } = await records.search(search);
     await records.openAll(hits);
     network.timeMs += 2 * HOUR_MS;
-    expect(await failure(records.openAll(hits))).toBe('no-quorum');
+    expect(await failureCode(records.openAll(hits))).toBe('no-quorum');
     network.tampering = {};
     await start(bob).records.flushReports();
     expect(await opened()).toEqual(ids);
@@ -127,15 +127,15 @@ describe('reading without a quorum', () => {
   it('is refused without a store, with a store that fails, and for a former doctor', async () => {
     const { network, maria, alice, patient, reportStore, doctor, search, hits } = await scene();
     network.tampering = { isStopped: true };
-    expect(await failure(alice.records.openAll(hits))).toBe('no-quorum');
-    expect(await failure(alice.records.search(search))).toBe('no-quorum');
+    expect(await failureCode(alice.records.openAll(hits))).toBe('no-quorum');
+    expect(await failureCode(alice.records.search(search))).toBe('no-quorum');
     const full = { ...reportStore, put: () => Promise.reject(new Error('disk full')) };
     const { records } = network.client(alice.keys, { reportStore: full, vault: alice.vault });
-    expect(await failure(records.openAll(hits))).toBe('no-quorum');
+    expect(await failureCode(records.openAll(hits))).toBe('no-quorum');
     network.tampering = {};
     await maria.care.endAssignment(patient, alice.keys.id);
     network.tampering = { isStopped: true };
-    expect(await failure(doctor.records.openAll(hits))).toBe('no-quorum');
+    expect(await failureCode(doctor.records.openAll(hits))).toBe('no-quorum');
     expect(reportStore.boxes.size).toBe(0);
     expect(await maria.records.openAll(hits)).toHaveLength(3);
   });
@@ -143,15 +143,15 @@ describe('reading without a quorum', () => {
   it('is refused under earlier rules, which might never take the line', async () => {
     const { network, patient, doctor, hits } = await scene(3);
     const late = { patient, records: [], action: 'open' as const, accessedAtMs: network.timeMs };
-    expect(await failure(doctor.submit('access.report', late))).toBe('rules-not-in-force');
+    expect(await failureCode(doctor.submit('access.report', late))).toBe('rules-not-in-force');
     network.tampering = { isStopped: true };
-    expect(await failure(doctor.records.openAll(hits))).toBe('no-quorum');
+    expect(await failureCode(doctor.records.openAll(hits))).toBe('no-quorum');
   });
 
   it('keeps a line that is refused or does not open, and sends the others', async () => {
     const { network, administrators, patient, reportStore, doctor, lines } = await scene(3);
     await administrators[0]!.people.suspend(patient);
-    expect(await failure(doctor.records.printed(patient, []))).toBe('person-not-active');
+    expect(await failureCode(doctor.records.printed(patient, []))).toBe('person-not-active');
     expect(await doctor.records.pendingReports()).toBe(1);
     network.tampering = { isStopped: true };
     await doctor.records.printed(patient, []);
@@ -159,7 +159,7 @@ describe('reading without a quorum', () => {
     damaged?.fill(0);
     network.tampering = {};
     await administrators[0]!.people.reinstate(patient);
-    expect(await failure(doctor.records.flushReports())).toBe('record-invalid');
+    expect(await failureCode(doctor.records.flushReports())).toBe('record-invalid');
     expect([(await lines('print')).length, await doctor.records.pendingReports()]).toEqual([1, 1]);
   });
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { fifthNode, firstLeft, joined, Resharing } from '../support/membership-changes.ts';
+import { fifthNode, removeFirstNode, admitFifthNode, FakeResharing } from '../support/membership-changes.ts';
 import { NOVEMBER, openClinic } from '../support/clinic.ts';
 
 it('counts what a departure would cost people: what is still on its way, and what needs every institution', async () => {
@@ -17,10 +17,10 @@ it('counts what a departure would cost people: what is still on its way, and wha
   await maria.sharing.grant({ ...grant, ...terms, threshold: 4 });
   expect(await costOf(third!.id)).toEqual({ waiting: 0, needingAll: 1 });
 
-  await joined(clinic, fifthNode(clinic));
-  await firstLeft(clinic);
+  await admitFifthNode(clinic, fifthNode(clinic));
+  await removeFirstNode(clinic);
   // Of the four who held the deposit three belong; the grant that needed all of them is lost already.
   expect(await costOf(second!.id)).toEqual({ waiting: 1, needingAll: 0 });
-  await new Resharing(network).settle();
+  await new FakeResharing(network).settle();
   expect(await costOf(second!.id)).toEqual({ waiting: 0, needingAll: 0 });
 });

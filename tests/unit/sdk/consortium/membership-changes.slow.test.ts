@@ -15,19 +15,19 @@ import {
   verifyReceipt,
 } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { failure, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import { failureCode, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
 import {
   administratorOf,
-  advanced,
-  agreed,
-  applicationOf,
+  advanceBlocks,
+  approveProposal,
+  admissionBody,
   fifthNode,
-  firstLeft,
-  joined,
-  Resharing,
+  removeFirstNode,
+  admitFifthNode,
+  FakeResharing,
 } from '../support/membership-changes.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { START_MS } from '../support/fake-network.ts';
+import { NETWORK_START_MS } from '../support/fake-network.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -40,16 +40,16 @@ beforeEach(async () => {
 });
 
 const application = (name: string, keys: NodeKeys, fromHeight: number): MembershipAdmitBody =>
-  applicationOf(clinic, name, keys, fromHeight);
+  admissionBody(clinic, name, keys, fromHeight);
 const administrator = (institution: number, which: number): PhrClient =>
   administratorOf(clinic, institution, which);
 const agree = async (proposal: Uint8Array, institutions: readonly number[]): Promise<void> =>
-  await agreed(clinic, proposal, institutions);
-const advance = (blocks: number): void => advanced(clinic, blocks);
-const admitFifth = async (): Promise<void> => await joined(clinic, fifth);
+  await approveProposal(clinic, proposal, institutions);
+const advance = (blocks: number): void => advanceBlocks(clinic, blocks);
+const admitFifth = async (): Promise<void> => await admitFifthNode(clinic, fifth);
 const removeFirst = async (): Promise<void> => {
-  await new Resharing(clinic.network).settle();
-  await firstLeft(clinic);
+  await new FakeResharing(clinic.network).settle();
+  await removeFirstNode(clinic);
 };
 
 describe('a client whose consortium changes', () => {
@@ -86,7 +86,7 @@ describe('a client whose consortium changes', () => {
     ]);
     const profile = { ...emptyProfile, family: 'Moser', given: 'Pia' };
     const early = stranger().people.register({ role: 'patient', home: fifth.id, profile });
-    expect(await failure(early)).toBe('input-invalid');
+    expect(await failureCode(early)).toBe('input-invalid');
     await admitFifth();
     await removeFirst();
     const roster = await stranger().consortium.roster();
@@ -105,7 +105,7 @@ describe('a client whose consortium changes', () => {
     const person = (await first.people.find(pia.keys.id))!;
     expect(await first.profiles.of(person)).toEqual(profile);
     expect(
-      await failure(
+      await failureCode(
         network
           .client(network.person('late'), { node: 1 })
           .people.register({ role: 'patient', home: network.nodes[0]!.id }),
@@ -118,7 +118,7 @@ describe('a client whose consortium changes', () => {
     const { network } = clinic;
     await admitFifth();
     const roster = async () =>
-      await failure(network.client(network.person('pia'), { node: 1 }).consortium.roster());
+      await failureCode(network.client(network.person('pia'), { node: 1 }).consortium.roster());
     expect(await roster()).toBe('nothing thrown');
     network.tampering.institutions = ({ institutions, admissions }) => ({
       institutions: institutions.slice(0, 4),
@@ -138,14 +138,14 @@ describe('a client whose consortium changes', () => {
 
   it('goes on over a join and a leave: uploads, grants to the new set, conversions, receipts, audit', async () => {
     const { network, maria, alice, bob } = clinic;
-    await maria.records.upload({ patient: maria.keys.id, records: readings(2) });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(2) });
     await admitFifth();
     await removeFirst();
     // her own institution left: she goes on through another node
     const mariaNow = network.client(maria.keys, { node: 1, vault: maria.vault });
     await mariaNow.records.upload({
       patient: maria.keys.id,
-      records: readings(2, Date.UTC(2026, 10, 23), 2),
+      records: wearableReadings(2, Date.UTC(2026, 10, 23), 2),
     });
     const { grant } = await mariaNow.sharing.grant({
       patient: maria.keys.id,
@@ -162,13 +162,13 @@ describe('a client whose consortium changes', () => {
     expect(receipt.proxies).toHaveLength(3);
     const audit = verifyAudit(nobleBackend, network.genesisBytes, await mariaNow.audit.export(maria.keys.id));
     expect(audit.lines.some(({ grant: of }) => of !== null && toHex(of) === toHex(grant))).toBe(true);
-    const late = alice.records.upload({ patient: maria.keys.id, records: readings(1) });
-    expect(await failure(late)).toBe('institution-not-member');
+    const late = alice.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
+    expect(await failureCode(late)).toBe('institution-not-member');
   });
 
   it('a receipt names the newcomer, and is nothing without the changes or with one byte of them altered', async () => {
     const { network, maria, bob } = clinic;
-    await maria.records.upload({ patient: maria.keys.id, records: readings(1) });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
     await admitFifth();
     network.tampering = { isLate: (keys) => keys === network.nodes[0] };
     const { grant } = await maria.sharing.grant({
@@ -221,9 +221,9 @@ describe('a client that was away while members changed', () => {
     await removeFirst();
     expect((await maria.head()).height).toBe(network.height);
     network.tampering = { head: forgedHead };
-    expect(await failure(maria.head())).toBe('proof-invalid');
+    expect(await failureCode(maria.head())).toBe('proof-invalid');
     network.tampering = { head: forgedHead, changes: () => [] };
-    expect(await failure(maria.head())).toBe('proof-invalid');
+    expect(await failureCode(maria.head())).toBe('proof-invalid');
   });
 
   it('remembers the members in its vault: a forged chain is refused by the next session as well', async () => {
@@ -241,7 +241,7 @@ describe('a client that was away while members changed', () => {
     expect(vault.trust).toEqual(maria.vault.trust);
     const again = (): PhrClient => network.client(maria.keys, { node: 1, vault: structuredClone(vault) });
     network.tampering = { head: forgedHead, changes: () => [] };
-    expect(await failure(again().head())).toBe('proof-invalid');
+    expect(await failureCode(again().head())).toBe('proof-invalid');
     network.tampering = {};
     expect((await again().head()).height).toBe(network.height);
   });
@@ -249,7 +249,7 @@ describe('a client that was away while members changed', () => {
   it('asks a person to compare the fingerprint when it was away for more than a month, and takes no other', async () => {
     const { network, maria } = clinic;
     const vault = structuredClone(maria.vault);
-    const now = (): number => START_MS + MEMBERS_TRUST_MS + DAY_MS;
+    const now = (): number => NETWORK_START_MS + MEMBERS_TRUST_MS + DAY_MS;
     await admitFifth();
     const { fingerprint } = await maria.consortium.view();
     const late = network.client(maria.keys, { vault: structuredClone(vault), now });
@@ -260,7 +260,7 @@ describe('a client that was away while members changed', () => {
       now,
       members: '00'.repeat(32),
     });
-    expect(await failure(wrong.head())).toBe('members-unconfirmed');
+    expect(await failureCode(wrong.head())).toBe('members-unconfirmed');
     const told = network.client(maria.keys, { vault: structuredClone(vault), now, members: fingerprint });
     expect((await told.head()).height).toBe(network.height);
     // from then on it knows
@@ -273,7 +273,7 @@ describe('a client that was away while members changed', () => {
 
   it('is not asked when nobody joined or left, however long it was away', async () => {
     const { network, maria } = clinic;
-    const years = network.client(maria.keys, { now: () => START_MS + 1000 * DAY_MS });
+    const years = network.client(maria.keys, { now: () => NETWORK_START_MS + 1000 * DAY_MS });
     expect((await years.head()).height).toBe(network.height);
   });
 });

@@ -11,8 +11,8 @@ import {
 } from '#consensus/ledger';
 import { keysUnderId, verifyEmergencyReceipt, verifyReceipt } from '#client/sdk';
 import type { EmergencyOpening, PhrClient, SharedOpening } from '#client/sdk';
-import { fifthNode, firstLeft, joined, Resharing } from '../support/membership-changes.ts';
-import { failure, NOVEMBER, openClinic, readings, textsOf } from '../support/clinic.ts';
+import { fifthNode, removeFirstNode, admitFifthNode, FakeResharing } from '../support/membership-changes.ts';
+import { failureCode, NOVEMBER, openClinic, wearableReadings, resourceTexts } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 const HOUR_MS = 3_600_000;
@@ -27,7 +27,7 @@ const note = (text: string) => ({
 
 let clinic: Clinic;
 let fifth: NodeKeys;
-let resharing: Resharing;
+let resharing: FakeResharing;
 /** What happens on the wire of the client under test, once each, in this order. */
 let moments: Moment[];
 
@@ -42,7 +42,7 @@ interface Moment {
 beforeEach(async () => {
   clinic = await openClinic();
   fifth = fifthNode(clinic);
-  resharing = new Resharing(clinic.network);
+  resharing = new FakeResharing(clinic.network);
   moments = [];
 });
 
@@ -95,7 +95,7 @@ describe('a doctor who opens in an emergency', () => {
 
   /** Everything is open, no node is blamed, and every receipt verifies; how many released for each. */
   function checked({ records, receipts, liars }: EmergencyOpening): number[] {
-    expect(textsOf(records)).toEqual(textsOf(CARD.map(note)));
+    expect(resourceTexts(records)).toEqual(resourceTexts(CARD.map(note)));
     expect(liars).toEqual([]);
     expect(moments).toEqual([]);
     return receipts.map(
@@ -104,14 +104,14 @@ describe('a doctor who opens in an emergency', () => {
   }
 
   it('does so through the new holders when they took over after the request', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     await settle();
     expect(heldBy()).toMatchObject({ threshold: 4, epoch: 1 });
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
   it('asks the new holders when the deposit moved after he had read who holds it', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: '/releases', run: settle }];
     const opening = await bob.emergencies.open(emergency);
     expect(checked(opening)).toEqual([4, 4]);
@@ -120,7 +120,7 @@ describe('a doctor who opens in an emergency', () => {
   });
 
   it('puts no parts of two times together when the deposit moves between two answers', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     const { network } = clinic;
     const late = new Set(network.nodes.slice(2));
     network.tampering = { isLate: (node, round) => round === 0 && late.has(node) };
@@ -130,19 +130,19 @@ describe('a doctor who opens in an emergency', () => {
   });
 
   it('has a receipt from the holders of before for the index, and of now for the records', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: '/releases', body: '"items":[{', run: settle }];
     expect(checked(await bob.emergencies.open(emergency))).toEqual([3, 4]);
   });
 
   it('has all in order when the deposit moves while what proves his emergency is gathered', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: provenAt(), run: settle }];
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
   it('has all in order when that happens and the nodes that answer are behind', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     const { network } = clinic;
     const behind = network.view();
     moments = [
@@ -154,7 +154,7 @@ describe('a doctor who opens in an emergency', () => {
   });
 
   it('follows two changes in one opening', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     moments = [
       { when: 'before', path: '/releases', run: settle },
       {
@@ -162,7 +162,7 @@ describe('a doctor who opens in an emergency', () => {
         path: '/releases',
         body: '"items":[{',
         run: async () => {
-          await firstLeft(clinic);
+          await removeFirstNode(clinic);
           await settle();
         },
       },
@@ -171,7 +171,7 @@ describe('a doctor who opens in an emergency', () => {
   });
 
   it('gets nothing out of a new deposit that the patient makes meanwhile, and is told why', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     const { maria } = clinic;
     moments = [
       {
@@ -190,7 +190,7 @@ describe('a doctor who opens in an emergency', () => {
   });
 
   it('gets nothing after its end, whoever holds it', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     moments = [
       {
         when: 'before',
@@ -208,12 +208,12 @@ describe('a doctor who opens in an emergency', () => {
   });
 
   it('does not wait for ever when too few of the new holders answer', async () => {
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     const { network } = clinic;
     const [first, second] = network.nodes;
     network.tampering = { isLate: (node) => node === first || node === second };
     moments = [{ when: 'before', path: '/releases', run: settle }];
-    expect(await failure(bob.emergencies.open(emergency))).toBe('not-enough-conversions');
+    expect(await failureCode(bob.emergencies.open(emergency))).toBe('not-enough-conversions');
   });
 });
 
@@ -224,7 +224,7 @@ describe('a delegate who opens under a grant', () => {
   beforeEach(async () => {
     const { maria, network } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(2) });
+    await maria.records.upload({ patient, records: wearableReadings(2) });
     ({ grant } = await maria.sharing.grant({
       patient,
       delegate: clinic.bob.keys.id,
@@ -234,7 +234,7 @@ describe('a delegate who opens under a grant', () => {
       purpose: 'TREAT',
     }));
     bob = watched(clinic.bob, 1);
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
   });
 
   async function open(): Promise<SharedOpening> {
@@ -310,7 +310,7 @@ describe('a delegate who opens under a grant', () => {
         when: 'before',
         path: '/conversions',
         run: async () => {
-          await firstLeft(clinic);
+          await removeFirstNode(clinic);
           await settle();
         },
       },
@@ -323,7 +323,7 @@ describe('a delegate who opens under a grant', () => {
     const [first, second] = network.nodes;
     network.tampering = { isLate: (node) => node === first || node === second };
     moments = [{ when: 'before', path: '/conversions', run: settle }];
-    expect(await failure(open())).toBe('not-enough-conversions');
+    expect(await failureCode(open())).toBe('not-enough-conversions');
     expect(thresholdNow()).toBe(4);
     expect([bob.evidence, resharing.refusals]).toEqual([[], []]);
   });
@@ -334,7 +334,7 @@ describe('a patient who recovers', () => {
     const { maria, network, administrators } = clinic;
     const { id } = maria.keys;
     await maria.recoveries.deposit({ passphrase: null });
-    await joined(clinic, fifth);
+    await admitFifthNode(clinic, fifth);
     const next = derivePersonKeys(network.backend, new Uint8Array(32).fill(77));
     const signature = signKeyChange(network.backend, maria.chainId, id, next.publicKeys, next.sign.secretKey);
     await administrators[0]!.recoveries.start({ person: id, keys: next.publicKeys, signature });
@@ -350,6 +350,6 @@ describe('a patient who recovers', () => {
     // and does not go on for ever where too few answer
     const [first, second] = network.nodes;
     network.tampering = { isLate: (node) => node === first || node === second };
-    expect(await failure(again.recoveries.regain(null))).toBe('not-enough-conversions');
+    expect(await failureCode(again.recoveries.regain(null))).toBe('not-enough-conversions');
   });
 });

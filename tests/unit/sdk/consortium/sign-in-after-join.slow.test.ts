@@ -6,13 +6,13 @@ import { decode, fromHex, toBase64Url, toHex } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { connect, emptyVault, MEMBERS_TRUST_MS, TRUST_NODE } from '#client/sdk';
 import type { ConnectInit, PhrClient } from '#client/sdk';
-import { Hardener, signHost } from '#node/services';
+import { PassphraseHardener, signHostStatement } from '#node/services';
 import type { HardeningAnswer } from '#node/services';
 import { phr } from '../../cli/run-phr.ts';
-import { fifthNode, joined } from '../support/membership-changes.ts';
-import { failure, openClinic } from '../support/clinic.ts';
+import { fifthNode, admitFifthNode } from '../support/membership-changes.ts';
+import { failureCode, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { answer, statusOf, urlOf } from '../support/fake-responses.ts';
+import { jsonResponse, fakeStatus, fetchUrl } from '../support/fake-responses.ts';
 
 const ACCOUNT = { name: 'maria', passphrase: 'seven storks over the mill' };
 const WRONG_FINGERPRINT = '00'.repeat(32);
@@ -25,21 +25,21 @@ const boxes = new Map<string, string>();
 const wire: typeof fetch = async (input, init) => {
   const { network } = clinic;
   const { backend, chainId, nodes } = network;
-  const path = new URL(urlOf(input)).pathname.replace('/api/v1', '');
+  const path = new URL(fetchUrl(input)).pathname.replace('/api/v1', '');
   const body = (): Record<'lookup' | 'box' | 'blinded', string> => JSON.parse(init?.body as string) as never;
   switch (path) {
     case '/status':
-      return answer(statusOf(network, toHex(network.nodes[0]!.id)));
+      return jsonResponse(fakeStatus(network, toHex(network.nodes[0]!.id)));
     case '/wraps':
       boxes.set(body().lookup, body().box);
       return new Response(null, { status: 204 });
     case '/unlock':
-      return answer({ box: boxes.get(body().lookup) });
+      return jsonResponse({ box: boxes.get(body().lookup) });
     case '/unlock/evaluations':
-      return answer({
+      return jsonResponse({
         answers: [evaluate(fromHex(body().blinded))],
         hasFormer: false,
-        hostSignature: toBase64Url(signHost({ backend, chainId, keys: nodes[0]! }, '127.0.0.1')),
+        hostSignature: toBase64Url(signHostStatement({ backend, chainId, keys: nodes[0]! }, '127.0.0.1')),
       });
     default:
       return await network.fetchOf(0)(input, init);
@@ -50,7 +50,7 @@ const wire: typeof fetch = async (input, init) => {
 function evaluate(blinded: Uint8Array): object {
   const { backend, chainId, nodes } = clinic.network;
   const hardeningKeys = deriveHardeningKeys(new Uint8Array(32).fill(1));
-  const hardener = new Hardener({ backend, chainId, keys: nodes[1]!, hardeningKeys, clock: Date });
+  const hardener = new PassphraseHardener({ backend, chainId, keys: nodes[1]!, hardeningKeys, clock: Date });
   const reply = decode(hardener.answer(nodes[0]!.id, blinded), 512) as Omit<HardeningAnswer, 'node'>;
   return {
     node: toHex(nodes[1]!.id),
@@ -71,7 +71,7 @@ beforeAll(async () => {
   clinic = await openClinic();
   const { network, maria } = clinic;
   await network.clientOver(maria.keys, wire).account.addPassphrase(ACCOUNT);
-  await joined(clinic, fifthNode(clinic));
+  await admitFifthNode(clinic, fifthNode(clinic));
   ({ fingerprint } = await maria.consortium.view());
   vi.useFakeTimers({ toFake: ['Date'], now: network.timeMs + 2 * MEMBERS_TRUST_MS });
 });
@@ -117,10 +117,10 @@ describe('a client that trusts its node for the members', () => {
 
   it('still verifies the changes from the genesis', async () => {
     const { network } = clinic;
-    expect(await failure(trusting().head())).toBe('nothing thrown');
+    expect(await failureCode(trusting().head())).toBe('nothing thrown');
     onTestFinished(() => void (network.tampering = {}));
     network.tampering = { changes: () => [] };
-    expect(await failure(trusting().head())).toBe('proof-invalid');
+    expect(await failureCode(trusting().head())).toBe('proof-invalid');
   });
 
   it('still refuses a history that contradicts its vault', async () => {

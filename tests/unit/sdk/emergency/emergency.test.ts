@@ -1,8 +1,14 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
-import { concernsIn } from '../../../../node/services/notification-targets.ts';
-import { admit, everything, failure, openClinic, readings } from '../support/clinic.ts';
+import { notificationTargets } from '../../../../node/services/notification-targets.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  openClinic,
+  wearableReadings,
+} from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 const HOUR_MS = 3_600_000;
@@ -17,16 +23,16 @@ describe('emergencies and erasure by clients', () => {
     const { network, maria, bob, administrators } = clinic;
     const patient = maria.keys.id;
     const request = { patient, reason: 'ETREAT', text: 'found unconscious', lifetimeMs: HOUR_MS } as const;
-    expect(await failure(bob.emergencies.request(request))).toBe('sharing-off');
+    expect(await failureCode(bob.emergencies.request(request))).toBe('sharing-off');
     await maria.emergencies.optIn({ patient });
     expect(await maria.emergencies.deposit(patient)).toMatchObject({ threshold: 3, endedHeight: null });
-    const auditor = await admit(network, 'ada', 'auditor');
+    const auditor = await registerAndApprove(network, 'ada', 'auditor');
     const { emergency } = await bob.emergencies.request({ ...request, readers: [auditor.keys.id] });
     // Who was asked for, who asked, who is in charge and who judges it read why; somebody else does not.
     const readers = [maria, bob, clinic.alice, administrators[0]!, auditor];
     for (const reader of readers)
       expect(await reader.emergencies.reason(emergency)).toEqual({ kind: 'text', text: 'found unconscious' });
-    const stranger = await admit(network, 'eve', 'researcher');
+    const stranger = await registerAndApprove(network, 'eve', 'researcher');
     expect(await stranger.emergencies.reason(emergency)).toEqual({ kind: 'sealed' });
     expect((await bob.emergencies.find(emergency))?.phase).toBe('waiting');
     expect(await bob.emergencies.at(network.nodes[1]!.id)).toEqual([emergency]);
@@ -35,9 +41,9 @@ describe('emergencies and erasure by clients', () => {
     expect((await maria.emergencies.find(emergency))?.phase).toBe('open');
     await maria.emergencies.end(emergency);
     expect((await maria.emergencies.find(emergency))?.phase).toBe('over');
-    expect(await failure(first!.emergencies.review(emergency, 'justified'))).toBe('own-case');
+    expect(await failureCode(first!.emergencies.review(emergency, 'justified'))).toBe('own-case');
     await administrators[0]!.emergencies.review(emergency, 'justified');
-    expect(await failure(second!.emergencies.review(emergency, 'justified'))).toBe('own-case');
+    expect(await failureCode(second!.emergencies.review(emergency, 'justified'))).toBe('own-case');
     await maria.emergencies.review(emergency, 'not-justified');
     expect((await maria.emergencies.find(emergency))?.reviews.map(({ verdict }) => verdict)).toEqual([
       'justified',
@@ -50,28 +56,28 @@ describe('emergencies and erasure by clients', () => {
   it('an erased record is found as one that is gone, and nobody opens it', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(2) });
-    const { hits } = await alice.records.search({ ...everything(patient), keywords: '*' });
+    await maria.records.upload({ patient, records: wearableReadings(2) });
+    const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: '*' });
     const [gone, kept] = hits;
     await maria.erasure.erase(patient, [gone!.recordId]);
-    expect(await failure(alice.records.open(gone!))).toBe('not-found');
+    expect(await failureCode(alice.records.open(gone!))).toBe('not-found');
     await alice.records.open(kept!);
   });
 
   it('of a patient who left for good nobody opens anything, though no record was erased by itself', async () => {
     const { network, alice, administrators } = clinic;
-    const tom = await admit(network, 'tom', 'patient');
+    const tom = await registerAndApprove(network, 'tom', 'patient');
     const patient = tom.keys.id;
     await administrators[0]!.care.assign(patient, alice.keys.id);
     await tom.care.acceptAssignment(alice.keys.id);
-    await tom.records.upload({ patient, records: readings(1) });
+    await tom.records.upload({ patient, records: wearableReadings(1) });
     await alice.care.fetchKeys(patient);
-    const { hits } = await alice.records.search({ ...everything(patient), keywords: '*' });
+    const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await alice.records.open(hits[0]!);
     await tom.erasure.erasePerson(patient);
     // The block is still in this network's one store: what the ledger says is enough.
     expect(network.blocks.has(hits[0]!.header.toString())).toBe(true);
-    expect(await failure(alice.records.open(hits[0]!))).toBe('not-found');
+    expect(await failureCode(alice.records.open(hits[0]!))).toBe('not-found');
   });
 
   it('concern, block by block, whom a node may tell of them', () => {
@@ -82,7 +88,7 @@ describe('emergencies and erasure by clients', () => {
     const get = (key: Uint8Array) => network.state.get(key);
     const toldAt = (node: number) =>
       network.chain.flatMap(({ block }) =>
-        concernsIn(block, { nodeId: network.nodes[node]!.id, get, decode: decodeTransaction }).map(
+        notificationTargets(block, { nodeId: network.nodes[node]!.id, get, decode: decodeTransaction }).map(
           ({ kind, people, isForOffice = false }) =>
             `${kind}: ${[...people.map((id) => names.get(toHex(id))), ...(isForOffice ? ['office'] : [])].join()}`,
         ),

@@ -16,7 +16,13 @@ import type { ReleaseCapsule } from '#crypto';
 import { nodesOf, readEmergency, readRecord, readSharing } from '#consensus/ledger';
 import { ClientError, decodeReleaseAnswer, verifyEmergencyReceipt } from '#client/sdk';
 import type { EmergencyOpening, PhrClient } from '#client/sdk';
-import { admit, everything, failure, openClinic, textsOf } from '../support/clinic.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  openClinic,
+  resourceTexts,
+} from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 import { falseRelease } from '../support/false-release.ts';
 
@@ -80,7 +86,7 @@ describe('an emergency', () => {
     const { requests } = clinic.network;
     const before = requests.length;
     opening = await clinic.bob.emergencies.open(emergency);
-    expect(textsOf(opening.records)).toEqual(textsOf(CARD.map(note)));
+    expect(resourceTexts(opening.records)).toEqual(resourceTexts(CARD.map(note)));
     // Nobody waits in an emergency until the log of a long life is read.
     expect(requests.slice(before).map(({ path }) => path)).not.toContain('/log');
     expect(opening.liars).toEqual([]);
@@ -123,7 +129,7 @@ describe('an emergency', () => {
 
   it('opens for nobody else: neither the colleague who asks for it nor who reads the answers', async () => {
     const { network, alice } = clinic;
-    expect(await failure(alice.emergencies.open(emergency))).toBe('not-found');
+    expect(await failureCode(alice.emergencies.open(emergency))).toBe('not-found');
     let seen: Uint8Array | undefined;
     network.tampering = { answer: (bytes) => (seen = bytes) };
     await clinic.bob.emergencies.open(emergency);
@@ -190,7 +196,7 @@ describe('an emergency', () => {
       };
       const { records, liars } = await bob.emergencies.open(emergency);
       network.tampering = {};
-      expect(textsOf(records)).toEqual(textsOf(CARD.map(note)));
+      expect(resourceTexts(records)).toEqual(resourceTexts(CARD.map(note)));
       expect(liars.map(({ node }) => toHex(node))).toEqual([toHex(liar!.id)]);
     },
   );
@@ -201,7 +207,7 @@ describe('an emergency', () => {
     network.tampering = { isLate: (node) => node === first };
     expect((await bob.emergencies.open(emergency)).records).toHaveLength(CARD.length);
     network.tampering = { isLate: (node) => node === first || node === second };
-    expect(await failure(bob.emergencies.open(emergency))).toBe('not-enough-conversions');
+    expect(await failureCode(bob.emergencies.open(emergency))).toBe('not-enough-conversions');
     network.tampering = {};
   });
 
@@ -245,7 +251,7 @@ describe('an emergency', () => {
   it('opens no record of another patient', async () => {
     const { bob, maria, network } = clinic;
     await maria.emergencies.optIn({ patient: maria.keys.id });
-    const tom = await admit(network, 'tom', 'patient');
+    const tom = await registerAndApprove(network, 'tom', 'patient');
     await tom.emergencies.optIn({ patient: tom.keys.id });
     const [toms] = await tom.records.upload({ patient: tom.keys.id, records: [note('toms')] });
     const id = await begun();
@@ -273,11 +279,11 @@ describe('an emergency', () => {
     const { moved } = await maria.emergencies.renew({ patient });
     expect(moved).toBe(records.length);
     await maria.records.upload({ patient, records: [note('pacemaker')] });
-    const carla = await admit(network, 'carla', 'doctor', 1);
+    const carla = await registerAndApprove(network, 'carla', 'doctor', 1);
     const { records: seen } = await carla.emergencies.open(await begun(carla));
-    expect(textsOf(seen)).toEqual(textsOf([...CARD, 'pacemaker'].map(note)));
+    expect(resourceTexts(seen)).toEqual(resourceTexts([...CARD, 'pacemaker'].map(note)));
     expect(seen.map(({ hit }) => hit.recordId)).not.toContainEqual(records[0]!.hit.recordId);
-    const { hits } = await alice.records.search({ ...everything(patient), keywords: 'card' });
+    const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: 'card' });
     const current = hits.filter(({ amendedBy }) => amendedBy === null);
     const newest = Math.max(...hits.map(({ compartment }) => compartment.generation));
     expect(current.map(({ compartment }) => compartment.generation)).toEqual([newest, newest, newest]);
@@ -294,7 +300,7 @@ describe('an emergency', () => {
     };
     await changed(vouching, 'vouching 2');
     const after = await (await changed(bob, 'bob 2')).emergencies.open(id);
-    expect(textsOf(after.records)).toEqual(textsOf(before.records));
+    expect(resourceTexts(after.records)).toEqual(resourceTexts(before.records));
     for (const file of [...before.receipts, ...after.receipts])
       expect(() => verifyEmergencyReceipt(nobleBackend, network.genesisBytes, file)).not.toThrow();
   });

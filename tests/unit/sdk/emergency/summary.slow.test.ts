@@ -4,10 +4,18 @@ import type { DelegateCompartment } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import { deviceAnswer } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { allergy, prepared } from '../../dashboard-app/worker/helpers.ts';
-import { callerOf, routerOf } from '../../fhir/router-fixture.ts';
-import { admit, failure, MONTHS, NOVEMBER, openClinic, readings, textsOf } from '../support/clinic.ts';
-import { anchoredSince, found, keysKept, opened } from '../support/key-snapshots.ts';
+import { allergyFixture, uploadRecordFixture } from '../../dashboard-app/worker/helpers.ts';
+import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
+import {
+  registerAndApprove,
+  failureCode,
+  CLINIC_MONTHS,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+  resourceTexts,
+} from '../support/clinic.ts';
+import { anchoredSince, findableWith, snapshotKeys, openableWith } from '../support/key-snapshots.ts';
 
 const HOUR_MS = 3_600_000;
 /** An upload that leaves the summary alone, as an older client's or one that crashes does. */
@@ -21,7 +29,7 @@ async function scene(init: { rules?: number; threshold?: number } = {}) {
   const patient = maria.keys.id;
   const countersigner = network.client(network.administrators[1]![0], { node: 1 });
   const enter = (by: PhrClient, name: string, options = {}) =>
-    by.records.upload({ patient, records: [prepared(allergy(name))] }, options);
+    by.records.upload({ patient, records: [uploadRecordFixture(allergyFixture(name))] }, options);
   const request = async () => {
     const asked = { patient, reason: 'ETREAT', text: 'unconscious', lifetimeMs: HOUR_MS } as const;
     return (await bob.emergencies.request(asked)).emergency;
@@ -33,7 +41,7 @@ async function scene(init: { rules?: number; threshold?: number } = {}) {
   };
   const read = async (emergency: Uint8Array) => {
     const { records, complete, summary } = await bob.emergencies.open(emergency);
-    const text = textsOf(records).join();
+    const text = resourceTexts(records).join();
     const allergies = ['Latex', 'Penicillin', 'Peanut'].filter((name) => text.includes(name));
     return { allergies, complete, summary };
   };
@@ -79,8 +87,10 @@ describe('the emergency summary', () => {
   it('has an allergy sent to a doctor’s FHIR server after a share ended', async () => {
     const { alice, patient, endShare, inEmergency } = await scene();
     await endShare();
-    const body = { ...allergy('Penicillin'), patient: { reference: `Patient/${toHex(patient)}` } };
-    expect(await callerOf(routerOf(alice))('POST', 'AllergyIntolerance', { body })).toMatchObject({
+    const body = { ...allergyFixture('Penicillin'), patient: { reference: `Patient/${toHex(patient)}` } };
+    expect(
+      await createRouterCaller(createTestRouter(alice))('POST', 'AllergyIntolerance', { body }),
+    ).toMatchObject({
       status: 201,
     });
     expect(await inEmergency()).toEqual(CURRENT);
@@ -90,7 +100,7 @@ describe('the emergency summary', () => {
     const { alice, patient, inEmergency } = await scene();
     await alice.records.upload({
       patient,
-      records: [{ ...prepared(allergy('Penicillin')), keywords: ['new'] }],
+      records: [{ ...uploadRecordFixture(allergyFixture('Penicillin')), keywords: ['new'] }],
     });
     expect(await inEmergency()).toEqual(CURRENT);
   });
@@ -106,7 +116,7 @@ describe('the emergency summary', () => {
     const { alice, maria, patient } = await scene();
     const lines = async () => (await maria.audit.whoHasSeen(patient)).lines.length;
     const before = await lines();
-    await alice.records.upload({ patient, records: readings(2) });
+    await alice.records.upload({ patient, records: wearableReadings(2) });
     expect(await maria.emergencies.summaryStatus(patient)).toBe('current');
     expect(await lines()).toBe(before);
   });
@@ -139,7 +149,7 @@ describe('the emergency summary', () => {
       };
       await network.clientOver(alice.keys, failing, 0).care.renewKeys(patient);
       expect(failures).toBeGreaterThan(0);
-      await network.client(alice.keys).records.upload({ patient, records: readings(1) });
+      await network.client(alice.keys).records.upload({ patient, records: wearableReadings(1) });
       expect(await inEmergency()).toEqual(CURRENT);
     },
   );
@@ -151,7 +161,7 @@ describe('an emergency says that the summary is not complete', () => {
     await enter(alice, 'Penicillin', WITHOUT_SUMMARY);
     const emergency = await begin();
     expect(await read(emergency)).toEqual(BEHIND);
-    await alice.records.upload({ patient, records: readings(1) });
+    await alice.records.upload({ patient, records: wearableReadings(1) });
     expect(await read(emergency)).toEqual(CURRENT);
   });
 
@@ -171,7 +181,7 @@ describe('an emergency says that the summary is not complete', () => {
     const keys = network.person('watch');
     const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
     await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: [NOVEMBER] });
-    await network.client(keys).records.upload({ patient, records: readings(1) });
+    await network.client(keys).records.upload({ patient, records: wearableReadings(1) });
     expect(await inEmergency()).toEqual({ ...BEHIND, summary: 'devices' });
   });
 
@@ -201,35 +211,35 @@ describe('an emergency says that the summary is not complete', () => {
 describe('a renewed deposit', () => {
   it('gives nothing new to a doctor who left or to the doctor of an earlier emergency, also together', async () => {
     const { network, maria, alice, bob, administrators, patient, enter, begin, inEmergency } = await scene();
-    const dana = await admit(network, 'dana', 'doctor');
+    const dana = await registerAndApprove(network, 'dana', 'doctor');
     await administrators[0]!.care.assign(patient, dana.keys.id);
     await maria.care.acceptAssignment(dana.keys.id);
     await dana.care.renewKeys(patient);
     // Her keys include everything that an emergency releases: the index and body keys of the emergency compartment.
-    const kept = keysKept(dana, MONTHS);
+    const kept = snapshotKeys(dana, CLINIC_MONTHS);
     const released: DelegateCompartment[] = kept.filter(({ name }) => name.category === 'emergency');
     const emergency = await begin();
     await bob.emergencies.open(emergency);
     let { height } = network;
     await enter(alice, 'Peanut');
-    expect(found(released, anchoredSince(network, height))).toHaveLength(1);
-    expect(await opened(network, kept, anchoredSince(network, height))).toHaveLength(2);
+    expect(findableWith(released, anchoredSince(network, height))).toHaveLength(1);
+    expect(await openableWith(network, kept, anchoredSince(network, height))).toHaveLength(2);
 
     await bob.emergencies.end(emergency);
     ({ height } = network);
     await enter(alice, 'Penicillin');
-    expect(found(released, anchoredSince(network, height))).toEqual([]);
-    expect(await failure(bob.emergencies.open(emergency))).toBe('not-enough-conversions');
+    expect(findableWith(released, anchoredSince(network, height))).toEqual([]);
+    expect(await failureCode(bob.emergencies.open(emergency))).toBe('not-enough-conversions');
 
     await dana.care.renewKeys(patient);
-    kept.push(...keysKept(dana, MONTHS));
+    kept.push(...snapshotKeys(dana, CLINIC_MONTHS));
     await administrators[0]!.care.endAssignment(patient, dana.keys.id);
     ({ height } = network);
     await enter(alice, 'Iodine');
     const later = anchoredSince(network, height);
     expect(later.length).toBeGreaterThan(1);
-    expect([...found(kept, later), ...(await opened(network, kept, later))]).toEqual([]);
-    expect(await failure(dana.emergencies.optIn({ patient }))).toBe('not-permitted');
+    expect([...findableWith(kept, later), ...(await openableWith(network, kept, later))]).toEqual([]);
+    expect(await failureCode(dana.emergencies.optIn({ patient }))).toBe('not-permitted');
     expect(await inEmergency()).toMatchObject({
       allergies: ['Latex', 'Penicillin', 'Peanut'],
       complete: true,
@@ -242,7 +252,7 @@ describe('a renewed deposit', () => {
     await endShare();
     await enter(alice, 'Penicillin');
     await alice.emergencies.refresh(patient);
-    expect(await failure(alice.emergencies.optIn({ patient }))).toBe('sharing-off');
+    expect(await failureCode(alice.emergencies.optIn({ patient }))).toBe('sharing-off');
     expect(await alice.emergencies.summaryStatus(patient)).toBe('off');
   });
 

@@ -4,7 +4,7 @@ import { decodeBlock, encodeBlock, encodeCertificate, txRootOf } from '#consensu
 import type { Block } from '#consensus';
 import { ChainReplay, ClientError } from '#client/sdk';
 import type { CertifiedBlock, ReplayReport } from '#client/sdk';
-import { failure, openClinic, readings } from '../support/clinic.ts';
+import { failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 /** Lets one block of the chain be another one. */
@@ -39,7 +39,7 @@ describe('the ledger read block by block', () => {
   beforeAll(async () => {
     clinic = await openClinic();
     const { maria, alice } = clinic;
-    await maria.records.upload({ patient: maria.keys.id, records: readings(3) });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(3) });
     await alice.audit.whoHasSeen(maria.keys.id);
   });
   beforeEach(() => {
@@ -79,7 +79,7 @@ describe('the ledger read block by block', () => {
     clinic.network.requests.length = 0;
     await clinic.maria.records.upload({
       patient: clinic.maria.keys.id,
-      records: readings(1, Date.UTC(2026, 10, 21)),
+      records: wearableReadings(1, Date.UTC(2026, 10, 21)),
     });
     const after = await own.catchUp();
     expect(after.height).toBe(before.height + 1);
@@ -93,18 +93,18 @@ describe('the ledger read block by block', () => {
       block: encodeBlock({ ...decodeBlock(block), transactions: [] }),
       certificate,
     });
-    expect(await failure(walk())).toBe('proof-invalid');
+    expect(await failureCode(walk())).toBe('proof-invalid');
   });
 
   it('refuses a block that fewer than a quorum certified', async () => {
     clinic.network.tampering.ledger = ({ block }) => recertified(clinic, block, (same) => same, 2);
-    expect(await failure(walk())).toBe('proof-invalid');
+    expect(await failureCode(walk())).toBe('proof-invalid');
   });
 
   it('refuses another height than the one that was asked for', async () => {
     const [, second] = clinic.network.chain;
     clinic.network.tampering.ledger = () => second!;
-    expect(await failure(clinic.bob.chain.block(1))).toBe('proof-invalid');
+    expect(await failureCode(clinic.bob.chain.block(1))).toBe('proof-invalid');
   });
 
   it('refuses what a whole quorum signed against the rules: a state root that does not follow', async () => {

@@ -2,8 +2,8 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import type { DirectoryLists } from '#node/runtime';
-import type { DirectoryAnswer } from '#node/services';
-import { admit, failure, openClinic } from '../support/clinic.ts';
+import type { DirectoryResult } from '#node/services';
+import { registerAndApprove, failureCode, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 import { MemoryRows } from '../support/fake-record-log.ts';
 import type { Tampering } from '../support/fake-responses.ts';
@@ -67,15 +67,15 @@ describe('the directory', () => {
   });
 
   const first = (
-    { lists, ...rest }: DirectoryAnswer,
-    change: (list: DirectoryAnswer['lists'][number]) => void,
+    { lists, ...rest }: DirectoryResult,
+    change: (list: DirectoryResult['lists'][number]) => void,
   ) => {
     const list = lists.find(({ lines }) => lines.length > 1);
     if (list !== undefined) change(list);
     return { ...rest, lists };
   };
 
-  it.each<[string, (answer: DirectoryAnswer) => DirectoryAnswer]>([
+  it.each<[string, (answer: DirectoryResult) => DirectoryResult]>([
     ['leaves out the newest line', (answer) => first(answer, ({ lines }) => void lines.pop())],
     ['leaves out one between', (answer) => first(answer, ({ lines }) => void lines.splice(1, 1))],
     ['turns two around', (answer) => first(answer, ({ lines }) => void lines.reverse())],
@@ -103,24 +103,24 @@ describe('the directory', () => {
       ({ ends, lists }) => ({ lists, ...(ends && { ends: { ...ends, root: new Uint8Array(32).fill(1) } }) }),
     ],
   ])('is not believed when a node %s', async (_, directory) => {
-    expect(await failure(heard({ directory }))).toBe('proof-invalid');
+    expect(await failureCode(heard({ directory }))).toBe('proof-invalid');
   });
 
   it('is not believed when a node shows lists of before', async () => {
     const { network } = clinic;
-    let before: DirectoryAnswer | undefined;
+    let before: DirectoryResult | undefined;
     await heard({
       directory: (answer) => {
         before ??= answer;
         return answer;
       },
     });
-    await admit(network, 'dora', 'doctor', 2);
+    await registerAndApprove(network, 'dora', 'doctor', 2);
     const client = network.client(network.administrators[0]![0]);
     await client.signIn();
     await client.people.myself();
     network.tampering = { directory: (answer) => before ?? answer };
-    expect(await failure(client.people.listed(homes, ['patient', 'doctor']))).toBe('stale-head');
+    expect(await failureCode(client.people.listed(homes, ['patient', 'doctor']))).toBe('stale-head');
     network.tampering = {};
   });
 
@@ -147,7 +147,7 @@ describe('the directory', () => {
       }
     };
     rootOf(network.directory.open(rows));
-    await admit(network, 'nora', 'patient', 1);
+    await registerAndApprove(network, 'nora', 'patient', 1);
     const root = rootOf(network.directory.lists);
     expect(rootOf(network.directory.open(rows))).toBe(root);
     expect(rootOf(network.directory.open())).toBe(root);

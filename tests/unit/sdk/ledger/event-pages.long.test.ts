@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { ChainReplay } from '#client/sdk';
-import type { EventRange, LedgerLine, ReplayedEvent } from '#client/sdk';
-import { admit, failure, openClinic } from '../support/clinic.ts';
+import type { EventRange, LedgerEventSummary, ReplayedEvent } from '#client/sdk';
+import { registerAndApprove, failureCode, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 /** More blocks with events than a stretch has; and in all more than the newest that the directory names at once. */
@@ -12,11 +12,11 @@ let clinic: Clinic;
 /** Newest first. */
 let all: ReplayedEvent[];
 
-const namesOf = (events: readonly LedgerLine[]): string[] =>
+const namesOf = (events: readonly LedgerEventSummary[]): string[] =>
   events.map(({ height, transaction }) => `${height} ${toHex(transaction)}`);
 
-async function stretchesOf(range: EventRange): Promise<LedgerLine[][]> {
-  const stretches: LedgerLine[][] = [];
+async function stretchesOf(range: EventRange): Promise<LedgerEventSummary[][]> {
+  const stretches: LedgerEventSummary[][] = [];
   for (let before: number | undefined = Number.POSITIVE_INFINITY; before !== undefined;) {
     const { entries, next, total } = await clinic.alice.chain.eventsIn({ ...range, before });
     expect(total).toBe(all.length);
@@ -29,7 +29,7 @@ async function stretchesOf(range: EventRange): Promise<LedgerLine[][]> {
 beforeAll(async () => {
   clinic = await openClinic();
   const { network, alice, maria } = clinic;
-  const olga = await admit(network, 'olga', 'patient');
+  const olga = await registerAndApprove(network, 'olga', 'patient');
   for (let i = 0; i < BUSY_BLOCKS; i += 1) {
     const [who, patient] = i % 500 === 0 ? [alice, maria] : [olga, olga];
     await who.submit('access.report', { patient: patient.keys.id, records: [], action: 'search' });
@@ -77,7 +77,7 @@ describe('events by stretches', () => {
       block: block.map((byte, i) => (i === block.length - 5 ? byte ^ 1 : byte)),
       certificate,
     });
-    expect(await failure(clinic.alice.chain.eventsIn({}))).toBe('proof-invalid');
+    expect(await failureCode(clinic.alice.chain.eventsIn({}))).toBe('proof-invalid');
     clinic.network.tampering = {};
   });
 });

@@ -6,10 +6,10 @@ import type { Header } from '#consensus';
 import { stateKeys, validatorsAt, validatorsOf } from '#consensus/ledger';
 import { ClientError, encodeTwoCertificates, unnamedSigners, verifyTwoCertificates } from '#client/sdk';
 import type { ForkHeads, StateEvidence } from '#client/sdk';
-import { setChanges } from '#node/runtime';
+import { readValidatorSetChanges } from '#node/runtime';
 import { EvidenceRelay } from '../../../../node/evidence/evidence-relay.ts';
-import { fifthNode, joined } from '../support/membership-changes.ts';
-import { failure, openClinic } from '../support/clinic.ts';
+import { fifthNode, admitFifthNode } from '../support/membership-changes.ts';
+import { failureCode, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 import { changesAnswer } from '../support/fake-responses.ts';
 
@@ -19,7 +19,7 @@ let fifth: NodeKeys;
 beforeAll(async () => {
   clinic = await openClinic();
   fifth = fifthNode(clinic);
-  await joined(clinic, fifth);
+  await admitFifthNode(clinic, fifth);
 });
 
 beforeEach(() => {
@@ -29,7 +29,7 @@ beforeEach(() => {
 const get = (key: Uint8Array): Uint8Array | undefined => clinic.network.state.get(key);
 const changes = () => {
   const { chain, height } = clinic.network;
-  return setChanges({ blockAt: (at) => chain[at - 1] }, get, height);
+  return readValidatorSetChanges({ blockAt: (at) => chain[at - 1] }, get, height);
 };
 /** All but the first institution, the fifth among them. */
 const signers = (): NodeKeys[] => clinic.network.nodes.slice(1);
@@ -72,7 +72,7 @@ describe('evidence of two certificates that an institution signed which joined l
     network.tampering.state = (answer, keys) => (isOfNames(keys) ? shown(answer) : { ...answer, ...head });
     await witness.people.myself();
     [, head] = heads();
-    expect(await failure(witness.people.myself())).toBe('ledger-forked');
+    expect(await failureCode(witness.people.myself())).toBe('ledger-forked');
     const [file] = witness.evidence;
     return file!;
   }
@@ -183,10 +183,10 @@ describe('two blocks of the last height of a set, of which one promises another 
     const witness = network.client(network.person('maria'));
     await witness.people.myself();
     network.tampering.state = (answer) => ({ ...answer, ...other });
-    expect(await failure(witness.people.myself())).toBe('ledger-forked');
+    expect(await failureCode(witness.people.myself())).toBe('ledger-forked');
     expect(verify(witness.evidence[0]!).height).toBe(height);
     network.tampering = {};
-    expect(await failure(witness.people.myself())).toBe('ledger-forked');
+    expect(await failureCode(witness.people.myself())).toBe('ledger-forked');
   });
 
   it('of which a node shows one among the changes, uncertified, stop nobody', async () => {
@@ -197,7 +197,7 @@ describe('two blocks of the last height of a set, of which one promises another 
     certificate[certificate.length - 1]! ^= 1;
     network.tampering.changes = () =>
       changesAnswer(changes().map((change) => ({ ...change, ...other, certificate })));
-    expect(await failure(late.people.myself())).toBe('proof-invalid');
+    expect(await failureCode(late.people.myself())).toBe('proof-invalid');
     network.tampering = {};
     expect((await late.people.myself())?.status).toBe('active');
     expect(late.evidence).toEqual([]);
@@ -211,7 +211,7 @@ describe('two blocks of the last height of a set, of which one promises another 
     const certificate = other.certificate.slice();
     certificate[certificate.length - 1]! ^= 1;
     network.tampering.state = (answer) => ({ ...answer, ...other, certificate });
-    expect(await failure(witness.people.myself())).toBe('proof-invalid');
+    expect(await failureCode(witness.people.myself())).toBe('proof-invalid');
     network.tampering = {};
     expect((await witness.people.myself())?.status).toBe('active');
     expect(witness.evidence).toEqual([]);

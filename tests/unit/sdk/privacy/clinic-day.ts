@@ -1,17 +1,17 @@
 import { utf8 } from '#crypto';
 import { CATEGORIES } from '#client/clinical';
 import type { PhrClient, SearchResult, UploadRecord } from '#client/sdk';
-import { admit, NOVEMBER, openClinic } from '../support/clinic.ts';
+import { registerAndApprove, NOVEMBER, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { traitsOf, watched } from './distinguisher.ts';
-import type { Seen } from './distinguisher.ts';
+import { extractFeatures, observeClient } from './distinguisher.ts';
+import type { ObservedRequest } from './distinguisher.ts';
 
 export const HIV = 'snomed:86406008';
 export const DIABETES = 'snomed:44054006';
 const YEAR_MS = 365 * 24 * 3_600_000;
 
 /** A record of one length whatever it is about. */
-export const about = (
+export const recordAbout = (
   word: string,
   category = 'condition',
   month = NOVEMBER,
@@ -47,13 +47,13 @@ export class ClinicDays {
   static async open(): Promise<ClinicDays> {
     const clinic = await openClinic();
     const { network, maria, alice, bob, administrators } = clinic;
-    const other = await admit(network, 'noah', 'patient');
+    const other = await registerAndApprove(network, 'noah', 'patient');
     await administrators[0]?.care.assign(other.keys.id, alice.keys.id);
     await other.care.acceptAssignment(alice.keys.id);
     for (const { records, keys } of [maria, other])
       await records.upload({
         patient: keys.id,
-        records: [HIV, DIABETES, HIV, DIABETES].map((word) => about(word)),
+        records: [HIV, DIABETES, HIV, DIABETES].map((word) => recordAbout(word)),
       });
     const { grant } = await maria.sharing.grant({
       patient: maria.keys.id,
@@ -72,8 +72,9 @@ export class ClinicDays {
     { matching = 'device', opens = false, isTimed = false, slowerMs = 0 }: DayOptions = {},
   ): Promise<string[]> {
     const { network, maria, alice, bob } = this.clinic;
-    const seen: Seen[] = [];
-    const signIn = ({ keys }: PhrClient): PhrClient => watched(network, keys, { matching }, seen).client;
+    const seen: ObservedRequest[] = [];
+    const signIn = ({ keys }: PhrClient): PhrClient =>
+      observeClient(network, keys, { matching }, seen).client;
     const all = { categories: CATEGORIES, months: [NOVEMBER] };
     const found: SearchResult[] = [];
     const doctor = signIn(alice);
@@ -86,6 +87,6 @@ export class ClinicDays {
     found.push(await signIn(maria).records.search({ patient: maria.keys.id, ...all, keywords: word }));
     found.push(await signIn(bob).sharing.search({ grant: this.#grant, keywords: word }));
     if (found.some(({ hits }) => hits.length !== 2)) throw new Error('not everything was found');
-    return traitsOf(seen, { isTimed });
+    return extractFeatures(seen, { isTimed });
   }
 }

@@ -3,9 +3,9 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { encode, toHex, utf8 } from '#crypto';
 import { readAudit, readAuditCount } from '#consensus/ledger';
 import { API_PREFIX, recordedBy, ROUTES } from '#client/sdk';
-import { Proxy } from '#node/proxy';
-import { ProxyWorld } from '../../node/proxy/proxy-fixture.ts';
-import { everything, failure, NOVEMBER, openClinic } from '../support/clinic.ts';
+import { ReencryptionProxy } from '#node/proxy';
+import { ProxyFixture } from '../../node/proxy/proxy-fixture.ts';
+import { selectAllRecords, failureCode, NOVEMBER, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 /**
@@ -190,7 +190,7 @@ describe('every way out of a node', () => {
   });
 
   it('between nodes is the same: a proxy that is asked directly answers for committed requests alone', async () => {
-    const world = await ProxyWorld.create();
+    const world = await ProxyFixture.create();
     expect(await world.ask('east', new Uint8Array(32).fill(9))).toBe('access-unknown');
     const count = readAuditCount(world.chain.get, world.chain.last!.events[0]!.patient!);
     const access = world.access(['vital']);
@@ -200,7 +200,7 @@ describe('every way out of a node', () => {
     const proxy = world.proxy('east');
     const junk = await proxy.answer(encode({ access: 1 }), new AbortController().signal);
     expect(toHex(junk)).toBe(toHex(encode({ refused: 'malformed' })));
-    expect(Proxy.request(access).length).toBeLessThan(128);
+    expect(ReencryptionProxy.request(access).length).toBeLessThan(128);
   });
 
   it('that is sealed and opened with one’s own keys is told by the client: openings, searches, exports, prints', async () => {
@@ -208,8 +208,8 @@ describe('every way out of a node', () => {
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
     const before = linesOf(patient).length;
-    const { hits } = await alice.records.search({ ...everything(patient), keywords: '*' });
-    await alice.records.search({ ...everything(patient), keywords: '*' });
+    const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: '*' });
+    await alice.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await alice.records.openAll(hits);
     await alice.records.report(
       patient,
@@ -230,7 +230,7 @@ describe('every way out of a node', () => {
     ]);
     expect(added.map(({ kind }) => recordedBy(kind))).toEqual(['client', 'client', 'client', 'client']);
     // A patient who reads her own leaves no line.
-    const own = await maria.records.search({ ...everything(patient), keywords: '*' });
+    const own = await maria.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await maria.records.openAll(own.hits);
     await maria.records.printed(patient, []);
     expect(linesOf(patient)).toHaveLength(before + 4);
@@ -243,8 +243,8 @@ describe('every way out of a node', () => {
     network.timeMs += 4_000_000;
     const late = network.client(network.person('alice'), { vault: alice.vault });
     const before = linesOf(patient).length;
-    const { hits } = await late.records.search({ ...everything(patient), keywords: '*' });
-    expect(await failure(late.records.openAll(hits))).toBe('not-permitted');
+    const { hits } = await late.records.search({ ...selectAllRecords(patient), keywords: '*' });
+    expect(await failureCode(late.records.openAll(hits))).toBe('not-permitted');
     expect(linesOf(patient).slice(before)).toMatchObject([{ action: 'search', actor: alice.keys.id }]);
   });
 });

@@ -1,10 +1,10 @@
 import type { PersonKeys } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import type { FakeNetwork } from '../support/fake-network.ts';
-import { urlOf } from '../support/fake-responses.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
 
 /** A question and its answer, as the node sees them that answers. */
-export interface Seen {
+export interface ObservedRequest {
   readonly path: string;
   readonly question: string;
   readonly answerBytes: number;
@@ -12,12 +12,12 @@ export interface Seen {
 }
 
 /** What a node sees of somebody's client, sign-in included, in its order. */
-export function watched(
+export function observeClient(
   network: FakeNetwork,
   keys: PersonKeys,
   options: { readonly matching?: 'device' | 'questions' } = {},
-  seen: Seen[] = [],
-): { readonly client: PhrClient; readonly seen: Seen[] } {
+  seen: ObservedRequest[] = [],
+): { readonly client: PhrClient; readonly seen: ObservedRequest[] } {
   const inner = network.fetchOf();
   const wire: typeof fetch = async (input, init) => {
     const atMs = performance.now();
@@ -26,7 +26,7 @@ export function watched(
       typeof body === 'string' ? body : Buffer.from((body ?? '') as Uint8Array).toString('hex');
     const answer = await inner(input, init);
     const bytes = answer.status === 204 ? null : await answer.arrayBuffer();
-    const path = `${init?.method ?? 'GET'} ${new URL(urlOf(input)).pathname}`;
+    const path = `${init?.method ?? 'GET'} ${new URL(fetchUrl(input)).pathname}`;
     seen.push({ path, question, answerBytes: bytes?.byteLength ?? 0, atMs });
     return new Response(bytes, { status: answer.status, headers: answer.headers });
   };
@@ -40,7 +40,7 @@ const NAMES = /[\w-]{16,}/g;
  * All by which one view can differ from another: how many requests, which, in what order, their sizes, whatever they name,
  * and on request the time between them.
  */
-export function traitsOf(seen: readonly Seen[], { isTimed = false } = {}): string[] {
+export function extractFeatures(seen: readonly ObservedRequest[], { isTimed = false } = {}): string[] {
   const traits = seen.flatMap(({ path, question, answerBytes, atMs }, i) => [
     `${i} ${path}`,
     `${i} asks ${question.length}`,
@@ -54,9 +54,9 @@ export function traitsOf(seen: readonly Seen[], { isTimed = false } = {}): strin
 }
 
 /** Whether a trait is the time between two requests. */
-export const isTime = (trait: string): boolean => /^\d+ after /.test(trait);
+export const isTimingFeature = (trait: string): boolean => /^\d+ after /.test(trait);
 
-export interface Trial {
+export interface DistinguisherTrial {
   /** Which of two things happened. */
   readonly secret: boolean;
   readonly traits: readonly string[];
@@ -73,9 +73,9 @@ const DEVIATIONS = 2;
  * is chance, 1 is always. He looks for traits that come more often with one secret than with the other, and weighs each by
  * how much (naive Bayes).
  */
-export function guessedRight(trials: readonly Trial[]): number {
+export function guessAccuracy(trials: readonly DistinguisherTrial[]): number {
   const counts: Counts = new Map();
-  const count = ({ secret, traits }: Trial, by: 1 | -1): void => {
+  const count = ({ secret, traits }: DistinguisherTrial, by: 1 | -1): void => {
     for (const trait of traits) {
       const [without, having] = counts.get(trait) ?? [0, 0];
       counts.set(trait, secret ? [without, having + by] : [without + by, having]);
@@ -113,14 +113,14 @@ const weightOf = (telling: Telling, traits: ReadonlySet<string>): number =>
   [...telling].reduce((sum, [trait, [there, missing]]) => sum + (traits.has(trait) ? there : missing), 0);
 
 /** As far as chance alone gets in so many trials: three standard deviations. */
-export const chanceIn = (trials: number): number => 0.5 + 1.5 / Math.sqrt(trials);
+export const chanceBound = (trials: number): number => 0.5 + 1.5 / Math.sqrt(trials);
 
 /** Runs both cases in pairs, in an order that a seed gives. */
-export async function trialsOf(
+export async function runTrials(
   count: number,
   run: (secret: boolean, trial: number) => Promise<readonly string[]>,
-): Promise<Trial[]> {
-  const trials: Trial[] = [];
+): Promise<DistinguisherTrial[]> {
+  const trials: DistinguisherTrial[] = [];
   let state = 7;
   for (let i = 0; i < count; i += 2) {
     state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fffffff;

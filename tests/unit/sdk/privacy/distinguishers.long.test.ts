@@ -3,12 +3,12 @@ import { derivePersonKeys, keywordKey, laneIndexKey, searchTag, SHORT_TAG_BYTES,
 import { readRunningGrant, readWriters, stateKeys } from '#consensus/ledger';
 import { deviceAnswer } from '#client/sdk';
 import type { PhrClient, UploadRecord } from '#client/sdk';
-import { admit, NOVEMBER, openClinic } from '../support/clinic.ts';
+import { registerAndApprove, NOVEMBER, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { about, ClinicDays, DIABETES, HIV } from './clinic-day.ts';
-import { chanceIn, guessedRight, traitsOf, trialsOf, watched } from './distinguisher.ts';
-import type { Seen } from './distinguisher.ts';
-import { anchoredSince, keysKept } from '../support/key-snapshots.ts';
+import { recordAbout, ClinicDays, DIABETES, HIV } from './clinic-day.ts';
+import { chanceBound, guessAccuracy, extractFeatures, runTrials, observeClient } from './distinguisher.ts';
+import type { ObservedRequest } from './distinguisher.ts';
+import { anchoredSince, snapshotKeys } from '../support/key-snapshots.ts';
 
 /** Few, for every run of the tests; `tests/bench/client/search-distinguisher.ts` has a thousand. */
 const TRIALS = 24;
@@ -23,11 +23,11 @@ describe('a node that sees every request of a clinic’s day', () => {
   it('guesses by chance which diagnosis was searched for: always when what was found is opened, or asked for', async () => {
     const days = await ClinicDays.open();
     const guessed = async (trials: number, options = {}): Promise<number> =>
-      guessedRight(await trialsOf(trials, (secret) => days.searching(secret ? HIV : DIABETES, options)));
-    expect(await guessed(TRIALS)).toBeLessThan(chanceIn(TRIALS));
+      guessAccuracy(await runTrials(trials, (secret) => days.searching(secret ? HIV : DIABETES, options)));
+    expect(await guessed(TRIALS)).toBeLessThan(chanceBound(TRIALS));
     // The controls, which the documents name: opening shows records, and questions recognise a search.
-    expect(await guessed(FEW, { opens: true })).toBeGreaterThan(chanceIn(FEW));
-    expect(await guessed(FEW, { matching: 'questions' })).toBeGreaterThan(chanceIn(FEW));
+    expect(await guessed(FEW, { opens: true })).toBeGreaterThan(chanceBound(FEW));
+    expect(await guessed(FEW, { matching: 'questions' })).toBeGreaterThan(chanceBound(FEW));
   });
 });
 
@@ -71,7 +71,7 @@ const withKeysOf = (clinic: Clinic, compartments: readonly { readonly ix: Uint8A
 /** What Alice has while she is in charge. */
 async function ofDoctor(clinic: Clinic): Promise<Dictionary> {
   await clinic.alice.care.fetchKeys(clinic.maria.keys.id);
-  const held = keysKept(clinic.alice, [NOVEMBER]);
+  const held = snapshotKeys(clinic.alice, [NOVEMBER]);
   return withKeysOf(
     clinic,
     held.filter(({ name }) => name.category === 'condition'),
@@ -104,7 +104,7 @@ async function ofWatch(clinic: Clinic): Promise<{ watch: PhrClient; dictionary: 
   const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
   await maria.care.enrolDevice({ ...answer, categories: ['condition'], months: [NOVEMBER] });
   const watch = network.client(keys);
-  await watch.records.upload({ patient, records: [about(HIV)] });
+  await watch.records.upload({ patient, records: [recordAbout(HIV)] });
   const kits = watch.vault.keyrings.flatMap((keyring) => keyring.kits);
   const lanes = kits.map(({ ixLane }) => ({ writer: keys.id, key: ixLane }));
   return { watch, dictionary: dictionaryOf(clinic, lanes) };
@@ -128,19 +128,19 @@ describe('what a new record is about', () => {
     trials: number,
     { dictionary = NOTHING, length = 200 } = {},
   ): Promise<number> =>
-    guessedRight(
-      await trialsOf(trials, async (secret) => {
-        const { client, seen } = watched(clinic.network, clinic.maria.keys);
-        const record = secret ? about(HIV) : about(DIABETES, 'medication', '2026-10', length);
+    guessAccuracy(
+      await runTrials(trials, async (secret) => {
+        const { client, seen } = observeClient(clinic.network, clinic.maria.keys);
+        const record = secret ? recordAbout(HIV) : recordAbout(DIABETES, 'medication', '2026-10', length);
         const tags = await tagsOf(clinic, client, record);
-        return [...traitsOf(seen), `reads ${wordsIn(dictionary, tags).join()}`];
+        return [...extractFeatures(seen), `reads ${wordsIn(dictionary, tags).join()}`];
       }),
     );
 
   it('is guessed by chance by the node that takes it; its order of magnitude shows', async () => {
     const clinic = await openClinic();
-    expect(await guessed(clinic, TRIALS, { length: 260 })).toBeLessThan(chanceIn(TRIALS));
-    expect(await guessed(clinic, FEW, { length: 20_000 })).toBeGreaterThan(chanceIn(FEW));
+    expect(await guessed(clinic, TRIALS, { length: 260 })).toBeLessThan(chanceBound(TRIALS));
+    expect(await guessed(clinic, FEW, { length: 20_000 })).toBeGreaterThan(chanceBound(FEW));
   });
 
   it.each([
@@ -157,34 +157,34 @@ describe('what a new record is about', () => {
     },
   ])('is guessed by chance by the node together with $who, and always before that', async (accomplice) => {
     const clinic = await openClinic();
-    const records = [about(HIV), about(DIABETES, 'medication', '2026-10')];
+    const records = [recordAbout(HIV), recordAbout(DIABETES, 'medication', '2026-10')];
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
     const dictionary = await accomplice.having(clinic);
-    expect(await guessed(clinic, FEW, { dictionary })).toBeGreaterThan(chanceIn(FEW));
+    expect(await guessed(clinic, FEW, { dictionary })).toBeGreaterThan(chanceBound(FEW));
     await accomplice.end(clinic);
-    expect(await guessed(clinic, TRIALS, { dictionary })).toBeLessThan(chanceIn(TRIALS));
+    expect(await guessed(clinic, TRIALS, { dictionary })).toBeLessThan(chanceBound(TRIALS));
   });
 
   it('is not read by the node together with a watch, which knows the words that it wrote itself', async () => {
     const clinic = await openClinic();
     const { watch, dictionary } = await ofWatch(clinic);
-    expect(wordsIn(dictionary, await tagsOf(clinic, clinic.maria, about(HIV)))).toEqual([]);
-    expect(wordsIn(dictionary, await tagsOf(clinic, watch, about(HIV)))).toEqual([HIV]);
+    expect(wordsIn(dictionary, await tagsOf(clinic, clinic.maria, recordAbout(HIV)))).toEqual([]);
+    expect(wordsIn(dictionary, await tagsOf(clinic, watch, recordAbout(HIV)))).toEqual([HIV]);
   });
 });
 
 describe('a search', () => {
   /** All that a node is asked when Maria searches for one word. */
   const search = async ({ network, maria }: Clinic, matching: 'device' | 'questions'): Promise<string> => {
-    const { client, seen } = watched(network, maria.keys, { matching });
+    const { client, seen } = observeClient(network, maria.keys, { matching });
     const where = { patient: maria.keys.id, categories: ['condition'], months: [NOVEMBER] };
     expect((await client.records.search({ ...where, keywords: HIV })).hits.length).toBeGreaterThan(0);
-    return seen.map(({ question }: Seen) => question).join('\n');
+    return seen.map(({ question }: ObservedRequest) => question).join('\n');
   };
 
   it('tells a node its word with nobody’s keys; questions tell it with a doctor’s, a delegate’s or a watch’s', async () => {
     const clinic = await openClinic();
-    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: [about(HIV)] });
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: [recordAbout(HIV)] });
     const { dictionary } = await ofWatch(clinic);
     const accomplices = [await ofDoctor(clinic), await ofDelegate(clinic), dictionary];
     const [compared, asked] = [await search(clinic, 'device'), await search(clinic, 'questions')];
@@ -202,10 +202,10 @@ describe('a search', () => {
     const clinic = await openClinic();
     const { network, maria } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: [about(HIV)] });
+    await maria.records.upload({ patient, records: [recordAbout(HIV)] });
     const asked = await search(clinic, matching);
     const height = network.height;
-    await maria.records.upload({ patient, records: [about(HIV), about(DIABETES)] });
+    await maria.records.upload({ patient, records: [recordAbout(HIV), recordAbout(DIABETES)] });
     const known = anchoredSince(network, height).filter(({ writer, record }) =>
       record.tags.some((tag) => asked.includes(toHex(stateKeys.index(patient, writer, tag)))),
     );
@@ -215,27 +215,27 @@ describe('a search', () => {
   it('by questions tells neither category nor month; how much is asked for shows', async () => {
     const { network } = await openClinic();
     const guessed = async (trials: number, categories: string[], months?: string[]): Promise<number> =>
-      guessedRight(
-        await trialsOf(trials, async (secret, trial) => {
+      guessAccuracy(
+        await runTrials(trials, async (secret, trial) => {
           // A new patient each time, whose questions nobody has seen before, and who writes in another order.
-          const { keys, records } = await admit(network, `patient ${network.height}`, 'patient');
+          const { keys, records } = await registerAndApprove(network, `patient ${network.height}`, 'patient');
           const patient = keys.id;
-          const written = [about(HIV), about(HIV, 'medication', '2026-10')];
+          const written = [recordAbout(HIV), recordAbout(HIV, 'medication', '2026-10')];
           await records.upload({ patient, records: trial & 2 ? written : written.toReversed() });
-          const { client, seen } = watched(network, keys, { matching: 'questions' });
+          const { client, seen } = observeClient(network, keys, { matching: 'questions' });
           const where = {
             categories: secret ? ['condition'] : categories,
             ...(months === undefined ? {} : { months: secret ? [NOVEMBER] : months }),
           };
           await client.records.search({ patient, ...where, keywords: HIV });
-          return traitsOf(seen);
+          return extractFeatures(seen);
         }),
       );
-    expect(await guessed(TRIALS, ['medication'], ['2026-10'])).toBeLessThan(chanceIn(TRIALS));
+    expect(await guessed(TRIALS, ['medication'], ['2026-10'])).toBeLessThan(chanceBound(TRIALS));
     // Of a whole life: the node's own index says where anything is, and the rest is as before.
-    expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceIn(TRIALS));
+    expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceBound(TRIALS));
     const years = Array.from({ length: 100 }, (_, i) => `${2026 - i}`);
-    expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceIn(FEW));
+    expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceBound(FEW));
   });
 });
 
@@ -246,15 +246,22 @@ describe('the condition of a running share', () => {
     other: { categories: string[]; months: string[] },
   ): Promise<number> => {
     const { network, alice, bob, administrators } = await openClinic();
-    return guessedRight(
-      await trialsOf(trials, async (secret) => {
-        const { keys, care, records } = await admit(network, `patient ${network.height}`, 'patient');
+    return guessAccuracy(
+      await runTrials(trials, async (secret) => {
+        const { keys, care, records } = await registerAndApprove(
+          network,
+          `patient ${network.height}`,
+          'patient',
+        );
         const patient = keys.id;
         await administrators[0]!.care.assign(patient, alice.keys.id);
         await care.acceptAssignment(alice.keys.id);
-        await records.upload({ patient, records: [about(HIV), about(DIABETES, 'medication', '2026-10')] });
-        const seen: Seen[] = [];
-        const { grant } = await watched(network, alice.keys, {}, seen).client.sharing.grant({
+        await records.upload({
+          patient,
+          records: [recordAbout(HIV), recordAbout(DIABETES, 'medication', '2026-10')],
+        });
+        const seen: ObservedRequest[] = [];
+        const { grant } = await observeClient(network, alice.keys, {}, seen).client.sharing.grant({
           patient,
           delegate: bob.keys.id,
           ...(secret ? { categories: ['condition'], months: [NOVEMBER] } : other),
@@ -262,26 +269,26 @@ describe('the condition of a running share', () => {
           includeNew: true,
           expiresAtMs: network.timeMs + 60 * DAY_MS,
         });
-        const writer = watched(network, keys, {}, seen).client;
+        const writer = observeClient(network, keys, {}, seen).client;
         await writer.care.startGeneration(patient);
         // This record is covered by one of the two conditions only.
-        await writer.records.upload({ patient, records: [about(HIV)] });
+        await writer.records.upload({ patient, records: [recordAbout(HIV)] });
         expect(readRunningGrant((key) => network.state.get(key), grant)?.extensions.length).toBeGreaterThan(
           0,
         );
-        return traitsOf(seen);
+        return extractFeatures(seen);
       }),
     );
   };
 
   it('is guessed by chance by a node that sees it given, extended and written to; its padded size shows', async () => {
     expect(await guessed(TRIALS, { categories: ['medication'], months: ['2026-10'] })).toBeLessThan(
-      chanceIn(TRIALS),
+      chanceBound(TRIALS),
     );
     const wide = {
       categories: ['medication', 'laboratory', 'vital-signs'],
       months: ['2026-08', '2026-09', '2026-10'],
     };
-    expect(await guessed(FEW, wide)).toBeGreaterThan(chanceIn(FEW));
+    expect(await guessed(FEW, wide)).toBeGreaterThan(chanceBound(FEW));
   });
 });

@@ -5,10 +5,17 @@ import { stateKeys } from '#consensus/ledger';
 import { deviceAnswer } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { everything, failure, MONTHS, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import {
+  selectAllRecords,
+  failureCode,
+  CLINIC_MONTHS,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+} from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { watched } from './distinguisher.ts';
-import { urlOf } from '../support/fake-responses.ts';
+import { observeClient } from './distinguisher.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
 
 describe('what a node is asked', () => {
   let clinic: Clinic;
@@ -16,7 +23,7 @@ describe('what a node is asked', () => {
 
   beforeAll(async () => {
     clinic = await openClinic();
-    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: readings(6) });
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(6) });
   });
 
   beforeEach(() => {
@@ -28,7 +35,7 @@ describe('what a node is asked', () => {
     const { network, maria } = clinic;
     const wire = network.fetchOf();
     return network.clientOver(maria.keys, (input, init) => {
-      const url = urlOf(input);
+      const url = fetchUrl(input);
       const body = typeof init?.body === 'string' ? init.body : '';
       if (!url.includes('/session')) sent.push(`${init?.method ?? 'GET'} ${url} ${body}`);
       return wire(input, init);
@@ -61,7 +68,7 @@ describe('what a node is asked', () => {
     const patient = clinic.maria.keys.id;
     const write = async (keyword: string): Promise<string[]> => {
       const client = newDevice();
-      const [reading] = readings(1);
+      const [reading] = wearableReadings(1);
       await client.records.upload({ patient, records: [{ ...reading!, keywords: [keyword] }] });
       sent.length = 0;
       await newDevice().records.upload({ patient, records: [{ ...reading!, keywords: [keyword] }] });
@@ -83,9 +90,9 @@ describe('what a node is asked', () => {
         return json === undefined ? [] : [(JSON.parse(json) as { keys: string[] }).keys];
       });
     const [asked, again, other] = [
-      keysIn((await ask('heart', categories, MONTHS)).requests),
-      keysIn((await ask('heart', categories.toReversed(), MONTHS.toReversed())).requests),
-      keysIn((await ask('hiv', categories, MONTHS)).requests),
+      keysIn((await ask('heart', categories, CLINIC_MONTHS)).requests),
+      keysIn((await ask('heart', categories.toReversed(), CLINIC_MONTHS.toReversed())).requests),
+      keysIn((await ask('hiv', categories, CLINIC_MONTHS)).requests),
     ];
     for (const keys of [...asked, ...again, ...other]) expect(keys).toEqual(keys.toSorted());
     expect(again.map(({ length }) => length)).toEqual(asked.map(({ length }) => length));
@@ -112,13 +119,13 @@ it('a node that withholds the log learns no word, even with the kit of a revoked
   const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
   await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: [NOVEMBER] });
   const watch = network.client(keys);
-  await watch.records.upload({ patient, records: readings(3) });
+  await watch.records.upload({ patient, records: wearableReadings(3) });
   const { ixLane } = watch.vault.keyrings[0]!.kits[0]!;
   await maria.care.revokeDevice(keys.id);
   network.tampering = { isWithoutLog: true };
   const search = async (keywords: string, matching: 'device' | 'questions') => {
-    const { client, seen } = watched(network, maria.keys, { matching });
-    const { hits } = await client.records.search({ ...everything(patient), keywords });
+    const { client, seen } = observeClient(network, maria.keys, { matching });
+    const { hits } = await client.records.search({ ...selectAllRecords(patient), keywords });
     const place = toHex(stateKeys.index(patient, keys.id, searchTag(keywordKey(ixLane, keywords), 0)));
     return { found: hits.length, isLearned: seen.some(({ question }) => question.includes(place)) };
   };
@@ -137,7 +144,7 @@ it.each(['device', 'questions'] as const)(
     const certificate = encodeCertificate(network.certify(header, network.nodes));
     network.tampering.state = (answer) => ({ ...answer, header: encodeHeader(header), certificate });
     const client = network.client(maria.keys, { matching, vault: structuredClone(maria.vault) as never });
-    const search = client.records.search({ ...everything(maria.keys.id), keywords: 'heart' });
-    expect(await failure(search)).toBe('rules-unknown');
+    const search = client.records.search({ ...selectAllRecords(maria.keys.id), keywords: 'heart' });
+    expect(await failureCode(search)).toBe('rules-unknown');
   },
 );

@@ -5,8 +5,15 @@ import { decodeTransaction, readCount, stateKeys } from '#consensus/ledger';
 import { STATE_KEYS_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
 import type { Progress, UploadRecord } from '#client/sdk';
 import { CATEGORIES, categoryOf, clinicalMonthOf, keywordsOf, parseBundle } from '#client/clinical';
-import { admit, failure, NOVEMBER, openClinic, readings, textsOf } from '../support/clinic.ts';
-import { runAhead, squat } from '../support/front-runner.ts';
+import {
+  registerAndApprove,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+  resourceTexts,
+} from '../support/clinic.ts';
+import { frontRunAnchors, squatNonces } from '../support/front-runner.ts';
 import { anchoredSince } from '../support/key-snapshots.ts';
 
 const LUNA = new URL(
@@ -46,11 +53,11 @@ describe('a whole bundle', () => {
     const all = await alice.records.search({ ...selection, keywords: '*' });
     expect(all.complete).toBe(true);
     expect(all.hits).toHaveLength(223);
-    expect(textsOf(await alice.records.openAll(all.hits))).toEqual(textsOf(records));
+    expect(resourceTexts(await alice.records.openAll(all.hits))).toEqual(resourceTexts(records));
     const expected = records.filter(({ keywords }) => keywords.includes('loinc:8302-2'));
     const heights = await alice.records.search({ ...selection, keywords: 'loinc:8302-2' });
     expect(expected.length).toBeGreaterThan(3);
-    expect(textsOf(await maria.records.openAll(heights.hits))).toEqual(textsOf(expected));
+    expect(resourceTexts(await maria.records.openAll(heights.hits))).toEqual(resourceTexts(expected));
   });
 
   it('never lets two records of one lane share a place, however the writer starts again', async () => {
@@ -62,7 +69,7 @@ describe('a whole bundle', () => {
       const writer = network.client(network.person('maria'));
       await writer.records.upload({
         patient,
-        records: readings(count, Date.UTC(2026, 10, 2 + total), count),
+        records: wearableReadings(count, Date.UTC(2026, 10, 2 + total), count),
       });
       total += count;
       const { hits } = await writer.records.search({
@@ -83,8 +90,8 @@ describe('a whole bundle', () => {
       network.client(network.person('maria'), { node: 1 }),
     ];
     for (let day = 0; day < 3; day += 1) {
-      await one.records.upload({ patient, records: readings(2, Date.UTC(2026, 10, 1 + day), day) });
-      await two.records.upload({ patient, records: readings(2, Date.UTC(2026, 10, 11 + day), day) });
+      await one.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, 1 + day), day) });
+      await two.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, 11 + day), day) });
     }
     const { hits } = await one.records.search({
       patient,
@@ -106,13 +113,16 @@ describe('a whole bundle', () => {
     const interrupted: typeof fetch = async (input, init) => {
       if (new Request(input).url.endsWith('/receipts') && intrusions < 2) {
         intrusions += 1;
-        const records = readings(1, Date.UTC(2026, 10, 15 + intrusions), intrusions);
+        const records = wearableReadings(1, Date.UTC(2026, 10, 15 + intrusions), intrusions);
         await two.records.upload({ patient, records });
       }
       return await wire(input, init);
     };
     const one = network.clientOver(network.person('maria'), interrupted);
-    const uploaded = await one.records.upload({ patient, records: readings(300, Date.UTC(2026, 10, 1), 7) });
+    const uploaded = await one.records.upload({
+      patient,
+      records: wearableReadings(300, Date.UTC(2026, 10, 1), 7),
+    });
     expect(intrusions).toBe(2);
     expect(new Set(uploaded.map(({ recordId }) => toHex(recordId))).size).toBe(300);
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
@@ -132,7 +142,7 @@ describe('a whole bundle', () => {
     const patient = maria.keys.id;
     await Promise.all(
       [1, 2, 3].map((day) =>
-        maria.records.upload({ patient, records: readings(2, Date.UTC(2026, 10, day), day) }),
+        maria.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, day), day) }),
       ),
     );
     const { hits } = await maria.records.search({
@@ -147,7 +157,7 @@ describe('a whole bundle', () => {
   it('imports once what was given up while the block that takes it was under way', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
-    const records = readings(5, Date.UTC(2026, 10, 1));
+    const records = wearableReadings(5, Date.UTC(2026, 10, 1));
     const giveUp = new AbortController();
     const commit = network.commit.bind(network);
     network.commit = (transactions) => {
@@ -157,9 +167,9 @@ describe('a whole bundle', () => {
       return refusal;
     };
     const given = maria.records.uploadOnce({ patient, records }, { signal: giveUp.signal });
-    expect(await failure(given)).toBe('aborted');
+    expect(await failureCode(given)).toBe('aborted');
     expect(giveUp.signal.aborted).toBe(true);
-    const more = [...records, ...readings(2, Date.UTC(2026, 10, 20), 9)];
+    const more = [...records, ...wearableReadings(2, Date.UTC(2026, 10, 20), 9)];
     const { uploaded, anchored } = await maria.records.uploadOnce({ patient, records: more });
     expect([uploaded.length, anchored]).toEqual([2, 5]);
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
@@ -236,15 +246,15 @@ describe('a whole bundle', () => {
     const patient = maria.keys.id;
     const keywords = Array.from({ length: 64 }, (_, i) => `word${i}`);
     const record = { resource: new Uint8Array([1]), category: 'survey', month: NOVEMBER, keywords };
-    expect(await failure(maria.records.upload({ patient, records: [record] }))).toBe('input-invalid');
+    expect(await failureCode(maria.records.upload({ patient, records: [record] }))).toBe('input-invalid');
     const study = { ...record, keywords: [], category: 'study-x' };
-    expect(await failure(alice.records.upload({ patient, records: [study] }))).toBe('no-access');
+    expect(await failureCode(alice.records.upload({ patient, records: [study] }))).toBe('no-access');
     await maria.records.upload({ patient, records: [study] });
     await alice.records.upload({ patient, records: [study] });
-    const stranger = await admit(network, 'carol', 'doctor', 2);
-    expect(await failure(stranger.records.upload({ patient, records: [{ ...record, keywords: [] }] }))).toBe(
-      'no-access',
-    );
+    const stranger = await registerAndApprove(network, 'carol', 'doctor', 2);
+    expect(
+      await failureCode(stranger.records.upload({ patient, records: [{ ...record, keywords: [] }] })),
+    ).toBe('no-access');
     const proven = await maria.read([stateKeys.auditCount(patient)]);
     expect(readCount(proven.get, 'audit', patient)).toBeGreaterThan(0);
   });
@@ -268,35 +278,35 @@ describe('somebody who sees nonces and headers of records on their way and is fi
 
   it('disturbs no upload', async () => {
     const { network, maria } = await openClinic();
-    const mallory = await admit(network, 'mallory', 'patient', 2);
+    const mallory = await registerAndApprove(network, 'mallory', 'patient', 2);
     const patient = maria.keys.id;
-    const seen = runAhead(network, mallory, 2);
+    const seen = frontRunAnchors(network, mallory, 2);
     const uploaded = await maria.records.upload({ patient, records: records(3) });
     expect(seen.taken).toBe(1);
     expect(uploaded).toHaveLength(3);
     const { hits } = await maria.records.search(selection(patient));
-    expect(textsOf(await maria.records.openAll(hits))).toEqual(textsOf(records(3)));
+    expect(resourceTexts(await maria.records.openAll(hits))).toEqual(resourceTexts(records(3)));
     // What she was about to anchor is anchored, as it was sealed: nothing had to be sealed anew.
     expect(network.requests.filter(({ path }) => path === '/receipts')).toHaveLength(1);
   });
 
   it('cannot pass anything off as what an import has anchored already', async () => {
     const { network, maria, alice } = await openClinic();
-    const mallory = await admit(network, 'mallory', 'patient', 2);
+    const mallory = await registerAndApprove(network, 'mallory', 'patient', 2);
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: records(4).slice(3) });
     const init = { patient, records: records(4).slice(0, 3) };
     const { fresh } = await maria.records.withoutAnchored(init);
     const seen = fresh.map(({ nonce }) => ({ nonce: nonce! }));
-    expect(squat(network, mallory, mallory.keys.id, seen.slice(0, 1))).toBeUndefined();
+    expect(squatNonces(network, mallory, mallory.keys.id, seen.slice(0, 1))).toBeUndefined();
     // Her own doctor knows the nonces of what she may import: he holds the seeds.
-    expect(squat(network, alice, patient, seen.slice(1, 2))).toBeUndefined();
+    expect(squatNonces(network, alice, patient, seen.slice(1, 2))).toBeUndefined();
     const { fresh: left, anchored } = await maria.records.withoutAnchored(init);
     expect(anchored).toBe(0);
     expect(left).toEqual(fresh);
     await maria.records.upload({ patient, records: left });
     const { hits } = await maria.records.search(selection(patient));
-    expect(textsOf(await maria.records.openAll(hits))).toEqual(textsOf(records(4)));
+    expect(resourceTexts(await maria.records.openAll(hits))).toEqual(resourceTexts(records(4)));
     // What a doctor really imported is there already, also for the patient.
     await alice.care.fetchKeys(patient);
     const others = { patient, records: [{ ...records(1)[0]!, resource: text(9) }] };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { contentPieces, decodeContent, encodeContent } from '../../../../client/sdk/records/content.ts';
+import { encodeContentPieces, decodeContent, encodeContent } from '../../../../client/sdk/records/content.ts';
 
 /** Bytes that differ from their neighbours. */
 const bytesOf = (seed: number, size: number): Uint8Array =>
@@ -21,7 +21,7 @@ describe('the content of a record', () => {
         keywords: [['*', 70_000]],
       });
       expect(Buffer.compare(encodeContent(content), canonical)).toBe(0);
-      expect(contentPieces(content)[2]).toBe(content.resource);
+      expect(encodeContentPieces(content)[2]).toBe(content.resource);
       const read = decodeContent(canonical);
       expect([read.mediaType, read.keywords]).toEqual([content.mediaType, content.keywords]);
       expect(Buffer.compare(read.resource, content.resource)).toBe(0);

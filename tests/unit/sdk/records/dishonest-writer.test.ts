@@ -13,9 +13,9 @@ import type { CID, RecordHeader } from '#crypto';
 import { readNextSequence, stateKeys, storedHashOf } from '#consensus/ledger';
 import type { Receipt, StoredRecord } from '#consensus/ledger';
 import type { Hit } from '#client/sdk';
-import { everything, failure, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import { selectAllRecords, failureCode, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { receiptsOver } from '../support/fake-responses.ts';
+import { signReceipts } from '../support/fake-responses.ts';
 
 const NAME = { category: 'vital-signs', generation: 0, period: NOVEMBER };
 
@@ -26,8 +26,8 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
   beforeAll(async () => {
     clinic = await openClinic();
     const { maria } = clinic;
-    await maria.records.upload({ patient: maria.keys.id, records: readings(1) });
-    const { hits } = await maria.records.search({ ...everything(maria.keys.id), keywords: '*' });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
+    const { hits } = await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
     own = hits[0]!;
   });
 
@@ -87,10 +87,10 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
   /** Of holders who sign what they are asked to. */
   const lyingReceipts = (patient: Uint8Array, records: readonly StoredRecord[]): Receipt[] => {
     const { backend, chainId, nodes } = clinic.network;
-    return receiptsOver(backend, storedHashOf(chainId, patient, records), nodes.slice(0, 3));
+    return signReceipts(backend, storedHashOf(chainId, patient, records), nodes.slice(0, 3));
   };
 
-  const opening = (hit: Hit): Promise<string> => failure(clinic.maria.records.open(hit));
+  const opening = (hit: Hit): Promise<string> => failureCode(clinic.maria.records.open(hit));
 
   const plaintext = encode({
     version: 1,
@@ -106,7 +106,7 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
 
   it('cannot anchor a header under another record id, or to no use when holders lie for her', async () => {
     const other = { nonce: new Uint8Array(32).fill(9), plaintext };
-    expect(await failure(anchor((header) => header, other))).toBe('receipt-invalid');
+    expect(await failureCode(anchor((header) => header, other))).toBe('receipt-invalid');
     expect(await opening(await anchor((header) => header, { ...other, isVouchedFor: true }))).toBe(
       'record-invalid',
     );
@@ -138,7 +138,7 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
     const patient = maria.keys.id;
     const taken = decodeRecordHeader(network.blocks.get(own.header.toString())!);
     const change = (): RecordHeader => ({ ...taken, signature: taken.signature.toReversed() });
-    expect(await failure(anchor(change))).toBe('receipt-invalid');
+    expect(await failureCode(anchor(change))).toBe('receipt-invalid');
     const hit = await anchor(change, { isVouchedFor: true });
     expect(await opening(hit)).toBe('record-invalid');
     const receipts = await alice.receipts({ patient, headers: [own.header] });
@@ -157,6 +157,6 @@ describe('a custodian who anchors what is not an honest record of hers', () => {
       receipts,
       kitSerial: 0,
     });
-    expect(await failure(call)).toBe('receipt-invalid');
+    expect(await failureCode(call)).toBe('receipt-invalid');
   });
 });

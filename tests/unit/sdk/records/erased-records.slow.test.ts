@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { decodeRecordHeader, toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
-import { NOVEMBER, openClinic, readings } from '../support/clinic.ts';
-import { START_MS } from '../support/fake-network.ts';
+import { NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
+import { NETWORK_START_MS } from '../support/fake-network.ts';
 
 it('an erased record closes no list: not for its owner, her doctor, or a delegate', async () => {
   const { maria, alice, bob, network } = await openClinic();
   const patient = maria.keys.id;
-  const uploaded = await maria.records.upload({ patient, records: readings(4, START_MS) });
+  const uploaded = await maria.records.upload({ patient, records: wearableReadings(4, NETWORK_START_MS) });
   const all = { patient, categories: ['vital-signs'], keywords: '*' };
   const before = (await maria.records.search(all)).hits;
   const terms = { months: [NOVEMBER], expiresAtMs: network.timeMs + 86_400_000, purpose: 'TREAT' };
@@ -25,7 +25,10 @@ it('an erased record closes no list: not for its owner, her doctor, or a delegat
     records.map(({ hit }) => toHex(hit.recordId));
 
   const known = network.client(alice.keys);
-  const erased = await maria.records.upload({ patient, records: readings(1, START_MS + 86_400_000) });
+  const erased = await maria.records.upload({
+    patient,
+    records: wearableReadings(1, NETWORK_START_MS + 86_400_000),
+  });
   expect((await known.records.search(all)).hits).toHaveLength(left.length + 1);
   await maria.erasure.erase(patient, [erased[0]!.recordId]);
   expect((await known.records.search(all)).hits).toHaveLength(left.length);
@@ -53,7 +56,7 @@ it.each(['header', 'bodyCid'] as const)(
     const overtaken = async (reader: typeof alice, node = 0): Promise<typeof alice> => {
       const [one] = await maria.records.upload({
         patient,
-        records: readings(1, START_MS + (node + 1) * 86_400_000),
+        records: wearableReadings(1, NETWORK_START_MS + (node + 1) * 86_400_000),
       });
       const { bodyCid } = decodeRecordHeader(network.blocks.get(one!.header.toString())!);
       const blocks = { header: one!.header.toString(), bodyCid: bodyCid.toString() };
@@ -70,7 +73,7 @@ it.each(['header', 'bodyCid'] as const)(
         node,
       );
     };
-    await maria.records.upload({ patient, records: readings(3, START_MS) });
+    await maria.records.upload({ patient, records: wearableReadings(3, NETWORK_START_MS) });
     const doctor = await overtaken(alice);
     const { hits } = await doctor.records.search(all);
     expect([hits.length, (await doctor.records.openAll(hits)).length]).toEqual([4, 3]);
@@ -90,7 +93,7 @@ it.each(['device', 'questions'] as const)(
   async (matching) => {
     const { maria, alice, network } = await openClinic();
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(4, START_MS) });
+    await maria.records.upload({ patient, records: wearableReadings(4, NETWORK_START_MS) });
     const all = { patient, categories: ['vital-signs'], keywords: '*' };
     const [before, after] = [1, 2].map(() => network.client(alice.keys, { matching }));
     expect((await before!.records.search(all)).hits).toHaveLength(4);

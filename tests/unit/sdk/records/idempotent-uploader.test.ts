@@ -2,11 +2,11 @@ import { beforeAll, expect, it } from 'vitest';
 import { createClient } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { send } from '../../../../dashboard/app/worker/messaging/conversation.ts';
+import { sendChatMessage } from '../../../../dashboard/app/worker/messaging/conversation.ts';
 import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
-import { addReading } from '../../../../dashboard/app/worker/record/write-records.ts';
+import { addMeasurement } from '../../../../dashboard/app/worker/record/write-records.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
-import { openClinic, readings } from '../support/clinic.ts';
+import { openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
@@ -47,7 +47,7 @@ async function count(patient: PhrClient): Promise<number> {
 it('records whose answer was lost are there once when a program sends them again', async () => {
   const maria = onBadLine(clinic.maria);
   const before = await count(maria);
-  const records = readings(3);
+  const records = wearableReadings(3);
   // Twice the same in one call is two records.
   const all = [...records, records[0]!];
   lost = 1;
@@ -73,8 +73,8 @@ it('a form that is saved again after a lost answer makes one record, for patient
   const before = await count(maria);
   const reading = { code: '8867-4', value: 61, effective: '2026-11-22T08:00:00+01:00' };
   lost = 1;
-  await expect(addReading(contextOf(maria), reading)).rejects.toMatchObject({ code: 'unreachable' });
-  await addReading(contextOf(maria), reading);
+  await expect(addMeasurement(contextOf(maria), reading)).rejects.toMatchObject({ code: 'unreachable' });
+  await addMeasurement(contextOf(maria), reading);
   expect(await count(maria)).toBe(before + 1);
   const patient = Buffer.from(maria.keys.id).toString('hex');
   const note = { patient, title: 'Amlodipine', text: '5 mg each morning' };
@@ -84,7 +84,7 @@ it('a form that is saved again after a lost answer makes one record, for patient
   expect(await count(maria)).toBe(before + 3);
   const message = { person: Buffer.from(alice.keys.id).toString('hex'), text: 'Since when?', answers: '' };
   lost = 1;
-  await expect(send(contextOf(maria), message)).rejects.toMatchObject({ code: 'unreachable' });
-  await send(contextOf(maria), message);
+  await expect(sendChatMessage(contextOf(maria), message)).rejects.toMatchObject({ code: 'unreachable' });
+  await sendChatMessage(contextOf(maria), message);
   expect(await count(maria)).toBe(before + 4);
 });

@@ -1,14 +1,14 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isLabel } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
-import { admit, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import { registerAndApprove, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
 let researcher: PhrClient;
 beforeAll(async () => {
   clinic = await openClinic();
-  researcher = await admit(clinic.network, 'rosa', 'researcher', 1);
+  researcher = await registerAndApprove(clinic.network, 'rosa', 'researcher', 1);
 });
 
 const shareStudy = async (label: string) => {
@@ -30,7 +30,7 @@ describe('records labelled for a study', () => {
   it('are what a grant of the label finds and opens, and all of it', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
-    const [labelled, plain] = [readings(3), readings(4, Date.UTC(2026, 10, 10), 2)];
+    const [labelled, plain] = [wearableReadings(3), wearableReadings(4, Date.UTC(2026, 10, 10), 2)];
     await maria.records.upload({
       patient,
       records: [...labelled.map((record) => ({ ...record, labels: ['study-heart'] })), ...plain],
@@ -51,7 +51,7 @@ describe('records labelled for a study', () => {
   it('give nothing of one study to another, and nothing of the category to either', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
-    const [first] = readings(1, Date.UTC(2026, 10, 12), 3);
+    const [first] = wearableReadings(1, Date.UTC(2026, 10, 12), 3);
     await maria.records.upload({ patient, records: [{ ...first!, labels: ['study-lung'] }] });
     const lung = await shareStudy('study-lung');
     const found = await researcher.sharing.search({ grant: lung, keywords: '*' });
@@ -68,7 +68,7 @@ describe('records labelled for a study', () => {
   it('can be labelled later: the doctor in charge seals a new version, and the old one stays', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
-    const records = readings(2, Date.UTC(2026, 10, 14), 4);
+    const records = wearableReadings(2, Date.UTC(2026, 10, 14), 4);
     // The study has its seed from the patient: whoever labels must hold it.
     const uploaded = await maria.records.upload({ patient, records });
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
@@ -89,7 +89,7 @@ describe('records labelled for a study', () => {
 
   it('have at most seven labels with names that are labels', async () => {
     const { maria } = clinic;
-    const [record] = readings(1);
+    const [record] = wearableReadings(1);
     for (const labels of [['vital-signs'], ['study-'], Array.from({ length: 8 }, (_, i) => `study-${i}`)]) {
       await expect(
         maria.records.upload({ patient: maria.keys.id, records: [{ ...record!, labels }] }),

@@ -10,38 +10,38 @@ import { dataLayout } from '#node/config';
 import { openJournal } from '#storage';
 import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
 import { phrCommandLine } from '../../../../cli/program.ts';
-import { FIRST_PAGES } from '../../../bench/dashboard/home-page-calls.ts';
-import { browser, contextOf } from '../../../bench/dashboard/worker-context.ts';
-import type { Spent } from '../../../bench/dashboard/worker-context.ts';
-import { writeLedger, writeNodeFiles } from '../../cli/node-files.ts';
+import { HOME_PAGE_CALLS } from '../../../bench/dashboard/home-page-calls.ts';
+import { browserLikeClient, benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
+import type { TrafficCounts } from '../../../bench/dashboard/worker-context.ts';
+import { writeLedgerFiles, writeNodeFiles } from '../../cli/node-files.ts';
 import {
-  COMMANDS,
-  FULL_COMMANDS,
-  FULL_PAGES,
+  COMMAND_BUDGETS,
+  FULL_COMMAND_BUDGETS,
+  FULL_PAGE_BUDGETS,
   MEGABYTES_MAX,
-  PAGES,
+  PAGE_BUDGETS,
   UNMEASURED,
-  WRITES,
-  WRITING_COMMANDS,
+  WRITE_BUDGETS,
+  WRITING_COMMAND_BUDGETS,
 } from './cost-budgets.ts';
-import type { Ceiling } from './cost-budgets.ts';
-import type { Task } from './measured-process.ts';
-import { openMeter } from './cost-meter.ts';
-import { readings } from '../support/clinic.ts';
+import type { CostBudget } from './cost-budgets.ts';
+import type { MeasuredTask } from './measured-process.ts';
+import { openCostMeter } from './cost-meter.ts';
+import { wearableReadings } from '../support/clinic.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
-import { ENTRIES } from './long-lists.ts';
+import { LONG_LIST_LENGTH } from './long-lists.ts';
 import {
   addKeys,
-  BLOCKS,
+  AGED_BLOCK_COUNT,
   fillLists,
   idleUntil,
   IS_FULL,
-  KEYS,
-  liveLong,
-  openOldClinic,
-  RECORDS,
+  AGED_KEY_COUNT,
+  writeLifetimeRecords,
+  openAgedClinic,
+  AGED_RECORD_COUNT,
 } from './aged-network.ts';
-import type { OldClinic } from './aged-network.ts';
+import type { AgedClinic } from './aged-network.ts';
 
 /** Proofs grow with the logarithm of the state. */
 const BYTES_GROWTH_MAX = 2;
@@ -61,24 +61,24 @@ const ROLES: Readonly<Record<string, string>> = {
 };
 
 const cwd = mkdtempSync(join(tmpdir(), 'phr-age-'));
-let clinic: OldClinic;
+let clinic: AgedClinic;
 let network: FakeNetwork;
-let meter: Awaited<ReturnType<typeof openMeter>>;
+let meter: Awaited<ReturnType<typeof openCostMeter>>;
 let node: ReturnType<typeof writeNodeFiles>;
 const ids: Record<string, string> = {};
-const young = new Map<string, Spent>();
+const young = new Map<string, TrafficCounts>();
 
-async function spentOn([, name, open]: (typeof FIRST_PAGES)[number]): Promise<Spent> {
-  const { client, spent } = browser(network, name, {
+async function spentOn([, name, open]: (typeof HOME_PAGE_CALLS)[number]): Promise<TrafficCounts> {
+  const { client, spent } = browserLikeClient(network, name, {
     backend: network.backend,
     clock: { now: () => network.timeMs },
   });
   await client.signIn();
-  await open(contextOf(client));
+  await open(benchWorkerContext(client));
   return spent;
 }
 
-async function excessOf(page: (typeof FIRST_PAGES)[number]): Promise<string[]> {
+async function excessOf(page: (typeof HOME_PAGE_CALLS)[number]): Promise<string[]> {
   const [old, before] = [await spentOn(page), young.get(page[0])!];
   return [
     ...(old.requests > before.requests + REQUESTS_MORE_MAX ? [`${old.requests} requests`] : []),
@@ -87,13 +87,13 @@ async function excessOf(page: (typeof FIRST_PAGES)[number]): Promise<string[]> {
 }
 
 beforeAll(async () => {
-  clinic = await openOldClinic();
+  clinic = await openAgedClinic();
   ({ network } = clinic);
-  ids['$record'] = toHex(await liveLong(clinic));
+  ids['$record'] = toHex(await writeLifetimeRecords(clinic));
   network.tampering = HONEST;
-  for (const page of FIRST_PAGES) young.set(page[0], await spentOn(page));
+  for (const page of HOME_PAGE_CALLS) young.set(page[0], await spentOn(page));
   idleUntil(network, network.height + SOME_BLOCKS);
-  meter = await openMeter(network);
+  meter = await openCostMeter(network);
   node = writeNodeFiles(network, cwd, meter.ports[0]);
 }, LONG_MS);
 afterAll(async () => {
@@ -103,7 +103,7 @@ afterAll(async () => {
 
 test('control: a page that has to read the blocks asks more', async () => {
   network.tampering = { ...HONEST, isWithoutDirectory: true };
-  const excess = await excessOf(FIRST_PAGES[1]!);
+  const excess = await excessOf(HOME_PAGE_CALLS[1]!);
   network.tampering = HONEST;
   expect(excess).toHaveLength(2);
 });
@@ -111,13 +111,13 @@ test('control: a page that has to read the blocks asks more', async () => {
 describe('with many blocks and keys', () => {
   beforeAll(async () => {
     // Each command on a disk with a million keys takes as long as all the rest.
-    if (!IS_FULL) writeLedger(network, node.ledger);
-    idleUntil(network, BLOCKS);
-    addKeys(network, KEYS);
-    if (IS_FULL) writeLedger(network, node.ledger);
+    if (!IS_FULL) writeLedgerFiles(network, node.ledger);
+    idleUntil(network, AGED_BLOCK_COUNT);
+    addKeys(network, AGED_KEY_COUNT);
+    if (IS_FULL) writeLedgerFiles(network, node.ledger);
   }, LONG_MS);
 
-  test.each(FIRST_PAGES)('%s asks hardly more of an old network than of a young one', async (...page) => {
+  test.each(HOME_PAGE_CALLS)('%s asks hardly more of an old network than of a young one', async (...page) => {
     expect(await excessOf(page)).toEqual([]);
   });
 });
@@ -127,8 +127,8 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
   const urlOf = (who: string): string => `http://127.0.0.1:${meter.ports[homeOf(who)]}`;
 
   async function over(
-    task: Task,
-    [requests, kilobytes, megabytes = MEGABYTES_MAX]: Ceiling,
+    task: MeasuredTask,
+    [requests, kilobytes, megabytes = MEGABYTES_MAX]: CostBudget,
   ): Promise<string[]> {
     const { failure, ...cost } = await meter.costOf(task);
     const ceiling = { requests, kilobytes, megabytes };
@@ -147,7 +147,7 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
       $dora: toHex(clinic.dora.keys.id),
     });
     writeFileSync(join(cwd, 'letter.txt'), 'Dear colleague');
-    writeFileSync(join(cwd, 'reading.json'), readings(1, Date.UTC(2027, 9))[0]!.resource);
+    writeFileSync(join(cwd, 'reading.json'), wearableReadings(1, Date.UTC(2027, 9))[0]!.resource);
     writeFileSync(join(cwd, 'passphrase'), 'a long enough passphrase');
     for (const who of ['olga', 'administrator 1 0']) {
       const { root } = network.person(who);
@@ -171,12 +171,12 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
 
   test('the network is as old as is said', () => {
     const [get, patient] = [(key: Uint8Array) => network.state.get(key), clinic.olga.keys.id];
-    expect(network.height).toBeGreaterThan(BLOCKS);
-    expect(readAuditCount(get, patient)).toBe(ENTRIES);
-    expect(readNextSequence(get, patient, patient)).toBeGreaterThanOrEqual(RECORDS);
+    expect(network.height).toBeGreaterThan(AGED_BLOCK_COUNT);
+    expect(readAuditCount(get, patient)).toBe(LONG_LIST_LENGTH);
+    expect(readNextSequence(get, patient, patient)).toBeGreaterThanOrEqual(AGED_RECORD_COUNT);
   });
 
-  async function pageOver([who, call, given, ...ceiling]: (typeof PAGES)[number]): Promise<string[]> {
+  async function pageOver([who, call, given, ...ceiling]: (typeof PAGE_BUDGETS)[number]): Promise<string[]> {
     const input: unknown =
       given && JSON.parse(JSON.stringify(given).replaceAll(/\$[a-z]+/g, (name) => ids[name] ?? ''));
     const nodeId = toHex(network.nodes[homeOf(who)]!.id);
@@ -193,11 +193,12 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
     );
   }
 
-  test.for([...PAGES, ...(IS_FULL ? FULL_PAGES : [])])('%s: %s stays under its ceilings', async (page) =>
-    expect(await pageOver(page)).toEqual([]),
+  test.for([...PAGE_BUDGETS, ...(IS_FULL ? FULL_PAGE_BUDGETS : [])])(
+    '%s: %s stays under its ceilings',
+    async (page) => expect(await pageOver(page)).toEqual([]),
   );
 
-  async function commandOver([who, line, ...ceiling]: (typeof COMMANDS)[number]): Promise<string[]> {
+  async function commandOver([who, line, ...ceiling]: (typeof COMMAND_BUDGETS)[number]): Promise<string[]> {
     const person = [
       '--node',
       urlOf(who),
@@ -215,7 +216,7 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
     return await over({ words, cwd, nowMs: network.timeMs }, ceiling);
   }
 
-  test.for([...COMMANDS, ...(IS_FULL ? FULL_COMMANDS : [])])(
+  test.for([...COMMAND_BUDGETS, ...(IS_FULL ? FULL_COMMAND_BUDGETS : [])])(
     '%s: phr %s stays under its ceilings',
     async (command) => expect(await commandOver(command)).toEqual([]),
   );
@@ -235,15 +236,15 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
     expect(await commandOver(['olga', 'audit save --out again.cbor', 30, kilobytes])).toEqual([]);
     const saved = new Uint8Array(readFileSync(join(cwd, 'again.cbor')));
     expect(verifyAudit(network.backend, network.genesisBytes, saved).lines.length).toBeGreaterThanOrEqual(
-      ENTRIES,
+      LONG_LIST_LENGTH,
     );
   });
 
-  test.for(WRITING_COMMANDS)('%s: phr %s writes under its ceilings', async (command) =>
+  test.for(WRITING_COMMAND_BUDGETS)('%s: phr %s writes under its ceilings', async (command) =>
     expect(await commandOver(command)).toEqual([]),
   );
 
-  test.for(WRITES)('%s: %s writes under its ceilings', async (page) =>
+  test.for(WRITE_BUDGETS)('%s: %s writes under its ceilings', async (page) =>
     expect(await pageOver(page)).toEqual([]),
   );
 });
@@ -251,8 +252,10 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
 test('every call of a page and every command has a ceiling, or a reason why not', () => {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
   const named = new Set([
-    ...[...PAGES, ...FULL_PAGES, ...WRITES].map(([, call]) => call),
-    ...[...COMMANDS, ...FULL_COMMANDS, ...WRITING_COMMANDS].map(([, words]) => words.split(' ')[0]),
+    ...[...PAGE_BUDGETS, ...FULL_PAGE_BUDGETS, ...WRITE_BUDGETS].map(([, call]) => call),
+    ...[...COMMAND_BUDGETS, ...FULL_COMMAND_BUDGETS, ...WRITING_COMMAND_BUDGETS].map(
+      ([, words]) => words.split(' ')[0],
+    ),
     ...Object.values(UNMEASURED).flatMap((names) => names.split(/\s+/)),
   ]);
   const all = [...HANDLERS.keys(), ...commands.map(({ name }) => name)];

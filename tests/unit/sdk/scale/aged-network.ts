@@ -14,15 +14,15 @@ import { ANCHOR_RECORDS_MAX, readNextSequence, stateKeys, storedHashOf } from '#
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
 import { TAG_PADDING } from '../../../../client/sdk/records/tag-padding.ts';
-import { BUNDLES, entriesOf } from '../../clinical/synthea.ts';
-import { admit, openClinic, readings } from '../support/clinic.ts';
+import { SYNTHEA_BUNDLES, readBundleEntries } from '../../clinical/synthea.ts';
+import { registerAndApprove, openClinic, wearableReadings } from '../support/clinic.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
-import { receiptsOver } from '../support/fake-responses.ts';
-import { grow, growAudit } from './long-lists.ts';
+import { signReceipts } from '../support/fake-responses.ts';
+import { growList, growAudit } from './long-lists.ts';
 
-export const BLOCKS = 50_000;
-export const KEYS = 1_000_000;
-export const RECORDS = 20_000;
+export const AGED_BLOCK_COUNT = 50_000;
+export const AGED_KEY_COUNT = 1_000_000;
+export const AGED_RECORD_COUNT = 20_000;
 /** `AGE=full`: every record is sealed, and all that goes through the whole of records or disk has these sizes too. Minutes. */
 export const IS_FULL = process.env['AGE'] === 'full';
 const SIGNED_BLOCKS = 2_000;
@@ -33,35 +33,39 @@ const DAY_MS = 86_400_000;
 const READINGS_A_MONTH = 200;
 
 /** Who is there beside the clinic: Olga has a long life in the network, Dora is in charge of her, Rita does research. */
-export async function openOldClinic() {
+export async function openAgedClinic() {
   const clinic = await openClinic();
   const { network } = clinic;
-  await admit(network, 'ada', 'auditor');
-  const olga = await admit(network, 'olga', 'patient');
-  const dora = await admit(network, 'dora', 'doctor');
-  const rita = await admit(network, 'rita', 'researcher', 1);
+  await registerAndApprove(network, 'ada', 'auditor');
+  const olga = await registerAndApprove(network, 'olga', 'patient');
+  const dora = await registerAndApprove(network, 'dora', 'doctor');
+  const rita = await registerAndApprove(network, 'rita', 'researcher', 1);
   await clinic.administrators[0]!.care.assign(olga.keys.id, dora.keys.id);
   await olga.care.acceptAssignment(dora.keys.id);
   return { ...clinic, olga, dora, rita };
 }
-export type OldClinic = Awaited<ReturnType<typeof openOldClinic>>;
+export type AgedClinic = Awaited<ReturnType<typeof openAgedClinic>>;
 
 /** Olga's records, all in all so many: years of readings, and a year later a chart and some more. Gives the newest. */
-export async function liveLong({ network, olga }: OldClinic): Promise<Uint8Array> {
+export async function writeLifetimeRecords({ network, olga }: AgedClinic): Promise<Uint8Array> {
   const patient = olga.keys.id;
-  const chart = entriesOf(BUNDLES[0].url).map(({ bytes, resource }): UploadRecord => {
+  const chart = readBundleEntries(SYNTHEA_BUNDLES[0].url).map(({ bytes, resource }): UploadRecord => {
     const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
     return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
   });
   const yearLater = network.timeMs + 365 * DAY_MS;
-  const recent = [...chart, ...readings(20, yearLater - DAY_MS)];
+  const recent = [...chart, ...wearableReadings(20, yearLater - DAY_MS)];
   await olga.records.upload({ patient, records: recent.splice(-1) });
-  for (let left = RECORDS - 1 - recent.length, month = 0; left > 0; left -= READINGS_A_MONTH, month += 1) {
+  for (
+    let left = AGED_RECORD_COUNT - 1 - recent.length, month = 0;
+    left > 0;
+    left -= READINGS_A_MONTH, month += 1
+  ) {
     const [count, startMs] = [Math.min(left, READINGS_A_MONTH), Date.UTC(1990, month)];
     if (IS_FULL)
       await olga.records.upload({
         patient,
-        records: readings(count, startMs, month)
+        records: wearableReadings(count, startMs, month)
           .slice(0, count)
           .map((one) => ({ ...one, keywords: [] })),
       });
@@ -95,7 +99,7 @@ async function anchorOnly(
       recordId: recordIdOf(patient, patient, nonce),
       header,
     }));
-    const receipts = receiptsOver(
+    const receipts = signReceipts(
       backend,
       storedHashOf(chainId, patient, stored),
       network.members().slice(0, 2),
@@ -137,7 +141,7 @@ export function addKeys(network: FakeNetwork, count: number): void {
 }
 
 /** Grants to Bob and Rita, and every list that grows with the years filled up to ENTRIES. Gives the live grant of Bob. */
-export async function fillLists({ network, olga, bob, dora, rita }: OldClinic): Promise<string> {
+export async function fillLists({ network, olga, bob, dora, rita }: AgedClinic): Promise<string> {
   const patient = olga.keys.id;
   const month = new Date(network.timeMs - DAY_MS).toISOString().slice(0, 7);
   const terms = {
@@ -161,10 +165,10 @@ export async function fillLists({ network, olga, bob, dora, rita }: OldClinic): 
   });
   await dora.records.report(patient, [], 'search');
   const [home, other] = [network.nodes[0]!.id, network.nodes[1]!.id];
-  grow(network, 'requests-to', patient, stateKeys.request);
-  grow(network, 'requests-from', bob.keys.id, stateKeys.request);
-  grow(network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
-  grow(network, 'emergencies-at', other, stateKeys.emergency);
+  growList(network, 'requests-to', patient, stateKeys.request);
+  growList(network, 'requests-from', bob.keys.id, stateKeys.request);
+  growList(network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
+  growList(network, 'emergencies-at', other, stateKeys.emergency);
   growAudit(network, patient);
   return toHex(grant);
 }

@@ -5,7 +5,7 @@ import { IS_FULL } from './aged-network.ts';
  * Some 4,400 kB are the log of Olga's records, which a session reads once; 3,600 her whole audit.
  * `$olga`, `$dora`, `$record` and `$grant` stand for ids.
  */
-export type Ceiling = readonly [requests: number, kilobytes: number, megabytes?: number];
+export type CostBudget = readonly [requests: number, kilobytes: number, megabytes?: number];
 
 /** Of what names none: a device with the log of 20,000 records, or a command with its share of a state. */
 export const MEGABYTES_MAX = 80;
@@ -14,14 +14,14 @@ export const MEGABYTES_MAX = 80;
 const STATE_MEGABYTES = IS_FULL ? 240 : MEGABYTES_MAX;
 
 /** Who calls, each in a new session; `then` goes on in that of the line before, where the log of records is read already. */
-type Page = readonly [who: string, call: string, input: object | undefined, ...Ceiling];
+type Page = readonly [who: string, call: string, input: object | undefined, ...CostBudget];
 
 const EVENTS = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 const [OWN, HERS, PAGE] = [{ patient: '' }, { patient: '$olga' }, { limit: 50 }];
 const SHARED = { ...HERS, grant: '$grant' };
 const NONE = undefined;
 
-export const PAGES: readonly Page[] = [
+export const PAGE_BUDGETS: readonly Page[] = [
   ['olga', 'patient.home', NONE, 60, 600],
   ['then', 'patient.waiting', NONE, 60, 5_500],
   ['then', 'record.latest', OWN, 20, 160],
@@ -92,9 +92,9 @@ export const PAGES: readonly Page[] = [
 ];
 
 /** Who signs in, or `node` for the configuration of a node, or nobody. Later lines read what earlier ones wrote. */
-type Command = readonly [who: string, words: string, ...Ceiling];
+type Command = readonly [who: string, words: string, ...CostBudget];
 
-export const COMMANDS: readonly Command[] = [
+export const COMMAND_BUDGETS: readonly Command[] = [
   ['node', 'status', 10, 70, 32],
   ['olga', 'export --from 2027-01 --out recent.json', 40, 5_500],
   ['', 'read recent.json', 0, 0, 32],
@@ -123,7 +123,7 @@ const VISIT = { what: 'Eye test', start: '2027-12-20T08:00:00Z', minutes: 45 };
 const NEW = { ...OWN, record: '' };
 
 /** Calls that write, after all that read: one for each way to the ledger that looks at what is there. */
-export const WRITES: readonly Page[] = [
+export const WRITE_BUDGETS: readonly Page[] = [
   [
     'olga',
     'patient.add-reading',
@@ -146,19 +146,19 @@ export const WRITES: readonly Page[] = [
   ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 90],
 ];
 
-export const WRITING_COMMANDS: readonly Command[] = [
+export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
   ['olga', 'upload letter.txt', 80, 9_000],
   ['olga', 'import reading.json --yes', 70, 5_500],
 ];
 
 /** With `AGE=full` only: they open every record, or take seconds for what a line above goes through as well. */
-export const FULL_PAGES: readonly Page[] = [
+export const FULL_PAGE_BUDGETS: readonly Page[] = [
   ['rita', 'researcher.export', { protocol: '' }, 50, 5_600],
   ['ada', 'auditor.export', { format: 'proof', ...HERS }, 50, 4_400],
   ['olga', 'patient.audit-file', { format: 'proof' }, 30, 4_400],
   ['olga', 'patient.download', NONE, 6_500, 50_000, 240],
 ];
-export const FULL_COMMANDS: readonly Command[] = [
+export const FULL_COMMAND_BUDGETS: readonly Command[] = [
   ['', 'audit compare audit.cbor audit.ndjson --genesis genesis.cbor', 0, 0, 32],
   ['node', 'backup verify --backup backup', 0, 0, STATE_MEGABYTES],
   ['olga', 'open', 30, 5_500],

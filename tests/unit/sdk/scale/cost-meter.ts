@@ -4,20 +4,20 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import type { Outcome, Task } from './measured-process.ts';
+import type { MeasuredOutcome, MeasuredTask } from './measured-process.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 
 /** What no page or command may have at any moment, its code included. */
 const HEAP_MEGABYTES_MAX = 256;
 
-export interface Cost {
+export interface TaskCost {
   readonly requests: number;
   readonly kilobytes: number;
   readonly megabytes: number;
 }
 
 /** Serves two nodes of a made-up network on this machine, and says what a task of another process costs. */
-export async function openMeter(network: FakeNetwork) {
+export async function openCostMeter(network: FakeNetwork) {
   let [number, requests, bytes] = [0, 0, 0];
   const serve = async (node: number, request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { method = 'GET', headers, url = '' } = request;
@@ -42,13 +42,16 @@ export async function openMeter(network: FakeNetwork) {
     execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MEGABYTES_MAX}`],
     serialization: 'advanced',
   });
-  const ended = once(device, 'exit').then((): Outcome => ({ bytes: 0, failure: 'the process has ended' }));
-  const next = (): Promise<Outcome> =>
-    Promise.race([once(device, 'message').then(([one]) => one as Outcome), ended]);
+  const ended = once(device, 'exit').then((): MeasuredOutcome => ({
+    bytes: 0,
+    failure: 'the process has ended',
+  }));
+  const next = (): Promise<MeasuredOutcome> =>
+    Promise.race([once(device, 'message').then(([one]) => one as MeasuredOutcome), ended]);
   await next();
   return {
     ports: servers.map((server) => (server.address() as AddressInfo).port),
-    async costOf(task: Task): Promise<Cost & Pick<Outcome, 'failure'>> {
+    async costOf(task: MeasuredTask): Promise<TaskCost & Pick<MeasuredOutcome, 'failure'>> {
       [number, requests, bytes] = [number + 1, 0, 0];
       device.send({ number, task });
       const { failure, bytes: held } = await next();

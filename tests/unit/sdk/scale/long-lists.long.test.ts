@@ -5,7 +5,7 @@ import { STATE_KEYS_MAX } from '#client/sdk';
 import type { CallOptions, KnownValue, PhrClient } from '#client/sdk';
 import { openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { ENTRIES, grow, growAudit } from './long-lists.ts';
+import { LONG_LIST_LENGTH, growList, growAudit } from './long-lists.ts';
 
 let clinic: Clinic;
 let administrator: PhrClient;
@@ -61,11 +61,11 @@ describe('a list with thousands of entries', () => {
       () => administrator.consortium.rulesProposals(),
     ],
   ] as const)('%s: all are there, the newest too', async (_, list, owner, keyOf, read) => {
-    const newest = grow(clinic.network, list, owner(), keyOf);
+    const newest = growList(clinic.network, list, owner(), keyOf);
     const { value, requests } = await asked<readonly { readonly id: Uint8Array }[]>(read);
-    expect(value).toHaveLength(ENTRIES);
+    expect(value).toHaveLength(LONG_LIST_LENGTH);
     expect(idsOf(value)).toContain(toHex(newest));
-    expect(requests).toBeLessThan((3 * ENTRIES) / STATE_KEYS_MAX + 10);
+    expect(requests).toBeLessThan((3 * LONG_LIST_LENGTH) / STATE_KEYS_MAX + 10);
   });
 
   test('an audit gives its newest lines, and then those before, for what they cost', async () => {
@@ -83,24 +83,24 @@ describe('a list with thousands of entries', () => {
 
   test('a request for a doctor in charge is not hidden by those before it', async () => {
     const home = clinic.network.nodes[0]!.id;
-    const newest = grow(clinic.network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
+    const newest = growList(clinic.network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
     // All of one patient and doctor: only the newest of a pair can be open.
     expect(idsOf(await clinic.administrators[0]!.care.assignmentRequests(home))).toEqual([toHex(newest)]);
   });
 
   test('an emergency that waits for a countersignature is never behind old ones, and none costs a request of its own', async () => {
     const home = clinic.network.nodes[1]!.id;
-    const newest = grow(clinic.network, 'emergencies-at', home, stateKeys.emergency);
+    const newest = growList(clinic.network, 'emergencies-at', home, stateKeys.emergency);
     const { value, requests } = await asked(() => administrator.emergencies.notices());
-    expect(value).toHaveLength(ENTRIES);
+    expect(value).toHaveLength(LONG_LIST_LENGTH);
     expect(
       value.filter(({ duty }) => duty === 'countersign').map(({ emergency }) => toHex(emergency.id)),
     ).toContain(toHex(newest));
-    expect(requests).toBeLessThan((3 * ENTRIES) / STATE_KEYS_MAX + 10);
+    expect(requests).toBeLessThan((3 * LONG_LIST_LENGTH) / STATE_KEYS_MAX + 10);
     const ids = await administrator.emergencies.at(home);
     const all = await asked(() => administrator.emergencies.findAll(ids));
-    expect(all.value).toHaveLength(ENTRIES);
-    expect(all.requests).toBeLessThan(ENTRIES / STATE_KEYS_MAX + 2);
+    expect(all.value).toHaveLength(LONG_LIST_LENGTH);
+    expect(all.requests).toBeLessThan(LONG_LIST_LENGTH / STATE_KEYS_MAX + 2);
   });
 });
 

@@ -7,7 +7,7 @@ import type { FakeNetwork } from '../support/fake-network.ts';
  * The lists of an old network: more entries than anybody reads at once. They are written into the state directly, as copies
  * of one that came through the ledger, so that it takes a second and not a day.
  */
-export const ENTRIES = 5_000;
+export const LONG_LIST_LENGTH = 5_000;
 
 /** The entry with another id in the place of its own. */
 function copyOf(entry: Uint8Array, id: Uint8Array, other: Uint8Array): Uint8Array {
@@ -18,7 +18,7 @@ function copyOf(entry: Uint8Array, id: Uint8Array, other: Uint8Array): Uint8Arra
 }
 
 /** Fills a list up to ENTRIES with copies of its newest; gives the id that is newest then. */
-export function grow(
+export function growList(
   network: FakeNetwork,
   list: Exclude<ListName, 'audit'>,
   owner: Uint8Array,
@@ -28,9 +28,9 @@ export function grow(
   const count = readCount(get, list, owner);
   const id = readItem(get, list, owner, count - 1)!;
   const entry = get(keyOf(id))!;
-  const changes: [Uint8Array, Uint8Array][] = [[listCountKey(list, owner), encode([ENTRIES])]];
+  const changes: [Uint8Array, Uint8Array][] = [[listCountKey(list, owner), encode([LONG_LIST_LENGTH])]];
   let newest = id;
-  for (let at = count; at < ENTRIES; at++) {
+  for (let at = count; at < LONG_LIST_LENGTH; at++) {
     newest = sha256(encode([list, at]));
     changes.push([listItemKey(list, owner, at), newest], [keyOf(newest), copyOf(entry, id, newest)]);
   }
@@ -40,7 +40,7 @@ export function grow(
 }
 
 /** Fills a patient's audit list with copies of its newest line, each of a transaction of its own. */
-export function growAudit(network: FakeNetwork, patient: Uint8Array, lines = ENTRIES): void {
+export function growAudit(network: FakeNetwork, patient: Uint8Array, lines = LONG_LIST_LENGTH): void {
   const count = readCount((key) => network.state.get(key), 'audit', patient);
   const line = network.state.get(stateKeys.audit(patient, count - 1))!;
   const { transaction } = readAudit((key) => network.state.get(key), patient, count - 1)!;

@@ -6,8 +6,8 @@ import { createClient } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { createNativeBackend } from '#crypto/native';
 import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
-import { contextOf } from '../../../bench/dashboard/worker-context.ts';
-import { personal } from '../support/fake-responses.ts';
+import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
+import { keysFromName } from '../support/fake-responses.ts';
 
 /** The process in which the tests of age open pages and run commands: its memory is theirs alone. */
 
@@ -17,11 +17,11 @@ export interface PageTask {
   /** Absent: the session of the page before. */
   readonly session?: { name: string; role: string; baseUrl: string; nodeId: string; genesis: Uint8Array };
 }
-export type Task = { readonly nowMs: number } & (
+export type MeasuredTask = { readonly nowMs: number } & (
   | PageTask
   | { readonly words: string[]; readonly cwd: string }
 );
-export interface Outcome {
+export interface MeasuredOutcome {
   /** The most that was in use after a collection, beyond what a process has that has done nothing. */
   readonly bytes: number;
   readonly failure: string | undefined;
@@ -61,11 +61,11 @@ const IDLE_BYTES = inUse();
 
 async function open({ call, input, session: begun }: PageTask): Promise<unknown> {
   if (begun !== undefined) {
-    const keys = personal(backend, begun.name);
+    const keys = keysFromName(backend, begun.name);
     session = { client: createClient({ ...begun, backend, keys }), role: begun.role };
     await session.client.signIn();
   }
-  return await HANDLERS.get(call)!(contextOf(session!.client, session!.role), input as never);
+  return await HANDLERS.get(call)!(benchWorkerContext(session!.client, session!.role), input as never);
 }
 
 async function run(words: string[], cwd: string): Promise<void> {
@@ -75,7 +75,7 @@ async function run(words: string[], cwd: string): Promise<void> {
   if ((await runCli(words, io, () => Promise.reject(new Error('no node here')))) !== 0) throw new Error(said);
 }
 
-async function outcomeOf(task: Task): Promise<Outcome> {
+async function outcomeOf(task: MeasuredTask): Promise<MeasuredOutcome> {
   Date.now = () => task.nowMs;
   if (!('call' in task) || task.session !== undefined) session = undefined;
   let most = 0;
@@ -100,7 +100,7 @@ async function outcomeOf(task: Task): Promise<Outcome> {
   return { bytes, failure };
 }
 
-process.on('message', ({ number, task }: { number: number; task: Task }) => {
+process.on('message', ({ number, task }: { number: number; task: MeasuredTask }) => {
   void begunBy.run(number, outcomeOf, task).then((outcome) => process.send?.(outcome));
 });
 process.on('disconnect', () => process.exit());

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { deriveCompartment, keywordKey, laneIndexKey, nobleBackend, searchTag, sha256, utf8 } from '#crypto';
 import { wordsOf } from '#crypto/words';
 import { TagTable } from '../../../../node/api/formats/tag-table.ts';
-import { matchesIn } from '../../../../client/sdk/search/tag-match.ts';
-import { WrittenPlaces } from '../../../../client/sdk/search/local-compartments.ts';
+import { findLaneMatches } from '../../../../client/sdk/search/tag-match.ts';
+import { WrittenCompartments } from '../../../../client/sdk/search/local-compartments.ts';
 
 const WRITER = sha256(utf8('writer'));
 const WRITTEN_MS = Date.UTC(2026, 10, 22);
@@ -60,8 +60,8 @@ describe('records of a category whose keys the first release renewed less often 
         tags.add(wordsOf(searchTag(keywordKey(laneIndexKey(ix, WRITER), '*'), n)), 0, sequence);
       }
       const written = records.map(({ kitSerial }) => ({ kitSerial, timeMs: WRITTEN_MS }));
-      const lanes = new WrittenPlaces(seeds).of({ writer: WRITER, tags, records: written });
-      const found = matchesIn(lanes, tags, [['*']]).toSorted((a, b) => a.sequence - b.sequence);
+      const lanes = new WrittenCompartments(seeds).of({ writer: WRITER, tags, records: written });
+      const found = findLaneMatches(lanes, tags, [['*']]).toSorted((a, b) => a.sequence - b.sequence);
       expect(found.map(({ sequence }) => sequence)).toEqual([0, 1, 2, 3]);
       expect(found.map(({ compartment }) => compartment.period)).toEqual(records.map(({ period }) => period));
     },

@@ -2,9 +2,9 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient, SearchResult } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { openClinic, readings } from '../support/clinic.ts';
+import { openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { urlOf } from '../support/fake-responses.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
 
 const WEEK_MS = 7 * 24 * 3_600_000;
 
@@ -17,11 +17,11 @@ describe('what is new of a patient', () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     for (let i = 0; i < 30; i += 1)
-      await maria.records.upload({ patient, records: readings(2, network.timeMs, i) });
+      await maria.records.upload({ patient, records: wearableReadings(2, network.timeMs, i) });
     network.timeMs += 2 * WEEK_MS;
     sinceMs = network.timeMs;
-    await maria.records.upload({ patient, records: readings(3, network.timeMs, 40) });
-    await alice.records.upload({ patient, records: readings(1, network.timeMs, 41) });
+    await maria.records.upload({ patient, records: wearableReadings(3, network.timeMs, 40) });
+    await alice.records.upload({ patient, records: wearableReadings(1, network.timeMs, 41) });
   });
 
   const idsOf = ({ hits }: SearchResult): string[] => hits.map(({ recordId }) => toHex(recordId)).toSorted();
@@ -71,7 +71,7 @@ describe('what is new of a patient', () => {
     const wire = network.fetchOf();
     let asked = 0;
     const client = network.clientOver(maria.keys, async (input, init) => {
-      if (urlOf(input).endsWith('/log')) await ask(++asked);
+      if (fetchUrl(input).endsWith('/log')) await ask(++asked);
       return await wire(input, init);
     });
     return { client, anchors };
@@ -125,7 +125,7 @@ describe('what is new of a patient', () => {
 
   it('is found too when it is about long ago: then the whole log says where it lies', async () => {
     const { maria } = clinic;
-    const [old] = readings(1, Date.UTC(1987, 4, 3), 50);
+    const [old] = wearableReadings(1, Date.UTC(1987, 4, 3), 50);
     await maria.records.upload({ patient: maria.keys.id, records: [{ ...old!, month: '1987-05' }] });
     const { found, anchors, whole } = await look('*');
     expect(found.hits).toHaveLength(5);
@@ -154,7 +154,7 @@ describe('what is new of a patient', () => {
     const client: PhrClient = network.client(maria.keys);
     const search = { patient: maria.keys.id, categories: CATEGORIES, keywords: '*' };
     const before = await client.records.search({ ...search, sinceMs });
-    await maria.records.upload({ patient: maria.keys.id, records: readings(1, network.timeMs, 60) });
+    await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1, network.timeMs, 60) });
     expect((await client.records.search({ ...search, sinceMs })).hits).toHaveLength(before.hits.length + 1);
     expect((await client.records.search(search)).hits).toHaveLength(66);
   });

@@ -4,10 +4,10 @@ import { decodeTransaction, signTransaction } from '#consensus/ledger';
 import type { Transaction } from '#consensus/ledger';
 import type { PhrClient, SearchResult } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { failure, openClinic, readings } from '../support/clinic.ts';
+import { failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { logOver, MemoryRows } from '../support/fake-record-log.ts';
-import { urlOf } from '../support/fake-responses.ts';
+import { createRecordLog, MemoryRows } from '../support/fake-record-log.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
 
 type Anchor = Record<string, unknown> & { transaction: Uint8Array };
 const anchorIn = (bytes: Uint8Array): Anchor => decode(bytes, 1 << 22) as Anchor;
@@ -22,8 +22,8 @@ describe('a node that hands out the log of a patient', () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     for (let i = 0; i < uploads; i += 1)
-      await maria.records.upload({ patient, records: readings(3, Date.UTC(2026, 10, 2 + i), i) });
-    await alice.records.upload({ patient, records: readings(2, Date.UTC(2026, 9, 3), 9) });
+      await maria.records.upload({ patient, records: wearableReadings(3, Date.UTC(2026, 10, 2 + i), i) });
+    await alice.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 9, 3), 9) });
   });
 
   beforeEach(() => {
@@ -45,7 +45,7 @@ describe('a node that hands out the log of a patient', () => {
   it('has the same anchors where an earlier version wrote them down whole', () => {
     const { network, maria } = clinic;
     const store = new MemoryRows(network.chain);
-    const log = logOver(network, store);
+    const log = createRecordLog(network, store);
     const { id } = maria.keys;
     const read = (): Uint8Array[] => log.read(id, [{ writer: id, from: 0, to: 3 * uploads }], 1 << 22) ?? [];
     let anchors = read();
@@ -68,16 +68,19 @@ describe('a node that hands out the log of a patient', () => {
     ['the oldest', 0],
   ])('cannot leave out %s', async (_, start) => {
     clinic.network.tampering.log = (anchors) => anchors.filter((anchor) => startOf(anchor) !== start);
-    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+    expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
   });
 
   it('cannot leave out what is new for somebody who has the rest', async () => {
     const { network, maria } = clinic;
     const client = newcomer();
     const before = await list(client);
-    await maria.records.upload({ patient: maria.keys.id, records: readings(1, Date.UTC(2026, 10, 20), 20) });
+    await maria.records.upload({
+      patient: maria.keys.id,
+      records: wearableReadings(1, Date.UTC(2026, 10, 20), 20),
+    });
     network.tampering.log = () => [];
-    expect(await failure(list(client))).toBe('proof-invalid');
+    expect(await failureCode(list(client))).toBe('proof-invalid');
     network.tampering = {};
     expect((await list(client)).hits).toHaveLength(before.hits.length + 1);
   });
@@ -85,19 +88,19 @@ describe('a node that hands out the log of a patient', () => {
   it('cannot show one twice, in another block, or somebody else’s', async () => {
     const { network } = clinic;
     network.tampering.log = ([first, , ...others]) => [first!, first!, ...others];
-    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+    expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
     network.tampering.log = ([first, second, ...others]) => {
       const { header, certificate } = anchorIn(second!);
       return [encode({ ...anchorIn(first!), header, certificate }), second!, ...others];
     };
-    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+    expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
     const foreign = network.recordLog.read(
       clinic.maria.keys.id,
       [{ writer: clinic.alice.keys.id, from: 0, to: 2 }],
       1,
     );
     network.tampering.log = (anchors) => [...foreign!, ...foreign!, ...anchors];
-    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+    expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
   });
 
   it('cannot drop tags of a record, not even with the writer as accomplice', async () => {
@@ -111,7 +114,7 @@ describe('a node that hands out the log of a patient', () => {
       const signed = signTransaction(network.backend, less, maria.keys.sign.secretKey);
       return [encode({ ...anchor, transaction: signed }), ...others];
     };
-    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+    expect(await failureCode(list(newcomer()))).toBe('proof-invalid');
   });
 
   it('cannot show a state from before the newest record', async () => {
@@ -119,10 +122,13 @@ describe('a node that hands out the log of a patient', () => {
     const client = newcomer();
     await list(client);
     const old = { head: network.heads.at(-1)!, state: network.state };
-    await maria.records.upload({ patient: maria.keys.id, records: readings(1, Date.UTC(2026, 10, 21), 21) });
+    await maria.records.upload({
+      patient: maria.keys.id,
+      records: wearableReadings(1, Date.UTC(2026, 10, 21), 21),
+    });
     await client.people.myself();
     network.tampering.state = (_, keys) => ({ ...old.head, proof: old.state.prove(keys) });
-    expect(await failure(list(client))).toBe('stale-head');
+    expect(await failureCode(list(client))).toBe('stale-head');
   });
 
   it('that has none yet, or is from before there were logs, is asked by questions, and that is said', async () => {
@@ -139,14 +145,17 @@ describe('a node that hands out the log of a patient', () => {
   it('that keeps an erasure back has the record listed, and opening says that it is gone', async () => {
     const { maria, network } = clinic;
     const patient = maria.keys.id;
-    const [one] = await maria.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 25), 25) });
+    const [one] = await maria.records.upload({
+      patient,
+      records: wearableReadings(1, Date.UTC(2026, 10, 25), 25),
+    });
     await maria.submit('record.erase', { patient, records: [one!.recordId] });
     const foundBy = async (client: PhrClient) =>
       (await list(client)).hits.find(({ recordId }) => toHex(recordId) === toHex(one!.recordId));
     expect(await foundBy(newcomer())).toBeUndefined();
     network.tampering = { log: (anchors) => anchors.filter((anchor) => kindOf(anchor) !== 'record.erase') };
     const found = await foundBy(newcomer());
-    expect(await failure(newcomer().records.open(found!))).not.toBe('nothing thrown');
+    expect(await failureCode(newcomer().records.open(found!))).not.toBe('nothing thrown');
   });
 
   it('gives all of a lane that grows while it is read', async () => {
@@ -156,9 +165,9 @@ describe('a node that hands out the log of a patient', () => {
     let hasGrown = false;
     const wire = network.fetchOf();
     const client = network.clientOver(maria.keys, async (input, init) => {
-      if (urlOf(input).endsWith('/log') && !hasGrown) {
+      if (fetchUrl(input).endsWith('/log') && !hasGrown) {
         hasGrown = true;
-        await maria.records.upload({ patient, records: readings(2, Date.UTC(2026, 10, 26), 26) });
+        await maria.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, 26), 26) });
       }
       return await wire(input, init);
     });

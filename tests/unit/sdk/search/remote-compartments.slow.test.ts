@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { SearchResult } from '#client/sdk';
-import { openClinic, readings } from '../support/clinic.ts';
+import { openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
@@ -10,7 +10,7 @@ beforeAll(async () => {
   clinic = await openClinic();
   const { maria, alice } = clinic;
   for (const [i, writer] of [maria, alice].entries()) {
-    const records = readings(12).map((record, k) => ({ ...record, month: months[(i + k) % 4]! }));
+    const records = wearableReadings(12).map((record, k) => ({ ...record, month: months[(i + k) % 4]! }));
     await writer.records.upload({ patient: maria.keys.id, records });
   }
 });

@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { deriveCompartment, DOMAIN, encode, hash, sealBox } from '#crypto';
-import { admit, everything, failure, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
-import { anchoredSince, opened } from '../support/key-snapshots.ts';
+import {
+  registerAndApprove,
+  selectAllRecords,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+} from '../support/clinic.ts';
+import { anchoredSince, openableWith } from '../support/key-snapshots.ts';
 
 const DAY_MS = 86_400_000;
 const SEED = new Uint8Array(32).fill(7);
@@ -28,7 +35,7 @@ async function sealTo({ network, maria }, sender, recipient, kitSerial, seeds?) 
 
 /** A search of everything, on a device that remembers nothing. */
 async function searchAnew({ network, maria }, person = maria) {
-  const search = { ...everything(maria.keys.id), months: undefined, keywords: '*' };
+  const search = { ...selectAllRecords(maria.keys.id), months: undefined, keywords: '*' };
   const { hits, complete, gap } = await network.client(person.keys).records.search(search);
   return { found: hits.length, complete, gap };
 }
@@ -41,7 +48,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
       const { network, maria, alice, administrators } = clinic;
       const patient = maria.keys.id;
       await alice.care.startGeneration(patient);
-      await network.client(clinic[writer].keys).records.upload({ patient, records: readings(3) });
+      await network.client(clinic[writer].keys).records.upload({ patient, records: wearableReadings(3) });
       await sealTo(clinic, alice, maria, 1);
       await administrators[0].care.endAssignment(patient, alice.keys.id);
       expect(await searchAnew(clinic)).toEqual({ found: 3, complete: true });
@@ -52,11 +59,11 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
     const clinic = await openClinic(rules);
     const { maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(1) });
+    await maria.records.upload({ patient, records: wearableReadings(1) });
     await alice.care.fetchKeys(patient);
     const seeds = [...alice.vault.keyrings[0].seeds, { category: 'vital-signs', generation: 1, seed: SEED }];
     await sealTo(clinic, alice, alice, 1, seeds);
-    await alice.records.upload({ patient, records: readings(2, Date.UTC(2026, 10, 23)) });
+    await alice.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, 23)) });
     await administrators[0].care.endAssignment(patient, alice.keys.id);
     expect(await searchAnew(clinic)).toEqual({ found: 1, complete: false, gap: 'keys-missing' });
   });
@@ -73,10 +80,10 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
       await clinic[victim].care.fetchKeys(patient);
       await maria.submit('cover.end', { patient, doctor: bob.keys.id });
       const height = network.height;
-      await clinic[victim].records.upload({ patient, records: readings(1) });
+      await clinic[victim].records.upload({ patient, records: wearableReadings(1) });
       const planted = deriveCompartment(network.backend, SEED, { ...name, period: NOVEMBER });
       const written = anchoredSince(network, height);
-      expect([written.length, await opened(network, [planted], written)]).toEqual([1, []]);
+      expect([written.length, await openableWith(network, [planted], written)]).toEqual([1, []]);
       expect(await searchAnew(clinic)).toMatchObject({ found: 1 });
     },
   );
@@ -94,7 +101,7 @@ describe('a covering doctor who was never given the keys', () => {
   };
 
   it('cannot seal keys to the patient', async () => {
-    expect(await failure((await scene(4)).plant())).toBe('not-a-reader');
+    expect(await failureCode((await scene(4)).plant())).toBe('not-a-reader');
   });
 
   it('reads nothing with what he sealed to her under rules version 3', async () => {
@@ -102,14 +109,14 @@ describe('a covering doctor who was never given the keys', () => {
     await plant();
     await maria.care.fetchKeys(patient);
     await maria.guardians.endCover(patient, bob.keys.id);
-    await maria.records.upload({ patient, records: readings(1) });
+    await maria.records.upload({ patient, records: wearableReadings(1) });
     const planted = deriveCompartment(network.backend, SEED, {
       category: 'vital-signs',
       generation: 1,
       period: NOVEMBER,
     });
     const written = anchoredSince(network, 0);
-    expect([written.length, await opened(network, [planted], written)]).toEqual([1, []]);
+    expect([written.length, await openableWith(network, [planted], written)]).toEqual([1, []]);
   });
 });
 
@@ -117,12 +124,12 @@ it('a doctor who is assigned again is told that records of the time between are 
   const clinic = await openClinic();
   const { network, maria, alice, administrators } = clinic;
   const patient = maria.keys.id;
-  const dana = await admit(network, 'dana', 'doctor');
+  const dana = await registerAndApprove(network, 'dana', 'doctor');
   await administrators[0].care.assign(patient, dana.keys.id);
   await maria.care.acceptAssignment(dana.keys.id);
-  await maria.records.upload({ patient, records: readings(1) });
+  await maria.records.upload({ patient, records: wearableReadings(1) });
   await maria.care.endAssignment(patient, alice.keys.id);
-  await maria.records.upload({ patient, records: readings(2, Date.UTC(2026, 10, 23)) });
+  await maria.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, 23)) });
   await administrators[0].care.assign(patient, alice.keys.id);
   await maria.submit('assignment.accept', { patient, doctor: alice.keys.id });
   await dana.care.startGeneration(patient);

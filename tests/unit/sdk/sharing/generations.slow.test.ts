@@ -13,10 +13,10 @@ import type { Compartment } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
 import type { PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { admit, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import { registerAndApprove, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
-import { about } from '../privacy/clinic-day.ts';
-import { anchoredSince, found, keysKept, opened } from '../support/key-snapshots.ts';
+import { recordAbout } from '../privacy/clinic-day.ts';
+import { anchoredSince, findableWith, snapshotKeys, openableWith } from '../support/key-snapshots.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const MONTHS = [NOVEMBER, 'all'];
@@ -38,7 +38,7 @@ async function covering(clinic: Clinic): Promise<PhrClient> {
 }
 
 async function guarding({ network, maria, alice: doctor, administrators }: Clinic): Promise<PhrClient> {
-  const gwen = await admit(network, 'gwen', 'patient', 1);
+  const gwen = await registerAndApprove(network, 'gwen', 'patient', 1);
   const [patient, guardian] = [maria.keys.id, gwen.keys.id];
   await administrators[0]!.guardians.propose({ patient, guardian, untilMs: network.timeMs + DAY_MS });
   await administrators[1]!.guardians.confirm(patient, guardian);
@@ -75,7 +75,7 @@ const ENDS: Record<string, End> = {
     begin: covering,
     end: async ({ network, maria, alice: doctor }) => {
       network.timeMs += 2 * DAY_MS;
-      const dana = await admit(network, 'dana', 'doctor');
+      const dana = await registerAndApprove(network, 'dana', 'doctor');
       const untilMs = network.timeMs + DAY_MS;
       await doctor.guardians.cover({ patient: maria.keys.id, doctors: [dana.keys.id], untilMs });
     },
@@ -108,7 +108,7 @@ async function writtenAfterwards(
 ): Promise<ReturnType<typeof anchoredSince>> {
   const height = network.height;
   const next = network.client(as.keys);
-  await next.records.upload({ patient: maria.keys.id, records: readings(1, Date.UTC(2026, 10, 24)) });
+  await next.records.upload({ patient: maria.keys.id, records: wearableReadings(1, Date.UTC(2026, 10, 24)) });
   return anchoredSince(network, height);
 }
 
@@ -118,16 +118,16 @@ describe('what is written after an access has ended', () => {
     const { network, maria } = clinic;
     const who = await begin(clinic);
     await who.care.fetchKeys(maria.keys.id);
-    const kept = keysKept(who, MONTHS);
+    const kept = snapshotKeys(who, MONTHS);
     // The control: what is written before is his.
     const before = await writtenAfterwards(clinic);
-    expect(await opened(network, kept, before)).toHaveLength(1);
-    expect(found(kept, before)).toHaveLength(1);
+    expect(await openableWith(network, kept, before)).toHaveLength(1);
+    expect(findableWith(kept, before)).toHaveLength(1);
     await end(clinic, who);
     const after = await writtenAfterwards(clinic);
     expect(after).toHaveLength(1);
-    expect(await opened(network, kept, after)).toHaveLength(0);
-    expect(found(kept, after)).toHaveLength(0);
+    expect(await openableWith(network, kept, after)).toHaveLength(0);
+    expect(findableWith(kept, after)).toHaveLength(0);
     // One generation for what ended, not one for each record.
     const [first, second] = [network.height, await writtenAfterwards(clinic)];
     expect(second).toHaveLength(1);
@@ -149,10 +149,10 @@ describe('what is written after an access has ended', () => {
       });
       const { terms } = await bob.sharing.open(grant);
       const kept = terms.compartments.map(({ compartment }) => compartment);
-      expect(found(kept, await writtenAfterwards(clinic))).toHaveLength(1);
+      expect(findableWith(kept, await writtenAfterwards(clinic))).toHaveLength(1);
       if (how === 'ran out') network.timeMs += 2 * DAY_MS;
       else await doctor.submit('grant.revoke', { grant });
-      expect(found(kept, await writtenAfterwards(clinic))).toHaveLength(0);
+      expect(findableWith(kept, await writtenAfterwards(clinic))).toHaveLength(0);
     },
   );
 
@@ -162,7 +162,7 @@ describe('what is written after an access has ended', () => {
     const selection = { patient, categories: CATEGORIES, months: [NOVEMBER] };
     const days = [20, 21, 22, 23, 24, 25];
     for (const day of days) {
-      await maria.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, day)) });
+      await maria.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, day)) });
       await maria.care.startGeneration(patient);
     }
     const { grant } = await maria.sharing.grant({
@@ -179,7 +179,7 @@ describe('what is written after an access has ended', () => {
     const patient = maria.keys.id;
     const write = async (word: string): Promise<void> => {
       const month = new Date(network.timeMs).toISOString().slice(0, 7);
-      await maria.records.upload({ patient, records: [about(word, 'condition', month)] });
+      await maria.records.upload({ patient, records: [recordAbout(word, 'condition', month)] });
     };
     for (let i = 0; i < 50; i++) {
       await write(i % 10 === 0 ? 'rare' : 'frequent');
@@ -195,7 +195,7 @@ describe('what is written after an access has ended', () => {
   it('is in one generation when two start it at the same time', async () => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
-    const dana = await admit(network, 'dana', 'doctor');
+    const dana = await registerAndApprove(network, 'dana', 'doctor');
     const patient = maria.keys.id;
     await administrators[0]!.care.assign(patient, dana.keys.id);
     await maria.care.acceptAssignment(dana.keys.id);
@@ -204,7 +204,7 @@ describe('what is written after an access has ended', () => {
     const both = [maria, dana].map(({ keys }) => network.client(keys));
     await Promise.all(
       both.map((client, i) =>
-        client.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 24 + i)) }),
+        client.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 24 + i)) }),
       ),
     );
     expect(anchoredSince(network, height)).toHaveLength(2);
@@ -244,7 +244,7 @@ describe('keys that a doctor in charge made for the time after her', () => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const patient = maria.keys.id;
-    const dana = await admit(network, 'dana', 'doctor');
+    const dana = await registerAndApprove(network, 'dana', 'doctor');
     await administrators[0]!.care.assign(patient, dana.keys.id);
     await maria.care.acceptAssignment(dana.keys.id);
     const writer = whom === 'the patient' ? maria : dana;
@@ -267,7 +267,7 @@ describe('keys that a doctor in charge made for the time after her', () => {
       const after = await writtenAfterwards(clinic, writer);
       expect(after).toHaveLength(1);
       expect(
-        await opened(
+        await openableWith(
           network,
           [2, 3, 4].map((one) => planted(clinic, one)),
           after,
@@ -299,8 +299,10 @@ describe('keys that a doctor in charge made for the time after her', () => {
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
     for (const day of [24, 25]) {
       const height = network.height;
-      await network.client(watch).records.upload({ patient, records: readings(1, Date.UTC(2026, 10, day)) });
-      expect(found([own], anchoredSince(network, height))).toHaveLength(0);
+      await network
+        .client(watch)
+        .records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, day)) });
+      expect(findableWith([own], anchoredSince(network, height))).toHaveLength(0);
       const reader = network.client(maria.keys);
       expect((await reader.records.search(selection)).hits).toHaveLength(day - 23);
       await reader.care.startGeneration(patient);

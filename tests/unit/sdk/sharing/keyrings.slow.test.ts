@@ -1,7 +1,14 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createGrant, deriveCompartment, DOMAIN, encode, hash, sealBox, toHex } from '#crypto';
 import { KIT_GRACE_HEIGHTS, nodesOf } from '#consensus/ledger';
-import { admit, failure, NOVEMBER, openClinic, readings, textsOf } from '../support/clinic.ts';
+import {
+  registerAndApprove,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  wearableReadings,
+  resourceTexts,
+} from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 describe('a custodian who seals false keys', () => {
@@ -27,7 +34,7 @@ describe('a custodian who seals false keys', () => {
       kitSerial: 1,
     });
   };
-  const load = (): Promise<string> => failure(clinic.maria.care.fetchKeys(clinic.maria.keys.id));
+  const load = (): Promise<string> => failureCode(clinic.maria.care.fetchKeys(clinic.maria.keys.id));
   const seed = (fill: number, generation: number) => ({
     category: 'vital-signs',
     generation,
@@ -37,7 +44,7 @@ describe('a custodian who seals false keys', () => {
   it('can add a generation, which is what custodians are for', async () => {
     await reseal({ seeds: [seed(1, 1)] });
     expect(await load()).toBe('nothing thrown');
-    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: readings(1) });
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(1) });
     const selection = {
       patient: clinic.maria.keys.id,
       categories: ['vital-signs'],
@@ -91,7 +98,7 @@ describe('a custodian who seals false keys', () => {
     await reseal({ seeds: seeds(), devices });
     await load();
     await maria.care.endAssignment(patient, alice.keys.id);
-    await maria.records.upload({ patient, records: readings(1) });
+    await maria.records.upload({ patient, records: wearableReadings(1) });
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
     expect((await maria.records.search(selection)).hits).toHaveLength(1);
     // Nothing is left of the device: what she sealed to herself can be read.
@@ -104,7 +111,8 @@ describe('a custodian who seals false keys', () => {
     const { network, maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
     const doctors: Uint8Array[] = [];
-    for (let i = 0; i < 32; i++) doctors.push((await admit(network, `doctor ${i}`, 'doctor')).keys.id);
+    for (let i = 0; i < 32; i++)
+      doctors.push((await registerAndApprove(network, `doctor ${i}`, 'doctor')).keys.id);
     const untilMs = network.timeMs + 24 * 3_600_000;
     for (const part of [doctors.slice(0, 16), doctors.slice(16)])
       await alice.guardians.cover({ patient, doctors: part, untilMs });
@@ -150,22 +158,22 @@ describe('a custodian who seals false keys', () => {
   it('cannot write over what the patient sealed to herself: her root alone brings everything back', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(2) });
+    await maria.records.upload({ patient, records: wearableReadings(2) });
     await reseal({ seeds: [seed(1, 0)] });
     const anew = network.client(maria.keys);
     const selection = { patient, categories: ['vital-signs'], months: [NOVEMBER], keywords: '*' };
     const { hits } = await anew.records.search(selection);
-    expect(textsOf(await anew.records.openAll(hits))).toEqual(textsOf(readings(2)));
+    expect(resourceTexts(await anew.records.openAll(hits))).toEqual(resourceTexts(wearableReadings(2)));
     // Nor does it keep her from writing, although the serial of the kits went up.
     for (let i = 0; i <= KIT_GRACE_HEIGHTS; i++) network.commit([]);
-    await anew.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 24)) });
+    await anew.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 24)) });
   });
 
   it('cannot keep from another doctor what the patient sealed to him', async () => {
     const { network, maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: readings(2) });
-    const dana = await admit(network, 'dana', 'doctor');
+    await maria.records.upload({ patient, records: wearableReadings(2) });
+    const dana = await registerAndApprove(network, 'dana', 'doctor');
     await administrators[0]!.care.assign(patient, dana.keys.id);
     await maria.care.acceptAssignment(dana.keys.id);
     const [link] = await alice.put([{ codec: 'raw', bytes: new Uint8Array(2000).fill(1) }]);
@@ -221,9 +229,9 @@ describe('an issuer whose grant is not what the ledger says', () => {
       });
       return draft.grantId;
     };
-    expect(await failure(bob.sharing.open(await issue('nothing')))).toBe('nothing thrown');
+    expect(await failureCode(bob.sharing.open(await issue('nothing')))).toBe('nothing thrown');
     for (const change of ['commitment', 'expiry', 'rekeys'] as const) {
-      expect(await failure(bob.sharing.open(await issue(change))), change).toBe('record-invalid');
+      expect(await failureCode(bob.sharing.open(await issue(change))), change).toBe('record-invalid');
     }
   });
 });

@@ -10,8 +10,8 @@ import {
 import { decodeBlock } from '#consensus';
 import { verifyReceipt } from '#client/sdk';
 import { CATEGORIES, monthsBetween } from '#client/clinical';
-import { admit, failure, NOVEMBER, openClinic } from '../support/clinic.ts';
-import { refusal, urlOf } from '../support/fake-responses.ts';
+import { registerAndApprove, failureCode, NOVEMBER, openClinic } from '../support/clinic.ts';
+import { refusalResponse, fetchUrl } from '../support/fake-responses.ts';
 
 const DAY_MS = 86_400_000;
 const JANUARY = '2027-01';
@@ -28,7 +28,7 @@ async function shared(init = {}, rules?: number) {
   const clinic = await openClinic(rules);
   const { network, maria, alice, bob } = clinic;
   const patient = maria.keys.id;
-  const carl = await admit(network, 'carl', 'doctor', 2);
+  const carl = await registerAndApprove(network, 'carl', 'doctor', 2);
   await maria.records.upload({ patient, records: [result('before')] });
   const terms = {
     patient,
@@ -63,9 +63,9 @@ async function shared(init = {}, rules?: number) {
 function withoutExtensions(network, keys) {
   return network.clientOver(keys, async (input, init) => {
     const isExtension =
-      urlOf(input).endsWith('/transactions') &&
+      fetchUrl(input).endsWith('/transactions') &&
       Buffer.from(JSON.parse(init.body).transaction, 'base64url').includes('grant.extend');
-    return isExtension ? refusal(400, 'bad-request') : await network.fetchOf(0)(input, init);
+    return isExtension ? refusalResponse(400, 'bad-request') : await network.fetchOf(0)(input, init);
   });
 }
 
@@ -92,7 +92,7 @@ describe('a running share', () => {
 
   it('is carried on by another doctor while neither the patient nor the issuer signs in', async () => {
     const { network, maria, administrators, patient, carl, terms, bobReads } = await shared();
-    const dana = await admit(network, 'dana', 'doctor');
+    const dana = await registerAndApprove(network, 'dana', 'doctor');
     await administrators[0].care.assign(patient, dana.keys.id);
     await maria.care.acceptAssignment(dana.keys.id);
     await maria.sharing.grant({ ...terms, delegate: carl.keys.id, expiresAtMs: network.timeMs + DAY_MS });
@@ -134,7 +134,7 @@ describe('a running share', () => {
       height,
     ]);
     for (const hit of hits)
-      expect(await failure(bob.sharing.openShared({ grant, hits: [hit] }))).toBe('grant-revoked');
+      expect(await failureCode(bob.sharing.openShared({ grant, hits: [hit] }))).toBe('grant-revoked');
     // His index keys were of the newest generation, so the next writer starts another.
     const { compartments } = (await bob.sharing.open(grant)).terms;
     const later = await write(result('too late'));
@@ -211,7 +211,8 @@ describe('a running share', () => {
       )
       .find(({ kind }) => kind === 'grant.extend');
     const next = { ...body, position: 1, nonce: new Uint8Array(16) };
-    const extend = (change, client = maria) => failure(client.submit('grant.extend', { ...next, ...change }));
+    const extend = (change, client = maria) =>
+      failureCode(client.submit('grant.extend', { ...next, ...change }));
     expect(await extend({})).toBe('kit-serial-wrong');
     await withoutExtensions(network, maria.keys).care.startGeneration(patient);
     expect(await extend({ delegate: carl.keys.id })).toBe('delegate-not-allowed');
@@ -254,7 +255,7 @@ describe('a share that does not follow the keys', () => {
 
 it('a fixed share covers a category that gets its first record afterwards', async () => {
   const { network, bob } = await openClinic();
-  const tom = await admit(network, 'tom', 'patient');
+  const tom = await registerAndApprove(network, 'tom', 'patient');
   const patient = tom.keys.id;
   await tom.records.upload({ patient, records: [result('before')] });
   const { grant } = await tom.sharing.grant({

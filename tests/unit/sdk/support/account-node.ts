@@ -4,46 +4,46 @@ import { deriveHardeningKeys } from '#crypto/hardening';
 import { readPerson } from '#consensus/ledger';
 import { API_PREFIX, connect } from '#client/sdk';
 import type { PhrClient, Unlock } from '#client/sdk';
-import { Hardener, signHost } from '#node/services';
-import type { Account, HardeningAnswer } from '#node/services';
+import { PassphraseHardener, signHostStatement } from '#node/services';
+import type { LedgerAccount, HardeningAnswer } from '#node/services';
 import { FakeServices } from '../../dashboard/fake-services.ts';
-import { serveFake } from '../../dashboard/harness.ts';
-import type { Served } from '../../dashboard/harness.ts';
-import { everything } from './clinic.ts';
+import { startTestDashboard } from '../../dashboard/harness.ts';
+import type { TestDashboard } from '../../dashboard/harness.ts';
+import { selectAllRecords } from './clinic.ts';
 import type { FakeNetwork } from './fake-network.ts';
-import { refusal, urlOf } from './fake-responses.ts';
+import { refusalResponse, fetchUrl } from './fake-responses.ts';
 
 const ACCOUNT_ROUTES = /^\/(?:session|wraps|unlock|mail|status$)/;
 const UNLIMITED = { perSecond: 1_000_000, burst: 1_000_000 };
 
 export const passkey = (secret: string) => ({ kind: 'passkey', prf: sha256(utf8(secret)) }) as const;
 
-export const byCode = (code: string) => ({ kind: 'recovery-code', code }) as const;
+export const recoveryCodeUnlock = (code: string) => ({ kind: 'recovery-code', code }) as const;
 
 export async function countReadable(client: PhrClient, patient = client.keys.id): Promise<number> {
-  const { hits } = await client.records.search({ ...everything(patient), keywords: '*' });
+  const { hits } = await client.records.search({ ...selectAllRecords(patient), keywords: '*' });
   return (await client.records.openAll(hits)).length;
 }
 
 /** The first node of a `FakeNetwork` with the real server's sessions and credentials, which follow the ledger's keys. */
-export class AccountNode {
+export class FakeAccountNode {
   /** Sees each request before it is sent and after it is answered; throwing here cuts the connection. */
   intercept: (path: string, moment: 'before' | 'after') => void | Promise<void> = () => undefined;
-  readonly served: Served;
+  readonly served: TestDashboard;
   readonly #network: FakeNetwork;
   readonly #people = new Map<string, Uint8Array>();
   readonly #send = globalThis.fetch;
 
-  private constructor(network: FakeNetwork, served: Served) {
+  private constructor(network: FakeNetwork, served: TestDashboard) {
     this.#network = network;
     this.served = served;
   }
 
-  static async open(network: FakeNetwork): Promise<AccountNode> {
+  static async open(network: FakeNetwork): Promise<FakeAccountNode> {
     const { backend, chainId, nodes } = network;
     const [nodeId, keys] = [nodes[0]!.id, nodes[1]!];
     const hardeningKeys = deriveHardeningKeys(new Uint8Array(32).fill(2));
-    const hardener = new Hardener({
+    const hardener = new PassphraseHardener({
       backend,
       chainId,
       keys,
@@ -53,21 +53,21 @@ export class AccountNode {
     const services = Object.assign(new FakeServices(), {
       nodeId,
       chainId,
-      signHost: (host: string) => signHost({ backend, chainId, keys: nodes[0]! }, host),
+      signHost: (host: string) => signHostStatement({ backend, chainId, keys: nodes[0]! }, host),
       hardenings: ({ blinded }: { blinded: Uint8Array }) => {
         const answer = decode(hardener.answer(nodeId, blinded), 512) as Omit<HardeningAnswer, 'node'>;
         return Promise.resolve([{ ...answer, node: keys.id }]);
       },
     });
     services.current = { ...services.current, node: toHex(services.nodeId) };
-    services.account = (id): Account | undefined => {
+    services.account = (id): LedgerAccount | undefined => {
       const person = readPerson((key) => network.state.get(key), id);
       if (person === undefined) return undefined;
       const { role, status: state, home } = person;
       return { id, kind: 'person', role, state, home, signPublicKey: person.keys.sign };
     };
     const limits = { signInRate: UNLIMITED, addressRate: UNLIMITED, accountRate: UNLIMITED };
-    return new AccountNode(network, await serveFake({ services, limits }));
+    return new FakeAccountNode(network, await startTestDashboard({ services, limits }));
   }
 
   connect(way: Unlock | PersonKeys): Promise<PhrClient> {
@@ -89,7 +89,7 @@ export class AccountNode {
   }
 
   readonly fetch: typeof fetch = async (input, init = {}) => {
-    const path = new URL(urlOf(input)).pathname.slice(API_PREFIX.length);
+    const path = new URL(fetchUrl(input)).pathname.slice(API_PREFIX.length);
     await this.intercept(path, 'before');
     const response = await this.#route(path, input, init);
     await this.intercept(path, 'after');
@@ -109,7 +109,7 @@ export class AccountNode {
     const person = this.#people.get(token ?? '');
     if (person === undefined) return await this.#network.fetchOf(0)(input, init);
     const { status } = await this.served.ask({ path: `${API_PREFIX}/sessions`, token });
-    if (status !== 200) return refusal(401, 'unauthorized');
+    if (status !== 200) return refusalResponse(401, 'unauthorized');
     const headers = { authorization: `Bearer ${this.#network.tokenOf(person)}` };
     return await this.#network.fetchOf(0)(input, { ...init, headers });
   }

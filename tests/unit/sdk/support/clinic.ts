@@ -13,7 +13,7 @@ import type { PhrClient, UploadRecord } from '#client/sdk';
 import { FakeNetwork } from './fake-network.ts';
 
 export const NOVEMBER = '2026-11';
-export const MONTHS = ['2026-10', NOVEMBER, '2026-12', 'all'] as const;
+export const CLINIC_MONTHS = ['2026-10', NOVEMBER, '2026-12', 'all'] as const;
 
 export interface Clinic {
   readonly network: FakeNetwork;
@@ -24,7 +24,7 @@ export interface Clinic {
 }
 
 /** Registers somebody at institution `home` and has both administrators approve as far as it takes. */
-export async function admit(
+export async function registerAndApprove(
   network: FakeNetwork,
   name: string,
   role: 'patient' | 'doctor' | 'researcher' | 'auditor',
@@ -43,9 +43,9 @@ export async function admit(
 /** Maria with Alice in charge of her at one institution, Bob at another, under the newest rules of the ledger or older ones. */
 export async function openClinic(rules = RULES_KNOWN): Promise<Clinic> {
   const network = new FakeNetwork(await createNativeBackend(), 4, rules);
-  const maria = await admit(network, 'maria', 'patient');
-  const alice = await admit(network, 'alice', 'doctor');
-  const bob = await admit(network, 'bob', 'doctor', 1);
+  const maria = await registerAndApprove(network, 'maria', 'patient');
+  const alice = await registerAndApprove(network, 'alice', 'doctor');
+  const bob = await registerAndApprove(network, 'bob', 'doctor', 1);
   const administrators = network.administrators[0]!.map((keys) => network.client(keys));
   await administrators[0]!.care.assign(maria.keys.id, alice.keys.id);
   await maria.care.acceptAssignment(alice.keys.id);
@@ -53,7 +53,7 @@ export async function openClinic(rules = RULES_KNOWN): Promise<Clinic> {
 }
 
 /** Wearable readings of one day, ready for upload. */
-export function readings(count: number, startMs = Date.UTC(2026, 10, 22), seed = 1): UploadRecord[] {
+export function wearableReadings(count: number, startMs = Date.UTC(2026, 10, 22), seed = 1): UploadRecord[] {
   const init = { seed, subject: 'Patient/1', startMs, endMs: startMs + count * 60_000, intervalMs: 60_000 };
   return [...simulateWearable(init)].map((observation) => {
     const [category, month] = [categoryOf(observation), clinicalMonthOf(observation)];
@@ -66,13 +66,17 @@ export function readings(count: number, startMs = Date.UTC(2026, 10, 22), seed =
   });
 }
 
-export const everything = (patient: Uint8Array) => ({ patient, categories: CATEGORIES, months: MONTHS });
+export const selectAllRecords = (patient: Uint8Array) => ({
+  patient,
+  categories: CATEGORIES,
+  months: CLINIC_MONTHS,
+});
 
-export const textsOf = (list: readonly { resource: Uint8Array }[]): string[] =>
+export const resourceTexts = (list: readonly { resource: Uint8Array }[]): string[] =>
   list.map(({ resource }) => new TextDecoder().decode(resource)).toSorted();
 
 /** The code with which a call fails: of the client, or of the ledger behind a refusal. */
-export async function failure(run: Promise<unknown>): Promise<string> {
+export async function failureCode(run: Promise<unknown>): Promise<string> {
   try {
     await run;
   } catch (error) {

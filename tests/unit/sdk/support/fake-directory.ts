@@ -4,11 +4,11 @@ import { decodeHeader } from '#consensus';
 import { decodeTransaction, validatorsAt } from '#consensus/ledger';
 import { DirectoryLists, systemClock } from '#node/runtime';
 import { DirectoryService, ServiceError } from '#node/services';
-import type { DirectoryAnswer } from '#node/services';
+import type { DirectoryResult } from '#node/services';
 import { MemoryRows } from './fake-record-log.ts';
 import type { FakeNetwork } from './fake-network.ts';
-import { answer, refusal } from './fake-responses.ts';
-import type { Body } from './fake-responses.ts';
+import { jsonResponse, refusalResponse } from './fake-responses.ts';
+import type { AnyRequestBody } from './fake-responses.ts';
 
 /** The directory of real nodes, which all have the same lists in memory and answer each other at once. */
 export class FakeDirectory {
@@ -32,18 +32,18 @@ export class FakeDirectory {
     });
   }
 
-  async answer(node: NodeKeys, { lists = [], lines = 0 }: Body): Promise<Response> {
+  async answer(node: NodeKeys, { lists = [], lines = 0 }: AnyRequestBody): Promise<Response> {
     const { tampering } = this.#network;
-    if (tampering.isWithoutDirectory) return refusal(404, 'not-found');
+    if (tampering.isWithoutDirectory) return refusalResponse(404, 'not-found');
     // A real node makes its lists by itself, some blocks at a time.
     while (this.lists.newest() === undefined);
     try {
       const asked = lists.map(({ list, before }) => ({ list: fromHex(list), before }));
       const linesMax = Math.min(lines, tampering.directoryLinesMax ?? lines);
       const honest = await this.#serviceOf(node).read({ lists: asked, lines: linesMax });
-      return answer(jsonOf(tampering.directory?.(honest) ?? honest));
+      return jsonResponse(jsonOf(tampering.directory?.(honest) ?? honest));
     } catch (error) {
-      if (error instanceof ServiceError) return refusal(503, error.code);
+      if (error instanceof ServiceError) return refusalResponse(503, error.code);
       throw error;
     }
   }
@@ -73,7 +73,7 @@ export class FakeDirectory {
   }
 }
 
-function jsonOf({ ends, lists }: DirectoryAnswer): object {
+function jsonOf({ ends, lists }: DirectoryResult): object {
   return {
     ...(ends && {
       ends: {

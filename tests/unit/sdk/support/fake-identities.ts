@@ -3,8 +3,8 @@ import type { Backend, NodeKeys } from '#crypto';
 import { deriveIdentityKeys } from '#crypto/identity';
 import type { LedgerState } from '#consensus/ledger';
 import { collectIdentities, identityKeyStatement, IdentityOracle, ServiceError } from '#node/services';
-import { answer, refusal } from './fake-responses.ts';
-import type { Body } from './fake-responses.ts';
+import { jsonResponse, refusalResponse } from './fake-responses.ts';
+import type { AnyRequestBody } from './fake-responses.ts';
 
 interface Surroundings {
   readonly backend: Backend;
@@ -48,10 +48,10 @@ export class FakeIdentities {
     const { backend, chainId } = this.#network;
     const identityKeys = this.keysOf(this.#indexOf(node.id));
     const said = identityKeyStatement({ backend, chainId, keys: node, identityKeys });
-    return answer({ publicKey: toHex(said.publicKey), signature: toBase64Url(said.signature) });
+    return jsonResponse({ publicKey: toHex(said.publicKey), signature: toBase64Url(said.signature) });
   }
 
-  async evaluate(node: NodeKeys, json: Body, requester: Uint8Array): Promise<Response> {
+  async evaluate(node: NodeKeys, json: AnyRequestBody, requester: Uint8Array): Promise<Response> {
     const network = this.#network;
     const init = {
       nodeId: node.id,
@@ -71,7 +71,7 @@ export class FakeIdentities {
     };
     try {
       const { answers, refusals } = await collectIdentities(init, question, AbortSignal.timeout(10_000));
-      return answer({
+      return jsonResponse({
         answers: answers.map(({ node: from, evaluated, proof }) => ({
           node: toHex(from),
           evaluated: evaluated.map(toHex),
@@ -80,7 +80,7 @@ export class FakeIdentities {
         refusals: refusals.map(({ node: from, code }) => ({ node: toHex(from), code })),
       });
     } catch (error) {
-      if (error instanceof ServiceError) return refusal(403, error.code);
+      if (error instanceof ServiceError) return refusalResponse(403, error.code);
       throw error;
     }
   }

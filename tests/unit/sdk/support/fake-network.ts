@@ -43,25 +43,31 @@ import {
 import type { Genesis, LedgerState } from '#consensus/ledger';
 import { API_PREFIX, createClient, STATE_KEYS_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
 import type { NodeStatus, PhrClient } from '#client/sdk';
-import { setChanges, TagIndex } from '#node/runtime';
+import { readValidatorSetChanges, TagIndex } from '#node/runtime';
 import { FakeDirectory } from './fake-directory.ts';
 import { FakeIdentities } from './fake-identities.ts';
 import { FakeProxies } from './fake-proxies.ts';
-import { blocksAnswer, logAnswer, logOver, tagsAnswer } from './fake-record-log.ts';
+import { blocksAnswer, logAnswer, createRecordLog, tagsAnswer } from './fake-record-log.ts';
 import {
-  answer,
+  jsonResponse,
   changesAnswer,
   headAnswer,
   institutionsAnswer,
-  personal,
+  keysFromName,
   receiptsAnswer,
-  refusal,
-  statusOf,
-  urlOf,
+  refusalResponse,
+  fakeStatus,
+  fetchUrl,
 } from './fake-responses.ts';
-import type { Body, FakeClientOptions, StateAnswer, Tampering, View } from './fake-responses.ts';
+import type {
+  AnyRequestBody,
+  FakeClientOptions,
+  StateAnswer,
+  Tampering,
+  LedgerView,
+} from './fake-responses.ts';
 
-export const START_MS = Date.UTC(2026, 10, 22, 8);
+export const NETWORK_START_MS = Date.UTC(2026, 10, 22, 8);
 /** A network that nobody writes to makes a block this often. */
 const IDLE_MS = 60_000;
 
@@ -83,8 +89,8 @@ export class FakeNetwork {
   tampering: Tampering = {};
   state: LedgerState;
   height = 0;
-  timeMs = START_MS;
-  readonly recordLog = logOver(this);
+  timeMs = NETWORK_START_MS;
+  readonly recordLog = createRecordLog(this);
   readonly tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
   readonly directory: FakeDirectory;
   readonly identity: FakeIdentities;
@@ -93,7 +99,7 @@ export class FakeNetwork {
   readonly #proxies: FakeProxies;
   readonly #sessions = new Map<string, Uint8Array>();
   readonly #challenges = new Map<string, Uint8Array>();
-  #blockMs = START_MS;
+  #blockMs = NETWORK_START_MS;
   #parent: { hash: Uint8Array; certificate: CommitCertificate | null };
 
   constructor(backend: Backend, size = 4, rules = RULES_KNOWN) {
@@ -102,7 +108,7 @@ export class FakeNetwork {
       deriveNodeKeys(backend, new Uint8Array(32).fill(i + 1)),
     );
     this.administrators = this.nodes.map((_, i) =>
-      [0, 1].map((k) => personal(backend, `administrator ${i} ${k}`)),
+      [0, 1].map((k) => keysFromName(backend, `administrator ${i} ${k}`)),
     );
     const institutions = this.nodes.map((keys, i) => ({
       id: keys.id,
@@ -116,7 +122,7 @@ export class FakeNetwork {
     this.genesisBytes = encodeGenesis({
       version: rules,
       name: 'test',
-      timeMs: START_MS - 1,
+      timeMs: NETWORK_START_MS - 1,
       parameters: defaultParameters(size),
       institutions,
     });
@@ -130,7 +136,7 @@ export class FakeNetwork {
     for (const keys of this.nodes) this.#proxies.add(keys);
   }
 
-  view(): View {
+  view(): LedgerView {
     return { state: this.state, height: this.height, timeMs: this.timeMs, hash: this.#parent.hash };
   }
 
@@ -157,7 +163,7 @@ export class FakeNetwork {
       ...(options.members === undefined ? {} : { members: options.members }),
       ...(options.matching === undefined ? {} : { matching: options.matching }),
       reportStore: options.reportStore,
-      clock: { now: options.now ?? (() => Math.max(this.timeMs, START_MS)) },
+      clock: { now: options.now ?? (() => Math.max(this.timeMs, NETWORK_START_MS)) },
     });
   }
 
@@ -175,11 +181,11 @@ export class FakeNetwork {
 
   /** The wire to one node, for who makes a client of their own. */
   fetchOf(node = 0): typeof fetch {
-    return (input, init) => this.#serve(this.nodes[node]!, urlOf(input), init ?? {});
+    return (input, init) => this.#serve(this.nodes[node]!, fetchUrl(input), init ?? {});
   }
 
   person(name: string): PersonKeys {
-    return personal(this.backend, name);
+    return keysFromName(this.backend, name);
   }
 
   /** One block with these transactions; undefined when it commits, else the ledger's refusal. */
@@ -251,7 +257,7 @@ export class FakeNetwork {
   /** Changes of the members as the API shows them. */
   changesFrom(): object[] {
     const store = { blockAt: (height: number) => this.chain[height - 1] };
-    return changesAnswer(setChanges(store, this.#get, this.height));
+    return changesAnswer(readValidatorSetChanges(store, this.#get, this.height));
   }
 
   /** The newest session of somebody, for requests that a client would not make. */
@@ -273,7 +279,7 @@ export class FakeNetwork {
       typeof init.body === 'string'
         ? new TextEncoder().encode(init.body)
         : (init.body as Uint8Array | undefined);
-    const json = typeof init.body === 'string' ? (JSON.parse(init.body) as Body) : {};
+    const json = typeof init.body === 'string' ? (JSON.parse(init.body) as AnyRequestBody) : {};
     const size = { bytes: bytes?.length ?? 0, keys: json.keys?.length ?? 0 };
     this.requests.push({ method: init.method ?? 'GET', path, ...size });
     const token = new Headers(init.headers).get('authorization')?.slice('Bearer '.length);
@@ -286,20 +292,23 @@ export class FakeNetwork {
       return this.#submit(json.transaction ?? '', person);
     }
     if (path === '/head') return this.#head();
-    if (path === '/status/details') return answer(statusOf(this, toHex(node.id)));
-    if (path === '/changes') return answer({ changes: this.tampering.changes?.() ?? this.changesFrom() });
+    if (path === '/status/details') return jsonResponse(fakeStatus(this, toHex(node.id)));
+    if (path === '/changes')
+      return jsonResponse({ changes: this.tampering.changes?.() ?? this.changesFrom() });
     if (path === '/institutions') return institutionsAnswer(this);
-    if (path === '/genesis') return answer({ genesis: toBase64Url(this.genesisBytes) });
-    if (!person) return refusal(401, 'unauthorized');
+    if (path === '/genesis') return jsonResponse({ genesis: toBase64Url(this.genesisBytes) });
+    if (!person) return refusalResponse(401, 'unauthorized');
     if (path === '/state') return this.#state(json.keys ?? []);
     if (path === '/directory') return await this.directory.answer(node, json);
     if (path === '/log') return logAnswer(this, json);
     if (path === '/log/tags') return await tagsAnswer(this, json);
     if (path.startsWith('/chain/'))
-      return answer({ blocks: this.#blocksFrom(Number(path.slice(7)), this.tampering.chainBlocksMax ?? 3) });
-    if (path.startsWith('/ledger/')) return answer(this.#blocksFrom(Number(path.slice(8)), 1)[0] ?? {});
+      return jsonResponse({
+        blocks: this.#blocksFrom(Number(path.slice(7)), this.tampering.chainBlocksMax ?? 3),
+      });
+    if (path.startsWith('/ledger/')) return jsonResponse(this.#blocksFrom(Number(path.slice(8)), 1)[0] ?? {});
     const account = readPerson((key) => this.state.get(key), person);
-    if (account?.status !== 'active') return refusal(403, 'forbidden');
+    if (account?.status !== 'active') return refusalResponse(403, 'forbidden');
     if (path === '/store') return this.#store(bytes ?? new Uint8Array());
     if (path === '/store/read') return blocksAnswer(this, json);
     if (path.startsWith('/store/')) return this.#block(path.slice('/store/'.length));
@@ -308,27 +317,27 @@ export class FakeNetwork {
     if (path === '/identity/key') return this.identity.key(node);
     if (path === '/identity/evaluations') return await this.identity.evaluate(node, json, person);
     if (path === '/releases') return await this.#proxies.releases(json, person);
-    return refusal(404, 'not-found');
+    return refusalResponse(404, 'not-found');
   }
 
-  #challenge(json: Body): Response {
+  #challenge(json: AnyRequestBody): Response {
     const challenge = this.backend.random(32);
     this.#challenges.set(json.person ?? '', challenge);
-    return answer({ challenge: toBase64Url(challenge), expiresAtMs: this.timeMs + 60_000 });
+    return jsonResponse({ challenge: toBase64Url(challenge), expiresAtMs: this.timeMs + 60_000 });
   }
 
-  #enter(node: NodeKeys, json: Body): Response {
+  #enter(node: NodeKeys, json: AnyRequestBody): Response {
     const name = json.person ?? '';
     const account = readPerson((key) => this.state.get(key), fromHex(name));
     const challenge = this.#challenges.get(name);
-    if (!account || !challenge) return refusal(401, 'unauthorized');
+    if (!account || !challenge) return refusalResponse(401, 'unauthorized');
     const message = concatBytes(this.chainId, node.id, fromHex(name), challenge);
     const signature = fromBase64Url(json.signature ?? '');
     if (!verifyTagged(this.backend, DOMAIN.session, message, signature, account.keys.sign))
-      return refusal(401, 'unauthorized');
+      return refusalResponse(401, 'unauthorized');
     const token = toBase64Url(this.backend.random(32));
     this.#sessions.set(token, fromHex(name));
-    return answer({ token, expiresAtMs: this.timeMs + 900_000 });
+    return jsonResponse({ token, expiresAtMs: this.timeMs + 900_000 });
   }
 
   #leave(token: string | undefined): Response {
@@ -343,33 +352,33 @@ export class FakeNetwork {
       transaction.kind !== 'person.register' &&
       toHex(person ?? new Uint8Array()) !== toHex(transaction.sender)
     ) {
-      return refusal(401, 'unauthorized');
+      return refusalResponse(401, 'unauthorized');
     }
-    if (this.tampering.isStopped) return refusal(503, 'no-quorum');
+    if (this.tampering.isStopped) return refusalResponse(503, 'no-quorum');
     const refused = this.tampering.swallows ? undefined : this.commit([wire]);
     if (refused) this.refusals.push(refused.code);
-    if (refused) return refusal(422, 'refused-by-ledger', { refusal: refused.code });
+    if (refused) return refusalResponse(422, 'refused-by-ledger', { refusal: refused.code });
     const done = { hash: toHex(hash), height: this.height };
-    return answer(this.tampering.submitted?.(done) ?? done);
+    return jsonResponse(this.tampering.submitted?.(done) ?? done);
   }
 
   #head(): Response {
     const head = this.tampering.head?.() ?? this.heads.at(-1);
-    return head ? answer(headAnswer(head)) : refusal(404, 'not-found');
+    return head ? jsonResponse(headAnswer(head)) : refusalResponse(404, 'not-found');
   }
 
   #state(keys: readonly string[]): Response {
     const head = this.heads.at(-1);
-    if (!head) return refusal(503, 'unavailable');
-    if (keys.length > STATE_KEYS_MAX) return refusal(400, 'malformed');
+    if (!head) return refusalResponse(503, 'unavailable');
+    if (keys.length > STATE_KEYS_MAX) return refusalResponse(400, 'malformed');
     const wanted = keys.map(fromHex);
     const honest = { ...head, proof: this.state.prove(wanted) };
     const { header, certificate, proof } = this.tampering.state?.(honest, wanted) ?? honest;
-    return answer({ ...headAnswer({ header, certificate }), proof: toBase64Url(proof) });
+    return jsonResponse({ ...headAnswer({ header, certificate }), proof: toBase64Url(proof) });
   }
 
   #store(bytes: Uint8Array): Response {
-    if (bytes.length > STORE_REQUEST_BYTES_MAX) return refusal(413, 'too-large');
+    if (bytes.length > STORE_REQUEST_BYTES_MAX) return refusalResponse(413, 'too-large');
     const { blocks } = decode(bytes, STORE_REQUEST_BYTES_MAX) as {
       blocks: { codec: 'raw' | 'dag-cbor'; bytes: Uint8Array }[];
     };
@@ -378,16 +387,16 @@ export class FakeNetwork {
       this.blocks.set(cid, block.bytes);
       return cid;
     });
-    return answer({ cids: this.tampering.stored?.(cids) ?? cids });
+    return jsonResponse({ cids: this.tampering.stored?.(cids) ?? cids });
   }
 
   #block(cid: string): Response {
     const bytes = this.blocks.get(cid);
     const given = bytes && (this.tampering.block?.(bytes, cid) ?? bytes);
-    return given ? new Response(given as BodyInit) : refusal(404, 'block-unavailable');
+    return given ? new Response(given as BodyInit) : refusalResponse(404, 'block-unavailable');
   }
 
-  #receipts(json: Body): Response {
+  #receipts(json: AnyRequestBody): Response {
     const headers = (json.headers ?? []).map(parseLink);
     return receiptsAnswer(this, fromHex(json.patient ?? ''), headers, this.members().slice(0, 3));
   }

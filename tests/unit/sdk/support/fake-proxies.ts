@@ -2,9 +2,9 @@ import { fromHex, toBase64Url, toHex } from '#crypto';
 import type { Backend, NodeKeys } from '#crypto';
 import { readAccess, readEmergency, readGrant, readRecoverySharing, readSharing } from '#consensus/ledger';
 import type { LedgerState } from '#consensus/ledger';
-import { decodeProxyReply, Proxy } from '#node/proxy';
-import { answer, refusal } from './fake-responses.ts';
-import type { Body, Tampering, View } from './fake-responses.ts';
+import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
+import { jsonResponse, refusalResponse } from './fake-responses.ts';
+import type { AnyRequestBody, Tampering, LedgerView } from './fake-responses.ts';
 
 /** What the proxies see of the network that they serve. */
 interface Served {
@@ -15,13 +15,13 @@ interface Served {
   readonly height: number;
   readonly timeMs: number;
   readonly tampering: Tampering;
-  view(): View;
+  view(): LedgerView;
 }
 
 /** The real proxies of a fake network's nodes, and the two routes that ask them. */
 export class FakeProxies {
   readonly #served: Served;
-  readonly #proxies: { keys: NodeKeys; proxy: Proxy }[] = [];
+  readonly #proxies: { keys: NodeKeys; proxy: ReencryptionProxy }[] = [];
 
   constructor(served: Served) {
     this.#served = served;
@@ -29,7 +29,7 @@ export class FakeProxies {
 
   add(keys: NodeKeys): void {
     const served = this.#served;
-    const proxy = new Proxy({
+    const proxy = new ReencryptionProxy({
       backend: served.backend,
       keys,
       chainId: served.chainId,
@@ -45,34 +45,42 @@ export class FakeProxies {
     this.#proxies.push({ keys, proxy });
   }
 
-  async conversions(json: Body, person: Uint8Array): Promise<Response> {
+  async conversions(json: AnyRequestBody, person: Uint8Array): Promise<Response> {
     const accessId = fromHex(json.access ?? '');
     const access = readAccess(this.#get, accessId);
     const grant = access && readGrant(this.#get, access.grant);
-    if (!grant || toHex(access.delegate) !== toHex(person)) return refusal(404, 'not-found');
-    return await this.#ask(Proxy.request(accessId), json, grant.shares);
+    if (!grant || toHex(access.delegate) !== toHex(person)) return refusalResponse(404, 'not-found');
+    return await this.#ask(ReencryptionProxy.request(accessId), json, grant.shares);
   }
 
-  async releases(json: Body, person: Uint8Array): Promise<Response> {
+  async releases(json: AnyRequestBody, person: Uint8Array): Promise<Response> {
     const id = fromHex(json.id ?? '');
     if (json.ground === 'recovery') {
       const own = toHex(id) === toHex(person) ? readRecoverySharing(this.#get, id) : undefined;
-      if (own === undefined) return refusal(404, 'not-found');
-      return await this.#ask(Proxy.releaseRequest({ ground: 'recovery', id, items: [] }), json, own.shares);
+      if (own === undefined) return refusalResponse(404, 'not-found');
+      return await this.#ask(
+        ReencryptionProxy.releaseRequest({ ground: 'recovery', id, items: [] }),
+        json,
+        own.shares,
+      );
     }
     const emergency = readEmergency(this.#get, id);
     const isOwn = emergency && toHex(emergency.doctor) === toHex(person);
     const sharing = emergency && readSharing(this.#get, emergency.patient);
-    if (!isOwn || !sharing) return refusal(404, 'not-found');
+    if (!isOwn || !sharing) return refusalResponse(404, 'not-found');
     const items = (json.items ?? []).map(({ record, slot }) => ({ record: fromHex(record), slot }));
-    return await this.#ask(Proxy.releaseRequest({ ground: 'emergency', id, items }), json, sharing.shares);
+    return await this.#ask(
+      ReencryptionProxy.releaseRequest({ ground: 'emergency', id, items }),
+      json,
+      sharing.shares,
+    );
   }
 
   readonly #get = (key: Uint8Array): Uint8Array | undefined => this.#served.state.get(key);
 
   async #ask(
     request: Uint8Array,
-    json: Body,
+    json: AnyRequestBody,
     holders: readonly { readonly node: Uint8Array }[],
   ): Promise<Response> {
     const { tampering } = this.#served;
@@ -86,6 +94,6 @@ export class FakeProxies {
       if ('refused' in reply) refusals.push({ node: toHex(keys.id), code: reply.refused });
       else answers.push(toBase64Url(tampering.answer?.(reply.answer, keys) ?? reply.answer));
     }
-    return answer({ answers, refusals });
+    return jsonResponse({ answers, refusals });
   }
 }

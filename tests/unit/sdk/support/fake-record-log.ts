@@ -4,11 +4,11 @@ import { LOG_BYTES_MAX } from '#client/sdk';
 import { RecordLog, systemClock } from '#node/runtime';
 import type { LedgerStore, PrivateRow } from '#storage';
 import type { FakeNetwork } from './fake-network.ts';
-import { answer, refusal } from './fake-responses.ts';
-import type { Body } from './fake-responses.ts';
+import { jsonResponse, refusalResponse } from './fake-responses.ts';
+import type { AnyRequestBody } from './fake-responses.ts';
 
 /** The log of a real node, over rows in memory. */
-export function logOver(
+export function createRecordLog(
   network: Pick<FakeNetwork, 'chain' | 'state' | 'height'>,
   store = new MemoryRows(network.chain),
 ): RecordLog {
@@ -24,7 +24,7 @@ export function logOver(
 
 export function logAnswer(
   { recordLog, tampering }: Pick<FakeNetwork, 'recordLog' | 'tampering'>,
-  { patient = '', lanes = [] }: Body,
+  { patient = '', lanes = [] }: AnyRequestBody,
 ): Response {
   const stretches = lanes.map((lane) => ({ ...lane, writer: fromHex(lane.writer) }));
   const bytesMax = tampering.logBytesMax ?? LOG_BYTES_MAX;
@@ -32,15 +32,15 @@ export function logAnswer(
   let anchors = tampering.isWithoutLog ? [] : read();
   // A real node writes its log by itself, some blocks at a time.
   while (anchors === undefined) anchors = read();
-  if (anchors.length === 0) return refusal(404, 'not-found');
+  if (anchors.length === 0) return refusalResponse(404, 'not-found');
   return new Response(encode(tampering.log?.(anchors) ?? anchors) as BodyInit);
 }
 
 export function blocksAnswer(
   { blocks, tampering }: Pick<FakeNetwork, 'blocks' | 'tampering'>,
-  { cids = [] }: Body,
+  { cids = [] }: AnyRequestBody,
 ): Response {
-  if (tampering.isWithoutBatches) return refusal(404, 'not-found');
+  if (tampering.isWithoutBatches) return refusalResponse(404, 'not-found');
   const given = cids.map((cid) => {
     const bytes = tampering.isAtHand?.(cid) === false ? undefined : blocks.get(cid);
     return (bytes && (tampering.block?.(bytes, cid) ?? bytes)) ?? null;
@@ -50,14 +50,14 @@ export function blocksAnswer(
 
 export async function tagsAnswer(
   { recordLog, tagIndex, tampering }: Pick<FakeNetwork, 'recordLog' | 'tagIndex' | 'tampering'>,
-  { patient = '', tags = '' }: Body,
+  { patient = '', tags = '' }: AnyRequestBody,
 ): Promise<Response> {
-  if (tampering.isWithoutLog) return refusal(404, 'not-found');
+  if (tampering.isWithoutLog) return refusalResponse(404, 'not-found');
   const [id, asked] = [fromHex(patient), fromBase64Url(tags)];
   while (recordLog.read(id, [], 1) === undefined);
   const found = await tagIndex.find(id, asked, new AbortController().signal);
-  if (found === undefined) return refusal(404, 'not-found');
-  return answer({ found: toBase64Url(tampering.tags?.(found) ?? found) });
+  if (found === undefined) return refusalResponse(404, 'not-found');
+  return jsonResponse({ found: toBase64Url(tampering.tags?.(found) ?? found) });
 }
 
 /** The rows of one node in memory, beside the blocks of a chain: as much of a ledger store as a log of records uses. */

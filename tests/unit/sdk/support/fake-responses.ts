@@ -13,15 +13,15 @@ import type { LedgerState, Receipt, SetChange, StoredRecord } from '#consensus/l
 import type { FakeNetwork } from './fake-network.ts';
 import { rosterKeys } from '#client/sdk';
 import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
-import { institutionsIn } from '#node/services';
-import type { DirectoryAnswer } from '#node/services';
+import { listInstitutionIds } from '#node/services';
+import type { DirectoryResult } from '#node/services';
 
 /** Keys that a name gives, the same in every run. */
-export const personal = (backend: Backend, name: string): PersonKeys =>
+export const keysFromName = (backend: Backend, name: string): PersonKeys =>
   derivePersonKeys(backend, sha256(new TextEncoder().encode(name)));
 
 /** Of nodes that sign what they are given. */
-export const receiptsOver = (backend: Backend, stored: Uint8Array, nodes: readonly NodeKeys[]): Receipt[] =>
+export const signReceipts = (backend: Backend, stored: Uint8Array, nodes: readonly NodeKeys[]): Receipt[] =>
   nodes.map(({ id: node, validator }) => ({
     node,
     signature: signTagged(backend, DOMAIN.receipt, stored, validator.secretKey),
@@ -34,13 +34,13 @@ export function receiptsAnswer(
   headers: readonly CID[],
   holders: readonly NodeKeys[],
 ): Response {
-  if (headers.some((cid) => !blocks.has(cid.toString()))) return refusal(503, 'not-enough-holders');
+  if (headers.some((cid) => !blocks.has(cid.toString()))) return refusalResponse(503, 'not-enough-holders');
   const named = headers.map((header): StoredRecord => {
     const bytes = blocks.get(header.toString()) ?? new Uint8Array();
     return { recordId: decodeRecordHeader(bytes).recordId, header };
   });
-  const receipts = receiptsOver(backend, storedHashOf(chainId, patient, named), holders);
-  return answer({
+  const receipts = signReceipts(backend, storedHashOf(chainId, patient, named), holders);
+  return jsonResponse({
     receipts: receipts.map(({ node, signature }) => ({
       node: toHex(node),
       signature: toBase64Url(signature),
@@ -55,12 +55,12 @@ export function institutionsAnswer({
   tampering,
 }: Pick<FakeNetwork, 'heads' | 'state' | 'tampering'>): Response {
   const head = heads.at(-1);
-  if (!head) return refusal(503, 'unavailable');
-  const found = institutionsIn((key) => state.get(key));
+  if (!head) return refusalResponse(503, 'unavailable');
+  const found = listInstitutionIds((key) => state.get(key));
   const { institutions, admissions } = tampering.institutions?.(found) ?? found;
   const proof = state.prove(rosterKeys(institutions, admissions));
   const hints = { institutions: institutions.map(toHex), admissions: admissions.map(toHex) };
-  return answer({ ...headAnswer(head), proof: toBase64Url(proof), ...hints });
+  return jsonResponse({ ...headAnswer(head), proof: toBase64Url(proof), ...hints });
 }
 
 export interface FakeClientOptions {
@@ -83,7 +83,7 @@ interface Lists {
 }
 
 /** A ledger up to some block. */
-export interface View {
+export interface LedgerView {
   state: LedgerState;
   height: number;
   timeMs: number;
@@ -106,7 +106,7 @@ export interface Tampering {
   /** Says of other tags than those that are there that they are. */
   tags?(found: Uint8Array): Uint8Array;
   /** Other lists of people than there are. */
-  directory?(answer: DirectoryAnswer): DirectoryAnswer;
+  directory?(answer: DirectoryResult): DirectoryResult;
   /** Lines of a list in an answer, if not as many as a real node gives. */
   directoryLinesMax?: number;
   /** As nodes were before they kept lists. */
@@ -130,7 +130,7 @@ export interface Tampering {
   stored?(cids: string[]): string[];
   answer?(bytes: Uint8Array, node: NodeKeys): Uint8Array;
   /** The newest block as the proxies have it, while the node that is asked is further. */
-  behind?: View;
+  behind?: LedgerView;
   /** A proxy that the node does not wait for, in the first round of asking or in later ones. */
   isLate?(node: NodeKeys, round: number): boolean;
   ledger?(found: { block: Uint8Array; certificate: Uint8Array }): {
@@ -140,7 +140,7 @@ export interface Tampering {
 }
 
 /** What a JSON body of any route may hold. */
-export interface Body {
+export interface AnyRequestBody {
   keys?: string[];
   transaction?: string;
   profile?: string;
@@ -163,16 +163,16 @@ export interface Body {
 }
 
 /** The client passes its URLs as text. */
-export const urlOf = (input: string | URL | Request): string =>
+export const fetchUrl = (input: string | URL | Request): string =>
   input instanceof Request ? input.url : input.toString();
 
-export const answer = (value: unknown): Response => Response.json(value);
+export const jsonResponse = (value: unknown): Response => Response.json(value);
 
-export const refusal = (status: number, code: string, facts: Record<string, string> = {}): Response =>
+export const refusalResponse = (status: number, code: string, facts: Record<string, string> = {}): Response =>
   Response.json({ error: { code, message: code, safe: 'x', action: 'x', facts } }, { status });
 
 /** The status of a node that is well, but for an alarm. */
-export function statusOf(
+export function fakeStatus(
   network: {
     readonly chainId: Uint8Array;
     readonly height: number;

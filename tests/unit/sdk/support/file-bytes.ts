@@ -2,10 +2,10 @@ import { FILE_PART_BYTES } from '#client/sdk';
 import type { FileSource } from '#client/sdk';
 
 /** Two parts and a bit. */
-export const SIZE = 2 * FILE_PART_BYTES + 1_000_000;
+export const TEST_FILE_BYTES = 2 * FILE_PART_BYTES + 1_000_000;
 
 /** Bytes that are different everywhere. */
-export function bytesOf(seed: number, size = SIZE): Uint8Array {
+export function patternedBytes(seed: number, size = TEST_FILE_BYTES): Uint8Array {
   const words = new Uint32Array(Math.ceil(size / 4));
   let state = seed * 2_654_435_761;
   for (let i = 0; i < words.length; i += 1) {
@@ -16,7 +16,7 @@ export function bytesOf(seed: number, size = SIZE): Uint8Array {
 }
 
 /** A file that lies in memory. */
-export const sourceOf = (bytes: Uint8Array): FileSource => ({
+export const memoryFileSource = (bytes: Uint8Array): FileSource => ({
   size: bytes.length,
   read: async (start, end) => bytes.slice(start, end),
 });

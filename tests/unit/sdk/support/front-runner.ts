@@ -11,13 +11,13 @@ import {
 import type { Transaction } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { FakeNetwork } from './fake-network.ts';
-import { receiptsOver } from './fake-responses.ts';
+import { signReceipts } from './fake-responses.ts';
 
 /**
  * Anchors, for a patient, what the attacker saw of somebody's records: their nonces, and their headers or junk in their
  * place. Holders who sign anything vouch for it.
  */
-export function squat(
+export function squatNonces(
   network: FakeNetwork,
   attacker: PhrClient,
   patient: Uint8Array,
@@ -34,7 +34,7 @@ export function squat(
   });
   const named = records.map(({ nonce, header }) => ({ recordId: recordIdOf(patient, id, nonce), header }));
   const stored = storedHashOf(network.chainId, patient, named);
-  const receipts = receiptsOver(network.backend, stored, network.nodes.slice(0, 3));
+  const receipts = signReceipts(network.backend, stored, network.nodes.slice(0, 3));
   const transaction: Transaction = {
     version: 1,
     chainId: network.chainId,
@@ -51,7 +51,7 @@ export function squat(
  * Somebody who sees anchors on their way and puts their nonces and headers into a block first, for himself as the
  * patient; the first `times` of them.
  */
-export function runAhead(network: FakeNetwork, attacker: PhrClient, times: number): { taken: number } {
+export function frontRunAnchors(network: FakeNetwork, attacker: PhrClient, times: number): { taken: number } {
   const seen = { taken: 0 };
   const commit = network.commit.bind(network);
   network.commit = (transactions) => {
@@ -60,7 +60,7 @@ export function runAhead(network: FakeNetwork, attacker: PhrClient, times: numbe
       if (kind !== 'record.anchor' || toHex(sender) === toHex(attacker.keys.id) || seen.taken === times)
         continue;
       seen.taken += 1;
-      const refused = squat(network, attacker, attacker.keys.id, body.records);
+      const refused = squatNonces(network, attacker, attacker.keys.id, body.records);
       if (refused) throw new Error(refused.code);
     }
     return commit(transactions);

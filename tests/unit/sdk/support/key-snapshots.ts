@@ -40,7 +40,7 @@ export function anchoredSince(network: FakeNetwork, height: number): Anchored[] 
 }
 
 /** All that a client has keys of, as copies: what it is told later does not change them. */
-export function keysKept({ backend, vault }: PhrClient, months: readonly string[]): Compartment[] {
+export function snapshotKeys({ backend, vault }: PhrClient, months: readonly string[]): Compartment[] {
   return vault.keyrings.flatMap(({ seeds }) =>
     seeds.flatMap(({ category, generation, seed }) =>
       months.map((period) =>
@@ -51,7 +51,7 @@ export function keysKept({ backend, vault }: PhrClient, months: readonly string[
 }
 
 /** Which of the records somebody with these index keys finds, by a word that every record has. */
-export function found(
+export function findableWith(
   compartments: readonly DelegateCompartment[],
   records: readonly Anchored[],
   word = '*',
@@ -66,7 +66,7 @@ export function found(
 }
 
 /** Which of the records open with these keys, without a word to anybody. */
-export async function opened(
+export async function openableWith(
   network: FakeNetwork,
   compartments: readonly Compartment[],
   records: readonly Anchored[],

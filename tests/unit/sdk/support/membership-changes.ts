@@ -5,7 +5,7 @@ import { signAdmission } from '#consensus/ledger';
 import type { MembershipAdmitBody } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { Resharer } from '#node/proxy';
-import { failure } from './clinic.ts';
+import { failureCode } from './clinic.ts';
 import type { Clinic } from './clinic.ts';
 import type { FakeNetwork } from './fake-network.ts';
 
@@ -16,7 +16,7 @@ type OnNetwork = Pick<Clinic, 'network'>;
 export const fifthNode = ({ network }: OnNetwork): NodeKeys =>
   deriveNodeKeys(network.backend, new Uint8Array(32).fill(99));
 
-export function applicationOf(
+export function admissionBody(
   { network }: OnNetwork,
   name: string,
   keys: NodeKeys,
@@ -43,7 +43,7 @@ export const administratorOf = ({ network }: OnNetwork, institution: number, whi
   network.client(network.administrators[institution]![which]!, { node: institution });
 
 /** Both administrators of each institution agree. */
-export async function agreed(
+export async function approveProposal(
   clinic: OnNetwork,
   proposal: Uint8Array,
   institutions: readonly number[],
@@ -54,26 +54,26 @@ export async function agreed(
         ({ id }) => toHex(id) === toHex(proposal),
       )!;
       if (status === 'decided') break;
-      const code = await failure(administratorOf(clinic, institution, which).consortium.vote(proposal));
+      const code = await failureCode(administratorOf(clinic, institution, which).consortium.vote(proposal));
       expect(['nothing thrown', 'already-decided-by-sender']).toContain(code);
     }
 }
 
 /** Empty blocks. */
-export function advanced({ network }: OnNetwork, blocks: number): void {
+export function advanceBlocks({ network }: OnNetwork, blocks: number): void {
   for (let i = 0; i < blocks; i++) network.commit([]);
 }
 
-export async function joined(clinic: OnNetwork, fifth: NodeKeys): Promise<void> {
+export async function admitFifthNode(clinic: OnNetwork, fifth: NodeKeys): Promise<void> {
   const { network } = clinic;
-  const body = applicationOf(clinic, 'fifth', fifth, network.height + 12);
+  const body = admissionBody(clinic, 'fifth', fifth, network.height + 12);
   const { hash } = await administratorOf(clinic, 0, 0).consortium.admit(body);
-  await agreed(clinic, hash, [0, 1, 2]);
+  await approveProposal(clinic, hash, [0, 1, 2]);
   network.addNode(fifth);
-  advanced(clinic, body.fromHeight - network.height);
+  advanceBlocks(clinic, body.fromHeight - network.height);
 }
 
-export async function firstLeft(clinic: OnNetwork): Promise<void> {
+export async function removeFirstNode(clinic: OnNetwork): Promise<void> {
   const { network } = clinic;
   const body = { institution: network.nodes[0]!.id, fromHeight: network.height + 12 };
   const { hash } = await administratorOf(clinic, 1, 0).consortium.remove(body);
@@ -81,12 +81,12 @@ export async function firstLeft(clinic: OnNetwork): Promise<void> {
     await network
       .client(network.person(`administrator ${which + 1} of fifth`), { node: 4 })
       .consortium.vote(hash);
-  await agreed(clinic, hash, [1, 2, 3]);
-  advanced(clinic, body.fromHeight - network.height);
+  await approveProposal(clinic, hash, [1, 2, 3]);
+  advanceBlocks(clinic, body.fromHeight - network.height);
 }
 
 /** Every node's real resharer on the fake network's one chain. */
-export class Resharing {
+export class FakeResharing {
   /** What the ledger said against a transaction of a node. */
   readonly refusals: string[] = [];
   readonly #network: FakeNetwork;

@@ -1,7 +1,7 @@
 import type { ReportStore } from '#client/sdk';
 
 /** Stands for a disk: it outlives the clients that are given it. */
-export function memoryStore(): ReportStore & { readonly boxes: Map<string, Uint8Array> } {
+export function memoryReportStore(): ReportStore & { readonly boxes: Map<string, Uint8Array> } {
   const boxes = new Map<string, Uint8Array>();
   return {
     boxes,

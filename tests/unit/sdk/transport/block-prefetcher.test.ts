@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { utf8 } from '#crypto';
 import type { Hit } from '#client/sdk';
-import { failure, openClinic } from '../support/clinic.ts';
+import { failureCode, openClinic } from '../support/clinic.ts';
 import type { Clinic } from '../support/clinic.ts';
 
 const RECORDS = 40;
@@ -43,7 +43,7 @@ it('many records are opened with two requests, and what a node keeps back is ask
 it('a block that is another one is noticed', async () => {
   const { maria, network } = clinic;
   network.tampering.block = (bytes) => bytes.toReversed();
-  expect(await failure(maria.records.openAll(hits))).toBe('proof-invalid');
+  expect(await failureCode(maria.records.openAll(hits))).toBe('proof-invalid');
   delete network.tampering.block;
 });
 

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { readStatus } from '#cli';
-import { placeOf } from '../../../../dashboard/app/worker/account/serving-node.ts';
+import { fetchNodeStatus } from '#cli';
+import { getServingNode } from '../../../../dashboard/app/worker/account/serving-node.ts';
 import { openClinic } from '../support/clinic.ts';
-import { statusOf } from '../support/fake-responses.ts';
+import { fakeStatus } from '../support/fake-responses.ts';
 
 const { network, maria } = await openClinic();
 const nodeId = toHex(network.nodes[0]!.id);
@@ -28,7 +28,7 @@ afterEach(() => void vi.unstubAllGlobals());
 describe('unknown fields in the answers of a later node', () => {
   it('are ignored by the client', async () => {
     const client = network.clientOver(maria.keys, laterNode);
-    expect(await client.status()).toEqual(statusOf(network, nodeId));
+    expect(await client.status()).toEqual(fakeStatus(network, nodeId));
     expect((await client.people.myself())?.role).toBe('patient');
     expect(await client.consortium.roster()).toHaveLength(4);
   });
@@ -42,13 +42,13 @@ describe('unknown fields in the answers of a later node', () => {
 
   it('are ignored by the command line', async () => {
     vi.stubGlobal('fetch', laterNode);
-    const status = statusOf(network, nodeId);
-    expect(await readStatus('http://node.test', 60_000)).toEqual({ ok: true, status });
+    const status = fakeStatus(network, nodeId);
+    expect(await fetchNodeStatus('http://node.test', 60_000)).toEqual({ ok: true, status });
   });
 
   it('are ignored by the pages', async () => {
     vi.stubGlobal('fetch', laterNode);
     vi.stubGlobal('location', { origin: 'http://node.test' });
-    expect((await placeOf(new AbortController().signal)).genesisBytes).toEqual(network.genesisBytes);
+    expect((await getServingNode(new AbortController().signal)).genesisBytes).toEqual(network.genesisBytes);
   });
 });

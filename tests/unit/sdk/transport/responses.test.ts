@@ -4,9 +4,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
 import { CryptoError, toHex } from '#crypto';
 import { ClientError, createClient, decodeProxyAnswer, encodeProxyAnswer } from '#client/sdk';
-import { NodeApi } from '../../../../client/sdk/transport/http-client.ts';
+import { NodeHttpClient } from '../../../../client/sdk/transport/http-client.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
-import { urlOf } from '../support/fake-responses.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
 import { until } from '../../../until.ts';
 
 const backend = await createNativeBackend();
@@ -20,7 +20,7 @@ const against = (respond: (url: string, init: RequestInit) => Promise<Response> 
     nodeId: toHex(network.nodes[0]!.id),
     backend,
     keys: network.person('maria'),
-    fetch: (input, init) => Promise.resolve(respond(urlOf(input), init ?? {})),
+    fetch: (input, init) => Promise.resolve(respond(fetchUrl(input), init ?? {})),
   });
 
 const codeOf = async (run: Promise<unknown>): Promise<string> =>
@@ -84,9 +84,9 @@ describe('answers of a node', () => {
     const request = { method: 'GET', path: '/blocks/x' } as const;
     const error = { code: 'rate-limited', message: 'm', safe: 's', action: 'a' };
     let refusals = 0;
-    const limited = (count: number, facts: object | undefined = { retryAfterMs: 1 }): NodeApi => {
+    const limited = (count: number, facts: object | undefined = { retryAfterMs: 1 }): NodeHttpClient => {
       refusals = 0;
-      return new NodeApi('http://node.test', () => {
+      return new NodeHttpClient('http://node.test', () => {
         if (refusals >= count) return Promise.resolve(new Response('taken'));
         refusals += 1;
         return Promise.resolve(Response.json({ error: { ...error, facts } }, { status: 429 }));
@@ -117,7 +117,7 @@ describe('answers of a node', () => {
     );
     onTestFinished(() => void node.terminate());
     const [port] = (await once(node, 'message')) as [number];
-    const api = new NodeApi(`http://127.0.0.1:${port}`, fetch);
+    const api = new NodeHttpClient(`http://127.0.0.1:${port}`, fetch);
     const ask = () => api.bytes({ method: 'GET', path: '/x' }, 100, {});
     const lose = async (ask: () => Promise<unknown>): Promise<unknown> => {
       Atomics.store(ended, 0, 0);

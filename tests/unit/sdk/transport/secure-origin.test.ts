@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isPrivateWay } from '#client/sdk';
+import { isSecureOrigin } from '#client/sdk';
 import { phr } from '../../cli/run-phr.ts';
 
 describe('the way to a node', () => {
@@ -13,7 +13,7 @@ describe('the way to a node', () => {
     'http://north.localhost:7401',
     'HTTP://LOCALHOST',
   ])('is private to %s', (text) => {
-    expect(isPrivateWay(new URL(text))).toBe(true);
+    expect(isSecureOrigin(new URL(text))).toBe(true);
   });
 
   it.each([
@@ -29,7 +29,7 @@ describe('the way to a node', () => {
     'ftp://localhost',
     'ws://localhost',
   ])('is not private to %s', (text) => {
-    expect(isPrivateWay(new URL(text))).toBe(false);
+    expect(isSecureOrigin(new URL(text))).toBe(false);
   });
 
   it('is refused by the command line before a key is read, when it leaves the machine in the clear', async () => {

@@ -25,7 +25,7 @@ import {
   person,
   recordId,
 } from '../../../unit/ledger/consortium.ts';
-import { addVersion4, bodyOf, scene } from '../../../unit/ledger/permissions/matrix-fixture.ts';
+import { addVersion4, bodyOf, createMatrixFixture } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Recorder } from './recorder.ts';
 
@@ -69,7 +69,7 @@ const VERSION_4_STEPS: typeof STEPS = [
 
 /** Commits at least one transaction of every kind under the version in force. The members must be the four founders. */
 export function useEveryKind(chain: Recorder): void {
-  const played = scene(addStandardActors(chain));
+  const played = createMatrixFixture(addStandardActors(chain));
   reportEquivocation(chain);
   reportFalseConversion(chain);
   publishIdentityKey(chain);

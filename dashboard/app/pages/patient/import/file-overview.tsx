@@ -1,14 +1,14 @@
-import { Data, Notice, Table } from '../../../design/index.ts';
+import { Literal, Notice, Table } from '../../../design/index.ts';
 import { unitText } from '#client/clinical';
 import type { ImportOverview } from '#client/clinical';
 import { numberText } from '../../../i18n/format.ts';
-import type { WordKey } from '../../../i18n/catalogue-en.ts';
-import { listText, manner } from '../../../i18n/locale.ts';
-import { said } from '../../../i18n/format-phrase.ts';
+import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
+import { listText, currentLocale } from '../../../i18n/locale.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 
 /** Types of FHIR as people call them; a rare one keeps its own name. */
-const TYPE_WORDS = new Map<string, WordKey>([
+const TYPE_WORDS = new Map<string, TranslationKey>([
   ['AllergyIntolerance', 'patient.import.kind.allergies'],
   ['Appointment', 'patient.import.kind.appointments'],
   ['CarePlan', 'patient.import.kind.plans'],
@@ -37,12 +37,12 @@ const TYPE_WORDS = new Map<string, WordKey>([
 ]);
 
 const day = (time: string | undefined): string =>
-  time === undefined ? '' : said({ date: time.slice(0, 10) });
+  time === undefined ? '' : formatPhrase({ date: time.slice(0, 10) });
 
 type People = ImportOverview['people'];
 
 /** What a file calls somebody; of several without a name, its own mark is all that tells them apart. */
-export function nameIn(people: People, { id, name }: People[number]): string {
+export function importedPersonName(people: People, { id, name }: People[number]): string {
   return name ?? t(people.length === 1 ? 'patient.import.unnamed' : 'patient.import.unnamed.one', { id });
 }
 
@@ -57,7 +57,7 @@ function failureText({ code, line }: NonNullable<ImportOverview['failure']>): st
 export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
   const { records, people, failure } = overview;
   const others = people.filter(({ isOther }) => isOther === true);
-  const namesOf = (some: People): string => listText(some.map((one) => nameIn(people, one)));
+  const namesOf = (some: People): string => listText(some.map((one) => importedPersonName(people, one)));
   const title =
     records > 0 ? 'patient.import.found' : isAsking ? 'patient.import.open' : 'patient.import.nothing';
   return (
@@ -67,12 +67,12 @@ export function FileOverview({ overview, isAsking }: { overview: ImportOverview;
     >
       {people.length === 0 ? null : (
         <p>
-          {t('patient.import.about')} <Data>{namesOf(people)}</Data>
+          {t('patient.import.about')} <Literal>{namesOf(people)}</Literal>
         </p>
       )}
       {others.length === 0 ? null : (
         <p>
-          {t('patient.import.others')} <Data>{namesOf(others)}</Data>
+          {t('patient.import.others')} <Literal>{namesOf(others)}</Literal>
         </p>
       )}
       {failure === undefined ? null : <p>{failureText(failure)}</p>}
@@ -94,7 +94,7 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
           isHead: true,
           cell: ({ what, unit }) => {
             const word = unit === undefined ? TYPE_WORDS.get(what) : undefined;
-            return word === undefined ? <Data>{what}</Data> : t(word);
+            return word === undefined ? <Literal>{what}</Literal> : t(word);
           },
         },
         { id: 'count', label: t('patient.import.count'), cell: ({ count }) => numberText(count) },
@@ -103,7 +103,7 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
           label: t('patient.import.unit'),
           cell: ({ unit }) => (
             <span class="unbroken">
-              <Data>{manner().unit(unitText(unit))}</Data>
+              <Literal>{currentLocale().unit(unitText(unit))}</Literal>
             </span>
           ),
         },
@@ -111,7 +111,7 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
           id: 'time',
           label: t('patient.import.range'),
           cell: ({ first, last }) => (
-            <Data>{day(first) === day(last) ? day(first) : `${day(first)} – ${day(last)}`}</Data>
+            <Literal>{day(first) === day(last) ? day(first) : `${day(first)} – ${day(last)}`}</Literal>
           ),
         },
       ]}

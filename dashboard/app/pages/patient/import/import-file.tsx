@@ -2,27 +2,27 @@ import '../../record/document.css';
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import {
-  Agreed,
+  CommitNotice,
   Button,
   ErrorSummary,
-  Failure,
+  ErrorMessage,
   FileField,
-  Outcome,
-  Progress,
+  FocusOnMount,
+  ProgressBar,
 } from '../../../design/index.ts';
-import type { Problem } from '../../../design/index.ts';
-import { idsOf, takenAmong } from '#client/clinical';
+import type { FieldError } from '../../../design/index.ts';
+import { filePersonIds, selectPeople } from '#client/clinical';
 import type { ImportAnswers, ImportOverview } from '#client/clinical';
 import { useAction } from '../../../state/use-action.ts';
-import type { ImportReport } from '../../../worker/patient/import.ts';
+import type { BrowserImportReport } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
-import { EXAMPLE_TABLE } from './example-csv.ts';
-import { EarlierImport } from './undo-import.tsx';
-import { LeftOutTable } from './skipped-rows.tsx';
+import { EXAMPLE_CSV } from './example-csv.ts';
+import { UndoLastImport } from './undo-import.tsx';
+import { SkippedRowsTable } from './skipped-rows.tsx';
 import { FileKinds, FileOverview } from './file-overview.tsx';
-import { hasQuestions, ImportQuestions, isWhoseClear } from './import-questions.tsx';
-import { Report } from './import-report.tsx';
+import { hasQuestions, ImportQuestions, isPatientUnambiguous } from './import-questions.tsx';
+import { ImportResultNotice } from './import-report.tsx';
 
 /** One file on its way into the record: what was said of it, what was found in it, what became of it. */
 function useImport() {
@@ -34,7 +34,7 @@ function useImport() {
   const [file, setFile] = useState<File>();
   const [answers, setAnswers] = useState<ImportAnswers>({});
   const [overview, setOverview] = useState<ImportOverview>();
-  const [report, setReport] = useState<ImportReport>();
+  const [report, setReport] = useState<BrowserImportReport>();
   const [undoneAt, setUndoneAt] = useState<number>();
   const lookAt = async (chosen: File, said: ImportAnswers): Promise<void> => {
     setAnswers(said);
@@ -50,12 +50,12 @@ function useImport() {
   const store = async (chosen: File): Promise<void> => {
     const resume = report === undefined || report.isDone ? {} : { resume: report };
     const named = overview?.people ?? [];
-    const people = named.length === 0 ? {} : { people: idsOf(takenAmong(named, answers.people)) };
+    const people = named.length === 0 ? {} : { people: filePersonIds(selectPeople(named, answers.people)) };
     const said = { ...answers, ...people };
     const next = await take.run({ file: chosen, answers: said, ...resume, isAgain: undoneAt !== undefined });
     if (next !== undefined) setReport(next);
   };
-  const takeBack = async (before: ImportReport): Promise<void> => {
+  const takeBack = async (before: BrowserImportReport): Promise<void> => {
     const done = await undo.run(before);
     if (done === undefined) return;
     // Stopped in the middle: the rest is still there to take back.
@@ -69,7 +69,7 @@ function useImport() {
 export function ImportFile() {
   const one = useImport();
   const { look, take, undo, file, overview, report } = one;
-  const [problems, setProblems] = useState<Problem[]>([]);
+  const [problems, setProblems] = useState<FieldError[]>([]);
   return (
     <form
       noValidate
@@ -89,26 +89,28 @@ export function ImportFile() {
         accept=".json,.ndjson,.jsonl,.xml,.csv,.tsv,.txt,.xlsx,.zip,.gz"
         onChoose={(files) => one.choose(files[0])}
       />
-      {look.isRunning ? <Progress step={look.step} label={t('patient.import.looking')} /> : null}
+      {look.isRunning ? <ProgressBar step={look.step} label={t('patient.import.looking')} /> : null}
       {one.undoneAt === undefined ? null : (
-        <Outcome>
-          <Agreed height={one.undoneAt} what={t('patient.import.undone')} />
-        </Outcome>
+        <FocusOnMount>
+          <CommitNotice height={one.undoneAt} what={t('patient.import.undone')} />
+        </FocusOnMount>
       )}
-      {overview === undefined || report !== undefined ? null : <Understood one={one} overview={overview} />}
+      {overview === undefined || report !== undefined ? null : (
+        <ImportPreview one={one} overview={overview} />
+      )}
       {take.isRunning ? <Running step={take.step} /> : null}
-      {undo.isRunning ? <Progress step={undo.step} label={t('patient.import.undoing')} /> : null}
+      {undo.isRunning ? <ProgressBar step={undo.step} label={t('patient.import.undoing')} /> : null}
       {[look, take, undo].map(({ error }, i) => (
-        <Failure key={i} error={error} />
+        <ErrorMessage key={i} error={error} />
       ))}
       {report === undefined || take.isRunning ? null : (
-        <Outcome>
-          <Report report={report} />
-        </Outcome>
+        <FocusOnMount>
+          <ImportResultNotice report={report} />
+        </FocusOnMount>
       )}
       <Buttons one={one} />
       {file === undefined || look.error !== undefined || overview?.records === 0 ? <Example /> : null}
-      {file === undefined ? <EarlierImport /> : null}
+      {file === undefined ? <UndoLastImport /> : null}
     </form>
   );
 }
@@ -119,18 +121,18 @@ function Example() {
       <summary>{t('patient.import.example')}</summary>
       <p>{t('patient.import.example.text')}</p>
       <pre class="source" dir="ltr" tabIndex={0} translate={false}>
-        {EXAMPLE_TABLE}
+        {EXAMPLE_CSV}
       </pre>
     </details>
   );
 }
 
 /** What was found, then what the person can answer, then the rest. */
-function Understood({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
+function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
   const { file } = one;
   const isAsking = file !== undefined && hasQuestions(overview, one.answers);
   // After an undo, that is what has to be heard.
-  const Box = one.undoneAt === undefined ? Outcome : Fragment;
+  const Box = one.undoneAt === undefined ? FocusOnMount : Fragment;
   return (
     <Box>
       <FileOverview overview={overview} isAsking={isAsking} />
@@ -142,13 +144,13 @@ function Understood({ one, overview }: { one: ReturnType<typeof useImport>; over
         />
       ) : null}
       <FileKinds kinds={overview.kinds} />
-      {isAsking && overview.records === 0 ? null : <LeftOutTable rows={overview.leftOut} />}
+      {isAsking && overview.records === 0 ? null : <SkippedRowsTable rows={overview.leftOut} />}
     </Box>
   );
 }
 
 const isReady = ({ overview, answers, report }: ReturnType<typeof useImport>): boolean =>
-  isWhoseClear(overview, answers) &&
+  isPatientUnambiguous(overview, answers) &&
   overview !== undefined &&
   overview.records > 0 &&
   report?.isDone !== true;
@@ -182,5 +184,5 @@ function Running({ step }: { step: ReturnType<typeof useAction<'patient.import'>
     step === undefined
       ? t('patient.import.running')
       : t('patient.import.progress', { done: numberText(step.done), total: numberText(step.total) });
-  return <Progress step={step} label={label} />;
+  return <ProgressBar step={step} label={label} />;
 }

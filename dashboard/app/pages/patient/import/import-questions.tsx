@@ -1,14 +1,21 @@
 import { useState } from 'preact/hooks';
 import { Button, CheckboxesField, RadiosField, SelectField, TextField } from '../../../design/index.ts';
-import type { Problem } from '../../../design/index.ts';
-import { COLUMN_MEANINGS, DAYS_SINCE, roleOfWords, takenAmong, unitName, zoneMeant } from '#client/clinical';
-import type { DateOrder, DaysSince, ImportAnswers, ImportOverview } from '#client/clinical';
-import { signName } from '../../../i18n/clinical-names.ts';
-import { listText, manner } from '../../../i18n/locale.ts';
+import type { FieldError } from '../../../design/index.ts';
+import {
+  COLUMN_MEANINGS,
+  SPREADSHEET_EPOCHS,
+  columnRoleFor,
+  selectPeople,
+  unitName,
+  resolveTimeZoneInput,
+} from '#client/clinical';
+import type { DateOrder, SpreadsheetEpoch, ImportAnswers, ImportOverview } from '#client/clinical';
+import { measurementName } from '../../../i18n/clinical-names.ts';
+import { listText, currentLocale } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
-import { nameIn } from './file-overview.tsx';
+import { importedPersonName } from './file-overview.tsx';
 
-interface Open {
+interface OpenQuestions {
   readonly zone: boolean;
   readonly order: boolean;
   /** The first date of a spreadsheet that counts days, by either beginning. */
@@ -22,10 +29,12 @@ interface Open {
 }
 
 /** Whether only those people are in the file whose records are taken without a word, or the person named them. */
-export const isWhoseClear = (overview: ImportOverview | undefined, { people }: ImportAnswers): boolean =>
-  people !== undefined || overview?.people.every(({ isTaken }) => isTaken) === true;
+export const isPatientUnambiguous = (
+  overview: ImportOverview | undefined,
+  { people }: ImportAnswers,
+): boolean => people !== undefined || overview?.people.every(({ isTaken }) => isTaken) === true;
 
-function openIn(overview: ImportOverview, answers: ImportAnswers): Open {
+function openQuestions(overview: ImportOverview, answers: ImportAnswers): OpenQuestions {
   const { leftOut, people, failure } = overview;
   const has = (code: string): boolean => leftOut.some((left) => left.code === code);
   const inTable = leftOut.find(({ code }) => code === 'person-missing')?.about?.choices ?? [];
@@ -42,17 +51,17 @@ function openIn(overview: ImportOverview, answers: ImportAnswers): Open {
     columns: isStrange
       ? leftOut.flatMap(({ code, about }) => (code === 'column-unknown' ? (about?.column ?? []) : []))
       : [],
-    chosen: takenAmong(people).map(({ id }) => id),
+    chosen: selectPeople(people).map(({ id }) => id),
     people:
       inTable.length > 0
         ? inTable.map((value) => ({ value, label: value }))
-        : isWhoseClear(overview, answers)
+        : isPatientUnambiguous(overview, answers)
           ? []
           : people.map((one) => ({
               value: one.id,
               label: listText(
                 [
-                  nameIn(people, one),
+                  importedPersonName(people, one),
                   one.born ?? '',
                   one.isOther === true ? t('patient.import.not-you') : '',
                 ].filter(Boolean),
@@ -62,21 +71,21 @@ function openIn(overview: ImportOverview, answers: ImportAnswers): Open {
 }
 
 export function hasQuestions(overview: ImportOverview, answers: ImportAnswers): boolean {
-  const { zone, order, dates, units, columns, people } = openIn(overview, answers);
+  const { zone, order, dates, units, columns, people } = openQuestions(overview, answers);
   return zone || order || dates.length + units.length + columns.length + people.length > 0;
 }
 
 /** What was chosen so far; empty where nothing was. */
-interface Said {
+interface FormAnswers {
   readonly zone: string;
   readonly order?: DateOrder;
-  readonly daysSince?: DaysSince;
+  readonly daysSince?: SpreadsheetEpoch;
   readonly units: Readonly<Record<string, string>>;
   readonly columns: Readonly<Record<string, string>>;
   readonly people: readonly string[];
 }
 
-function answersWith(before: ImportAnswers, open: Open, said: Said): ImportAnswers {
+function answersWith(before: ImportAnswers, open: OpenQuestions, said: FormAnswers): ImportAnswers {
   const units = Object.entries(said.units).map(([measure, unit]) => ({ measure, unit }));
   const held = Object.fromEntries(Object.entries(said.columns).filter(([, meaning]) => meaning !== ''));
   return {
@@ -90,9 +99,9 @@ function answersWith(before: ImportAnswers, open: Open, said: Said): ImportAnswe
   };
 }
 
-function problemsOf(open: Open, said: Said): Problem[] {
+function problemsOf(open: OpenQuestions, said: FormAnswers): FieldError[] {
   const isNobody = open.people.length > 0 && said.people.length === 0;
-  const isNoZone = open.zone && zoneMeant(said.zone) === undefined;
+  const isNoZone = open.zone && resolveTimeZoneInput(said.zone) === undefined;
   return [
     ...(isNoZone ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []),
     ...(isNobody ? [{ field: 'import-people', text: t('patient.import.wrong.people') }] : []),
@@ -109,15 +118,15 @@ export function ImportQuestions({
   answers: ImportAnswers;
   onAnswer: (answers: ImportAnswers) => void;
 }) {
-  const open = openIn(overview, answers);
-  const [said, setSaid] = useState<Said>({
+  const open = openQuestions(overview, answers);
+  const [said, setSaid] = useState<FormAnswers>({
     zone: answers.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
     ...(answers.dateOrder === undefined ? {} : { order: answers.dateOrder }),
     units: {},
     columns: {},
     people: answers.people ?? open.chosen,
   });
-  const [problems, setProblems] = useState<Problem[]>([]);
+  const [problems, setProblems] = useState<FieldError[]>([]);
   const answer = (): void => {
     const found = problemsOf(open, said);
     setProblems(found);
@@ -164,7 +173,15 @@ export function ImportQuestions({
 }
 
 /** What dates in figures mean. */
-function DateQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (said: Said) => void }) {
+function DateQuestions({
+  open,
+  said,
+  onSay,
+}: {
+  open: OpenQuestions;
+  said: FormAnswers;
+  onSay: (said: FormAnswers) => void;
+}) {
   return (
     <>
       {open.order ? (
@@ -183,9 +200,9 @@ function DateQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (
         <RadiosField
           name="import-days"
           label={t('patient.import.ask.days')}
-          value={open.dates[DAYS_SINCE.findIndex((year) => year === said.daysSince)]}
+          value={open.dates[SPREADSHEET_EPOCHS.findIndex((year) => year === said.daysSince)]}
           onChange={(date) => {
-            const daysSince = DAYS_SINCE[open.dates.indexOf(date)];
+            const daysSince = SPREADSHEET_EPOCHS[open.dates.indexOf(date)];
             onSay({ ...said, ...(daysSince === undefined ? {} : { daysSince }) });
           }}
           choices={open.dates.map((date) => ({ value: date, label: date }))}
@@ -196,14 +213,22 @@ function DateQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (
 }
 
 function meaningName(meaning: string): string {
-  const role = roleOfWords(meaning);
-  if (typeof role === 'object') return signName(role.code);
-  if (role === 'pressure') return `${signName('85354-9')} (120/80)`;
+  const role = columnRoleFor(meaning);
+  if (typeof role === 'object') return measurementName(role.code);
+  if (role === 'pressure') return `${measurementName('85354-9')} (120/80)`;
   return t(role === 'time' ? 'patient.import.ask.column.time' : 'patient.import.ask.column.none');
 }
 
 /** The unit of a column, and what a column holds. */
-function ColumnQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (said: Said) => void }) {
+function ColumnQuestions({
+  open,
+  said,
+  onSay,
+}: {
+  open: OpenQuestions;
+  said: FormAnswers;
+  onSay: (said: FormAnswers) => void;
+}) {
   return (
     <>
       {open.units.map(({ column, choices }, i) => (
@@ -213,7 +238,7 @@ function ColumnQuestions({ open, said, onSay }: { open: Open; said: Said; onSay:
           label={t('patient.import.ask.unit', { column })}
           value={said.units[column]}
           onChange={(unit) => onSay({ ...said, units: { ...said.units, [column]: unit } })}
-          choices={choices.map((value) => ({ value, label: manner().unit(unitName(value)) }))}
+          choices={choices.map((value) => ({ value, label: currentLocale().unit(unitName(value)) }))}
         />
       ))}
       {open.columns.map((column, i) => (

@@ -1,11 +1,11 @@
-import { CommitLine, Link, Notice, Summary } from '../../../design/index.ts';
-import type { ImportReport } from '../../../worker/patient/import.ts';
+import { CommitStatus, Link, Notice, SummaryList } from '../../../design/index.ts';
+import type { BrowserImportReport } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
-import { LeftOutTable } from './skipped-rows.tsx';
+import { SkippedRowsTable } from './skipped-rows.tsx';
 
 /** What an import stored, and what it did not. */
-export function Report({ report }: { report: ImportReport }) {
+export function ImportResultNotice({ report }: { report: BrowserImportReport }) {
   return (
     <div class="stack">
       <Notice
@@ -17,12 +17,12 @@ export function Report({ report }: { report: ImportReport }) {
         )}
         {report.taken === 0 ? null : (
           <>
-            <CommitLine height={report.height} stored={report.holders} total={report.institutions} />
+            <CommitStatus height={report.height} stored={report.holders} total={report.institutions} />
             <Link to="/patient/records">{t('patient.import.see')}</Link>
           </>
         )}
       </Notice>
-      <Summary
+      <SummaryList
         rows={[
           { label: t('patient.import.taken'), value: numberText(report.taken) },
           ...(report.known === 0
@@ -35,12 +35,12 @@ export function Report({ report }: { report: ImportReport }) {
           { label: t('patient.import.rejected'), value: numberText(report.rejected) },
         ]}
       />
-      <LeftOutTable rows={report.rejects} />
+      <SkippedRowsTable rows={report.rejects} />
     </div>
   );
 }
 
-function titleOf({ isDone, rejected, rejects, failure }: ImportReport): string {
+function titleOf({ isDone, rejected, rejects, failure }: BrowserImportReport): string {
   if (!isDone) return t('patient.import.paused');
   if (rejected > 0 || failure !== undefined) return t('patient.import.done.partly');
   return t(rejects.length === 0 ? 'patient.import.done' : 'patient.import.done.columns');

@@ -1,28 +1,28 @@
-import { Data, Table } from '../../../design/index.ts';
+import { Literal, Table } from '../../../design/index.ts';
 import { unitName } from '#client/clinical';
-import type { RejectFacts } from '#client/clinical';
+import type { RejectDetails } from '#client/clinical';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
-import { words } from '../../../i18n/en/patient.ts';
+import { patientEn } from '../../../i18n/en/patient.ts';
 
-type RejectKey = Extract<keyof typeof words, `patient.import.reject.${string}`>;
+type RejectKey = Extract<keyof typeof patientEn, `patient.import.reject.${string}`>;
 
-function reasonText(code: string, { unit = '', choices = [] }: RejectFacts): string {
+function reasonText(code: string, { unit = '', choices = [] }: RejectDetails): string {
   const key = `patient.import.reject.${code}`;
-  if (!Object.hasOwn(words, key)) return code;
+  if (!Object.hasOwn(patientEn, key)) return code;
   return t(key as RejectKey, { unit: unitName(unit), choices: listText(choices.map(unitName)) });
 }
 
-interface LeftOutRow {
+interface SkippedRow {
   readonly line: number;
   readonly code: string;
-  readonly about?: RejectFacts;
+  readonly about?: RejectDetails;
   readonly part?: string;
 }
 
 /** Lines that are not taken, each with its reason; columns that are not read are one sentence. */
-export function LeftOutTable({ rows }: { rows: readonly LeftOutRow[] }) {
-  const isUnread = ({ code, about }: LeftOutRow): boolean =>
+export function SkippedRowsTable({ rows }: { rows: readonly SkippedRow[] }) {
+  const isUnread = ({ code, about }: SkippedRow): boolean =>
     code === 'column-unknown' && about?.column !== undefined;
   const unread = rows.filter(isUnread).map(({ about }) => about?.column ?? '');
   return (
@@ -30,14 +30,14 @@ export function LeftOutTable({ rows }: { rows: readonly LeftOutRow[] }) {
       <Reasons rows={rows.filter((row) => !isUnread(row))} />
       {unread.length === 0 ? null : (
         <p>
-          {t('patient.import.unread')} <Data>{listText(unread)}</Data>
+          {t('patient.import.unread')} <Literal>{listText(unread)}</Literal>
         </p>
       )}
     </div>
   );
 }
 
-function Reasons({ rows }: { rows: readonly LeftOutRow[] }) {
+function Reasons({ rows }: { rows: readonly SkippedRow[] }) {
   if (rows.length === 0) return null;
   return (
     <Table
@@ -53,7 +53,7 @@ function Reasons({ rows }: { rows: readonly LeftOutRow[] }) {
             about?.column === undefined ? (
               t('patient.import.line', { line })
             ) : (
-              <Data>{part ?? about.column}</Data>
+              <Literal>{part ?? about.column}</Literal>
             ),
         },
         {

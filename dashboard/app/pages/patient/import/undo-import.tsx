@@ -1,18 +1,18 @@
-import { Agreed, Button, Data, Panel, Time } from '../../../design/index.ts';
+import { CommitNotice, Button, Literal, Panel, Time } from '../../../design/index.ts';
 import { useCall } from '../../../state/use-call.ts';
-import { useQuestion } from '../../../state/use-confirmation.ts';
+import { useConfirmation } from '../../../state/use-confirmation.ts';
 import type { LastImport } from '../../../worker/patient/import.ts';
 import { t } from '../../../i18n/translate.ts';
-import { Question } from '../../common/confirm-dialog.tsx';
+import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
 
 /** The way back from an import, after its page was left: a wrong file is mostly noticed in the record. */
-export function EarlierImport() {
+export function UndoLastImport() {
   const state = useCall('patient.last-import', undefined);
-  const { asked, ask, height, onClose, onDone } = useQuestion<LastImport>(state.reload);
+  const { asked, ask, height, onClose, onDone } = useConfirmation<LastImport>(state.reload);
   const last = state.kind === 'ready' ? state.value : null;
   return (
     <>
-      <Agreed height={height} what={t('patient.import.undone')} />
+      <CommitNotice height={height} what={t('patient.import.undone')} />
       {last === null ? null : (
         <Panel title={t('patient.import.last')}>
           <Facts last={last} />
@@ -24,7 +24,7 @@ export function EarlierImport() {
         </Panel>
       )}
       {asked === undefined ? null : (
-        <Question
+        <ConfirmDialog
           title={t('patient.import.last.ask')}
           call="patient.undo-import"
           input={asked}
@@ -33,7 +33,7 @@ export function EarlierImport() {
           onDone={onDone}
         >
           <Facts last={asked} />
-        </Question>
+        </ConfirmDialog>
       )}
     </>
   );
@@ -42,7 +42,7 @@ export function EarlierImport() {
 function Facts({ last: { name, atMs, ids } }: { last: LastImport }) {
   return (
     <p class="line-facts">
-      <Data>{name}</Data>
+      <Literal>{name}</Literal>
       <Time atMs={atMs} />
       <span>{t('patient.import.last.count', { count: ids.length })}</span>
     </p>

@@ -1,37 +1,37 @@
 import type { ComponentChildren } from 'preact';
 import {
-  Empty,
+  EmptyState,
   Page as Frame,
   Panel,
   PatientBanner,
   Plot,
   GapNotice,
-  ProofLine,
+  ProofStatus,
   SelectField,
 } from '../../../design/index.ts';
 import type { SeriesPage, SeriesView } from '../../../worker/record/measurements/series.ts';
-import { hasUsual, signName } from '../../../i18n/clinical-names.ts';
+import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
 import { numberText } from '../../../i18n/format.ts';
-import { said } from '../../../i18n/format-phrase.ts';
-import { manner } from '../../../i18n/locale.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
+import { currentLocale } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 
 /** Months back; 0 for a whole life. */
 const SPANS = ['1', '3', '12', '36', '0'] as const;
-export type Span = (typeof SPANS)[number];
-export const FIRST_SPAN: Span = '3';
+export type PlotPeriod = (typeof SPANS)[number];
+export const DEFAULT_PLOT_PERIOD: PlotPeriod = '3';
 
 const PRESSURES = ['8480-6', '8462-4'];
 
 /** The page of one sign, or of all, whoever reads it. */
-export function MeasuredPage(props: {
+export function MeasurementsPage(props: {
   code: string;
-  span: Span;
-  onSpan: (span: Span) => void;
+  span: PlotPeriod;
+  onSpan: (span: PlotPeriod) => void;
   children: ComponentChildren;
 }) {
   const { code, span } = props;
-  const title = signName(PRESSURES.includes(code) ? '85354-9' : code);
+  const title = measurementName(PRESSURES.includes(code) ? '85354-9' : code);
   return (
     <Frame title={code === 'all' ? t('record.series.all') : title} isWide>
       <div class="narrow">
@@ -53,7 +53,7 @@ export function MeasuredPage(props: {
 }
 
 /** Everything that was found, under whose it is; `children` stand where there is nothing. */
-export function Measured({ page, children }: { page: SeriesPage; children?: ComponentChildren }) {
+export function MeasurementResults({ page, children }: { page: SeriesPage; children?: ComponentChildren }) {
   const { banner, found, proof, isComplete } = page;
   // A share may leave out the months that were asked for.
   const none = banner.gap === 'unshared' ? 'record.list.unshared' : 'record.series.empty';
@@ -62,16 +62,16 @@ export function Measured({ page, children }: { page: SeriesPage; children?: Comp
       <PatientBanner banner={banner} />
       <GapNotice proof={proof} />
       {found.length === 0 ? (
-        <Empty title={t(isComplete ? none : 'record.list.unknown')}>{children}</Empty>
+        <EmptyState title={t(isComplete ? none : 'record.list.unknown')}>{children}</EmptyState>
       ) : null}
-      <Plots found={found} />
-      <ProofLine {...proof} />
+      <MeasurementPlots found={found} />
+      <ProofStatus {...proof} />
     </>
   );
 }
 
 /** Several are lower, so that they can be compared. */
-export function Plots({ found }: { found: readonly SeriesView[] }) {
+export function MeasurementPlots({ found }: { found: readonly SeriesView[] }) {
   if (found.length === 0) return null;
   return (
     <>
@@ -84,7 +84,7 @@ export function Plots({ found }: { found: readonly SeriesView[] }) {
       ))}
       <p class="soft small">
         {found.some(({ name }) => name === null) ? t('record.plot.gap') : null}{' '}
-        {found.some(({ name, lines }) => name === null && lines.some(({ code }) => hasUsual(code)))
+        {found.some(({ name, lines }) => name === null && lines.some(({ code }) => hasReferenceRange(code)))
           ? t('record.series.usual')
           : null}{' '}
         {found.some(({ name, lines }) => name !== null && lines.some(({ usual }) => usual !== null))
@@ -97,23 +97,23 @@ export function Plots({ found }: { found: readonly SeriesView[] }) {
 
 function OnePlot({ one, height }: { one: SeriesView; height: number }) {
   const { code, name, unit, spanMs, timesMs, lines, sensed, entered, doubted } = one;
-  const title = name === null ? signName(code) : said(name);
+  const title = name === null ? measurementName(code) : formatPhrase(name);
   return (
     <Panel title={title}>
       <Plot
         series={{
           spanMs,
           timesMs,
-          unit: manner().unit(unit),
+          unit: currentLocale().unit(unit),
           label: title,
           // Laboratories measure now and then: the line goes on between their results.
           ...(name === null ? {} : { gapMs: Infinity, isByDay: true }),
           lines: lines.map((line) => ({
-            label: name === null ? signName(line.code) : title,
+            label: name === null ? measurementName(line.code) : title,
             values: line.values,
             bounds: line.bounds,
             ...(line.isEntered === null ? {} : { isEntered: line.isEntered }),
-            ...(line.usual === null || !hasUsual(line.code)
+            ...(line.usual === null || !hasReferenceRange(line.code)
               ? {}
               : { reference: { low: line.usual[0], high: line.usual[1] } }),
           })),

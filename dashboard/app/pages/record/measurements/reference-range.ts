@@ -1,10 +1,10 @@
 import { at, numberOf, objectsOf, textOf } from '#client/clinical';
 import type { JsonObject } from '#client/clinical';
 import { rangeText } from './range-text.ts';
-import { listText, manner } from '../../../i18n/locale.ts';
+import { listText, currentLocale } from '../../../i18n/locale.ts';
 
 /** The range that the laboratory wrote beside its result, as text; empty when there is none, or several. */
-export function usualRangeOf(resource: string | null): string {
+export function referenceRangeText(resource: string | null): string {
   if (resource === null) return '';
   const json = JSON.parse(resource) as JsonObject;
   const [range, ...others] = objectsOf(json['referenceRange']);
@@ -13,5 +13,5 @@ export function usualRangeOf(resource: string | null): string {
   const [low, high] = [numberOf(at(range, 'low', 'value')), numberOf(at(range, 'high', 'value'))];
   if (low === undefined && high === undefined) return textOf(range['text']) ?? '';
   const unit = textOf(at(range, low === undefined ? 'high' : 'low', 'unit')) ?? '';
-  return listText([rangeText([low ?? -Infinity, high ?? Infinity]), manner().unit(unit)], ' ').trim();
+  return listText([rangeText([low ?? -Infinity, high ?? Infinity]), currentLocale().unit(unit)], ' ').trim();
 }

@@ -1,11 +1,11 @@
 import './sparkline.css';
-import { extremesOf } from '../../../design/plot/min-max.ts';
+import { minMax } from '../../../design/plot/min-max.ts';
 
 const WIDTH = 100;
 const HEIGHT = 30;
 
 /** A small line without numbers, beside its newest value; it says nothing that the plot page does not say in words. */
-export function SparkLine({
+export function Sparkline({
   timesMs,
   values,
   usual,
@@ -14,7 +14,7 @@ export function SparkLine({
   values: Float64Array | readonly number[];
   usual: [number, number] | undefined;
 }) {
-  const extremes = extremesOf(values);
+  const extremes = minMax(values);
   const [first, last] = [timesMs[0], timesMs.at(-1)];
   if (extremes === undefined || first === undefined || last === undefined || last === first) return null;
   const edges = (usual ?? []).filter(Number.isFinite);

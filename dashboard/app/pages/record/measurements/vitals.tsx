@@ -1,13 +1,13 @@
 import '../record.css';
 import './vitals.css';
-import { Data, Empty, Link } from '../../../design/index.ts';
+import { Literal, EmptyState, Link } from '../../../design/index.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
-import { hasUsual, signName } from '../../../i18n/clinical-names.ts';
-import { agoText, minuteText } from '../../../i18n/format.ts';
-import { said } from '../../../i18n/format-phrase.ts';
+import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
+import { relativeTimeText, minuteText } from '../../../i18n/format.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
-import { SparkLine } from './sparkline.tsx';
+import { Sparkline } from './sparkline.tsx';
 
 /** A device's clock may be so far ahead without being wrong. */
 const CLOCK_SKEW_MS = 120_000;
@@ -23,10 +23,10 @@ export function Vitals(props: { vitals: readonly VitalView[]; base: string; isCo
     <section aria-labelledby="vitals-title" class="stack">
       <h2 id="vitals-title">{t('record.latest')}</h2>
       {vitals.length === 0 ? (
-        <Empty title={t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}>
+        <EmptyState title={t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}>
           <p>{t('record.latest.empty.text')}</p>
           {base === '/patient' ? <Link to="/patient/add">{t('patient.home.add')}</Link> : null}
-        </Empty>
+        </EmptyState>
       ) : (
         <div class="vitals">
           {vitals
@@ -49,21 +49,25 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
   const { code, value, timeMs, flags, doubted, recent, usual, origin } = vital;
   return (
     <a class="vital" href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
-      <span>{signName(code)}</span>
+      <span>{measurementName(code)}</span>
       <span class="vital-value">
-        <Data>{said(value)}</Data>
+        <Literal>{formatPhrase(value)}</Literal>
       </span>
       {flags.length === 0 ? null : (
-        <span class="is-outside small">{listText(flags.map((flag) => said({ word: flag })))}</span>
+        <span class="is-outside small">{listText(flags.map((flag) => formatPhrase({ word: flag })))}</span>
       )}
-      <SparkLine timesMs={recent.timesMs} values={recent.values} usual={hasUsual(code) ? usual : undefined} />
+      <Sparkline
+        timesMs={recent.timesMs}
+        values={recent.values}
+        usual={hasReferenceRange(code) ? usual : undefined}
+      />
       <span class="soft small">
-        {timeMs > Date.now() + CLOCK_SKEW_MS ? minuteText(timeMs) : agoText(Date.now() - timeMs)}
+        {timeMs > Date.now() + CLOCK_SKEW_MS ? minuteText(timeMs) : relativeTimeText(Date.now() - timeMs)}
         {t('design.comma')}
         {t(`record.origin.${origin}`)}
       </span>
       {doubted === 0 ? null : (
-        <span class="soft small">{said({ word: 'later-doubted', facts: { count: doubted } })}</span>
+        <span class="soft small">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>
       )}
     </a>
   );

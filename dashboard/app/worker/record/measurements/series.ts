@@ -1,10 +1,10 @@
 import { DIASTOLIC, SYSTOLIC } from '#client/clinical';
-import type { Phrase, ResultSeries, Series, SeriesReading } from '#client/clinical';
-import { holdsFor } from '../key-information.ts';
+import type { Phrase, LabResultSeries, Series, SeriesReading } from '#client/clinical';
+import { loadKeyInformation } from '../key-information.ts';
 import type { BannerView } from '../key-information.ts';
 import type { ProofView } from '../proof.ts';
-import { seriesOfSelf } from './vitals.ts';
-import type { Self } from '../chart-access.ts';
+import { loadVitalSeries } from './vitals.ts';
+import type { ChartAccess } from '../chart-access.ts';
 
 /** What one plot shows: one sign, both parts of the blood pressure, or one test of a laboratory. */
 export interface SeriesView {
@@ -55,10 +55,13 @@ const UNITS: Readonly<Record<string, string>> = {
 const unitOf = (ucum: string): string => UNITS[ucum] ?? ucum;
 
 /** `code`: of a sign, of either pressure for both, or `all`; `months`: 0 for a whole life. */
-export async function seriesFor(self: Self, input: { code: string; months: number }): Promise<SeriesPage> {
+export async function loadSeriesPlots(
+  self: ChartAccess,
+  input: { code: string; months: number },
+): Promise<SeriesPage> {
   const [{ banner }, { series: all, proof, isComplete }] = await Promise.all([
-    holdsFor(self),
-    seriesOfSelf(self, input.months),
+    loadKeyInformation(self),
+    loadVitalSeries(self, input.months),
   ]);
   const last = new Date(self.share?.newestMs ?? Date.now());
   const fromMs =
@@ -66,7 +69,7 @@ export async function seriesFor(self: Self, input: { code: string; months: numbe
       ? undefined
       : Date.UTC(last.getUTCFullYear(), last.getUTCMonth() - input.months + 1, 1);
   const wanted = PRESSURES.includes(input.code) ? PRESSURE : input.code;
-  const found = plotsOf(all, { ...(fromMs === undefined ? {} : { fromMs }), toMs: Date.now() });
+  const found = measurementPlots(all, { ...(fromMs === undefined ? {} : { fromMs }), toMs: Date.now() });
   return {
     banner,
     found: found.filter(({ code }) => wanted === 'all' || code === wanted),
@@ -76,7 +79,10 @@ export async function seriesFor(self: Self, input: { code: string; months: numbe
 }
 
 /** Plots of everything that was measured, both pressures in one. Without `fromMs` each begins with its first value. */
-export function plotsOf(all: readonly Series[], span: { fromMs?: number; toMs: number }): SeriesView[] {
+export function measurementPlots(
+  all: readonly Series[],
+  span: { fromMs?: number; toMs: number },
+): SeriesView[] {
   const pressures = PRESSURES.flatMap((code) => all.filter(({ sign }) => sign.code === code));
   const others = all.filter((one) => !pressures.includes(one)).map((one) => [one]);
   return [...(pressures.length === 0 ? [] : [pressures]), ...others].map((group) => plotOf(group, span));
@@ -110,7 +116,10 @@ const sideOf = (reading: Pick<SeriesReading, 'bound'> | undefined): number =>
   reading?.bound === undefined ? 0 : reading.bound === '<' ? -1 : 1;
 
 /** The course of a test from its first result until now, with the laboratory's range. */
-export function plotOfResult({ key, name, unit, range, readings }: ResultSeries, toMs: number): SeriesView {
+export function labResultPlot(
+  { key, name, unit, range, readings }: LabResultSeries,
+  toMs: number,
+): SeriesView {
   const timesMs = Float64Array.from(readings, ({ timeMs }) => timeMs);
   return {
     code: key,

@@ -1,11 +1,11 @@
 import { toHex } from '#crypto';
 import type { OpenedRecord } from '#client/sdk';
-import { BLOOD_PRESSURE_PANEL, newestOf, newestPhrase, seriesOf, SYSTOLIC } from '#client/clinical';
-import type { Flag, NewestValue, Phrase, Series } from '#client/clinical';
-import { recentMonths, recordsOf } from '../find-and-open.ts';
-import { groundFor } from '../key-information.ts';
-import { resourceIn } from '../resource-view.ts';
-import type { Self } from '../chart-access.ts';
+import { BLOOD_PRESSURE_PANEL, latestValues, latestValuePhrase, seriesOf, SYSTOLIC } from '#client/clinical';
+import type { ResultFlag, LatestValue, Phrase, Series } from '#client/clinical';
+import { recentMonths, findAndOpenRecords } from '../find-and-open.ts';
+import { loadDisplayContext } from '../key-information.ts';
+import { parseRecordResource } from '../resource-view.ts';
+import type { ChartAccess } from '../chart-access.ts';
 
 /** The newest value of one sign, or of both parts of one blood pressure. */
 export interface VitalView {
@@ -16,7 +16,7 @@ export interface VitalView {
   timeMs: number;
   /** Typed in by somebody, or measured by a device. */
   origin: 'sensed' | 'entered';
-  flags: readonly Flag[];
+  flags: readonly ResultFlag[];
   /** Later readings that nobody believes. */
   doubted: number;
   usual: [number, number];
@@ -27,26 +27,29 @@ export interface VitalView {
 export const VITAL_CATEGORIES = ['vital-signs', 'laboratory', 'device', 'other'];
 const RECENT_MAX = 240;
 
-export const vitalsIn = (all: readonly Series[]): VitalView[] =>
-  newestOf(all, Date.now()).map((newest) => vitalOf(newest, all));
+export const latestVitals = (all: readonly Series[]): VitalView[] =>
+  latestValues(all, Date.now()).map((newest) => vitalOf(newest, all));
 
 /** `months`: how far back; 0 for a whole life. */
-export async function seriesOfSelf(self: Self, months: number) {
+export async function loadVitalSeries(self: ChartAccess, months: number) {
   const newestMs = self.share?.newestMs ?? Date.now();
   const span = months === 0 ? {} : { months: recentMonths(Math.max(1, Math.trunc(months)), newestMs) };
-  const { records, proof, isComplete } = await recordsOf(self, { categories: VITAL_CATEGORIES, ...span });
-  const ground = await groundFor(self, records);
-  return { series: seriesOf(records.map(seriesRecord), ground), proof, isComplete };
+  const { records, proof, isComplete } = await findAndOpenRecords(self, {
+    categories: VITAL_CATEGORIES,
+    ...span,
+  });
+  const ground = await loadDisplayContext(self, records);
+  return { series: seriesOf(records.map(toSeriesRecord), ground), proof, isComplete };
 }
 
-export const seriesRecord = (record: OpenedRecord) => ({
+export const toSeriesRecord = (record: OpenedRecord) => ({
   recordId: toHex(record.hit.recordId),
   writer: toHex(record.hit.writer),
   isAmended: record.hit.amendedBy !== null,
-  resource: resourceIn(record),
+  resource: parseRecordResource(record),
 });
 
-function vitalOf(newest: NewestValue, all: readonly Series[]): VitalView {
+function vitalOf(newest: LatestValue, all: readonly Series[]): VitalView {
   const { code, readings, timeMs, outside, doubted } = newest;
   const first = readings.find((one) => one !== undefined);
   const own = all.find(
@@ -55,7 +58,7 @@ function vitalOf(newest: NewestValue, all: readonly Series[]): VitalView {
   const recent = (own?.readings ?? []).filter(({ flags }) => flags.length === 0).slice(-RECENT_MAX);
   return {
     code,
-    value: newestPhrase(newest),
+    value: latestValuePhrase(newest),
     timeMs,
     origin: first?.origin ?? 'entered',
     flags: outside,
