@@ -1,13 +1,12 @@
 import { parseArgs } from 'node:util';
-import { EXIT, UsageError } from './command.ts';
-import type { CliIo, Command, ExitCode } from './command.ts';
+import { EXIT, UsageError, type CliIo, type Command, type ExitCode } from './command.ts';
 import {
-  wrapWidth,
+  stripControlCharacters,
+  usageTokens,
   wrapHelp,
   wrapLine,
   wrapUsage,
-  usageTokens,
-  stripControlCharacters,
+  wrapWidth,
 } from './terminal/text.ts';
 
 /** A program of several verbs: `phr`, and the devnet. */

@@ -1,4 +1,4 @@
-import type { ParseArgsConfig, parseArgs } from 'node:util';
+import type { parseArgs, ParseArgsConfig } from 'node:util';
 
 /** What `phr` answers to the shell. */
 export const EXIT = { ok: 0, error: 1, usage: 2, degraded: 3, unavailable: 4, interrupted: 130 } as const;

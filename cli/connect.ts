@@ -1,10 +1,16 @@
 import { resolve } from 'node:path';
-import { CryptoError, derivePersonKeys, unwrapRoot } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
-import { ClientError, connect, isSecureOrigin, openVault } from '#client/sdk';
-import type { PhrClient, ReportStore, Unlock, Vault } from '#client/sdk';
-import { numberOption, requiredOption, textOption, UsageError } from './command.ts';
-import type { CommandArgs } from './command.ts';
+import { CryptoError, derivePersonKeys, unwrapRoot, type Backend, type PersonKeys } from '#crypto';
+import {
+  ClientError,
+  connect,
+  isSecureOrigin,
+  openVault,
+  type PhrClient,
+  type ReportStore,
+  type Unlock,
+  type Vault,
+} from '#client/sdk';
+import { numberOption, requiredOption, textOption, UsageError, type CommandArgs } from './command.ts';
 import { readGenesisFile } from './membership/genesis-file.ts';
 import { readPassphrase } from './files/passphrase-file.ts';
 import { fetchNodeStatus } from './fetch-status.ts';

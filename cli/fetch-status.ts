@@ -1,5 +1,4 @@
-import { API_PREFIX, statusSchema } from '#client/sdk';
-import type { NodeStatus } from '#client/sdk';
+import { API_PREFIX, statusSchema, type NodeStatus } from '#client/sdk';
 import type { Config } from '#node/config';
 
 const STATUS_BYTES_MAX = 256 * 1024;

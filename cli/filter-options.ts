@@ -1,8 +1,7 @@
 import { fromHex } from '#crypto';
 import type { SearchGap } from '#client/sdk';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
-import { textOption, UsageError } from './command.ts';
-import type { OptionValues } from './command.ts';
+import { textOption, UsageError, type OptionValues } from './command.ts';
 
 /** How far back `--to` alone reaches: as far as one range can. */
 const YEARS_BACK = 99;

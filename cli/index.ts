@@ -1,26 +1,31 @@
 export {
   EXIT,
-  UsageError,
   flagOption,
   numberOption,
   requiredOption,
-  textOption,
   textListOption,
+  textOption,
+  UsageError,
+  type CliIo,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+  type OptionValues,
 } from './command.ts';
-export type { CliIo, Command, CommandArgs, ExitCode, OptionValues } from './command.ts';
-export { runCommandLine } from './command-line.ts';
-export type { CommandLine } from './command-line.ts';
-export { fetchNodeStatus } from './fetch-status.ts';
-export type { StatusResult, StatusFailure } from './fetch-status.ts';
+export { runCommandLine, type CommandLine } from './command-line.ts';
+export { fetchNodeStatus, type StatusFailure, type StatusResult } from './fetch-status.ts';
 export { describeNetworkCondition, exitCodeForStatus } from './commands/status.ts';
 export { ERROR_GROUPS } from './errors/guide.ts';
-export { RETRY_HELP, PERSON_HELP, PERSON_USAGE } from './connect.ts';
+export { PERSON_HELP, PERSON_USAGE, RETRY_HELP } from './connect.ts';
 export { describeError, phrCommandLine, runCli } from './program.ts';
 export { wrapWidth } from './terminal/text.ts';
-export type { NodeStartInputs, RunningNode, StartNode } from './commands/start.ts';
-export { readNodeStartInputs } from './commands/start.ts';
-export { checkNode, exitCodeForFindings } from './commands/check/command.ts';
-export type { CheckFinding } from './commands/check/command.ts';
+export {
+  readNodeStartInputs,
+  type NodeStartInputs,
+  type RunningNode,
+  type StartNode,
+} from './commands/start.ts';
+export { checkNode, exitCodeForFindings, type CheckFinding } from './commands/check/command.ts';
 export {
   DEVNET_NAME_PREFIX,
   isDevnetGenesis,

@@ -1,8 +1,7 @@
 #!/usr/bin/env node
 import process from 'node:process';
 import { createInterface } from 'node:readline/promises';
-import { runCli } from './index.ts';
-import type { StartNode } from './index.ts';
+import { runCli, type StartNode } from './index.ts';
 import { dataLayout } from '#node/config';
 
 /** The composition root: the one place that knows every room. Loaded by `phr start` alone. */

@@ -1,5 +1,4 @@
-import { UsageError } from './command.ts';
-import type { CommandArgs, ExitCode } from './command.ts';
+import { UsageError, type CommandArgs, type ExitCode } from './command.ts';
 
 /** Steps of one command, by the word that names each. */
 export type Subcommands = Readonly<Record<string, (args: CommandArgs) => Promise<ExitCode> | ExitCode>>;

@@ -1,5 +1,4 @@
-import { compareBytes, decode, DOMAIN, encode, equalBytes, hash, verifyTagged } from '#crypto';
-import type { Backend } from '#crypto';
+import { compareBytes, decode, DOMAIN, encode, equalBytes, hash, verifyTagged, type Backend } from '#crypto';
 import { hashedOnce } from './hashed-once.ts';
 import { txRootOf } from './transaction-tree.ts';
 import { asArray, asBytes, asHash, asInteger, ConsensusError } from './wire-shape.ts';

@@ -2,8 +2,14 @@ import { utf8 } from './bytes.ts';
 import type { Backend } from './backend/backend.ts';
 import { DOMAIN } from './domain-tags.ts';
 import { hash, kdf } from './hash.ts';
-import { blindIdentity, identityTags, oprfKeysOf } from './identity.ts';
-import type { BlindedIdentity, IdentityEvaluation, IdentityKeys } from './identity.ts';
+import {
+  blindIdentity,
+  identityTags,
+  oprfKeysOf,
+  type BlindedIdentity,
+  type IdentityEvaluation,
+  type IdentityKeys,
+} from './identity.ts';
 import type { AccountSecrets } from './keystore/account.ts';
 
 /**

@@ -4,8 +4,7 @@ import { sha512 } from '@noble/hashes/sha2.js';
 import type { Backend } from './backend/backend.ts';
 import { utf8 } from './bytes.ts';
 import { CryptoError } from './crypto-error.ts';
-import { DOMAIN } from './domain-tags.ts';
-import type { DomainTag } from './domain-tags.ts';
+import { DOMAIN, type DomainTag } from './domain-tags.ts';
 import { hash, kdf } from './hash.ts';
 import { ROOT_BYTES } from './bounds.ts';
 

@@ -65,7 +65,7 @@ export { openCondition, sealCondition, type ConditionKey, type GrantCondition } 
 export { createGrant, type CreateGrantInit, type GrantDraft } from './grant/create-grant.ts';
 export { checkRekey, grantIdOf, type Rekey } from './grant/delegation.ts';
 export { openShares, type OpenSharesInit } from './grant/node-shares.ts';
-export { type CommitmentLists, type HeldPart, type ShareHolder } from './grant/share-box.ts';
+export type { CommitmentLists, HeldPart, ShareHolder } from './grant/share-box.ts';
 export {
   openTerms,
   type GrantedCompartment,
@@ -89,11 +89,11 @@ export {
   openAccountBox,
   passkeySalt,
   sealAccountBox,
-  secretsOfFormerRoots,
-  secretsOfView,
   secretsFromPasskey,
   secretsFromPassphrase,
   secretsFromRoot,
+  secretsOfFormerRoots,
+  secretsOfView,
   unwrapAccount,
   wrapAccount,
   type AccountPlace,

@@ -6,8 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
 import { createBuildManifest } from './build-manifest.ts';
-import { assertNoCycle, recordChunks } from './build-chunks.ts';
-import type { Chunks } from './build-chunks.ts';
+import { assertNoCycle, recordChunks, type Chunks } from './build-chunks.ts';
 
 const DASHBOARD = fileURLToPath(new URL('./', import.meta.url));
 const ROOT = fileURLToPath(new URL('../', import.meta.url));

@@ -6,14 +6,16 @@
 export { ROUTE_SUMMARIES } from './api/route-summaries.ts';
 export { createDashboard } from './server.ts';
 export { createMetricsServer } from './metrics-server.ts';
-export { DASHBOARD_ERROR_CODES, DEFAULT_LIMITS, DashboardError } from './options.ts';
-export type {
-  ResponseMetric,
-  DashboardClock,
-  Dashboard,
-  DashboardErrorCode,
-  DashboardLimits,
-  DashboardOptions,
-  DashboardLogger,
-  TokenBucketRate,
+export {
+  DASHBOARD_ERROR_CODES,
+  DashboardError,
+  DEFAULT_LIMITS,
+  type Dashboard,
+  type DashboardClock,
+  type DashboardErrorCode,
+  type DashboardLimits,
+  type DashboardLogger,
+  type DashboardOptions,
+  type ResponseMetric,
+  type TokenBucketRate,
 } from './options.ts';

@@ -2,10 +2,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { NodeStatus } from '#client/sdk';
 import type { NodeServices } from '#node/services';
-import { closeGracefully, startListening, createHttpServer } from './http-listener.ts';
+import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import type { MailMetrics } from './mail/mail-notifier.ts';
-import { DEFAULT_LIMITS } from './options.ts';
-import type { ResponseMetric, DashboardClock, Dashboard, DashboardLogger } from './options.ts';
+import {
+  DEFAULT_LIMITS,
+  type Dashboard,
+  type DashboardClock,
+  type DashboardLogger,
+  type ResponseMetric,
+} from './options.ts';
 
 /** Seconds: a proven read takes a few milliseconds, an answer that waits for a block some tenths of a second. */
 const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];

@@ -4,41 +4,49 @@ import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES } from '#client/sdk';
-import { ServiceError, throttle } from '#node/services';
-import type { NodeServices } from '#node/services';
+import { ServiceError, throttle, type NodeServices } from '#node/services';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
 import { BodyReader } from './api/body-reader.ts';
-import { toErrorResponse, describeFailure, HttpError } from './api/errors.ts';
+import { describeFailure, HttpError, toErrorResponse } from './api/errors.ts';
 import { createHandlers } from './api/handlers.ts';
 import { openApiDocument } from './api/openapi.ts';
-import { accountKey, enforceRateLimit, handleApiRequest, logSubject } from './api/pipeline.ts';
-import type { AnyHandler, Caller } from './api/pipeline.ts';
-import { routeKey, allowedMethods } from './api/schemas.ts';
-import { ASSETS_PREFIX, loadAssets, MISSING_PAGE, SERVICE_WORKER_PATH } from './assets.ts';
-import type { Assets } from './assets.ts';
+import {
+  accountKey,
+  enforceRateLimit,
+  handleApiRequest,
+  logSubject,
+  type AnyHandler,
+  type Caller,
+} from './api/pipeline.ts';
+import { allowedMethods, routeKey } from './api/schemas.ts';
+import { ASSETS_PREFIX, loadAssets, MISSING_PAGE, SERVICE_WORKER_PATH, type Assets } from './assets.ts';
 import { SseHub } from './server-sent-events.ts';
-import { closeGracefully, startListening, createHttpServer } from './http-listener.ts';
-import { MailNotifier } from './mail/mail-notifier.ts';
-import type { MailMetrics } from './mail/mail-notifier.ts';
-import { checkOptions, DashboardError } from './options.ts';
-import type { Dashboard, DashboardLimits, DashboardOptions, DashboardLogger } from './options.ts';
+import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
+import { MailNotifier, type MailMetrics } from './mail/mail-notifier.ts';
+import {
+  checkOptions,
+  DashboardError,
+  type Dashboard,
+  type DashboardLimits,
+  type DashboardLogger,
+  type DashboardOptions,
+} from './options.ts';
 import { isCurrentSessionKey } from './security/authorize.ts';
 import { Challenges } from './security/challenges.ts';
-import { securityHeaders } from './security/headers.ts';
-import type { ResponseKind } from './security/headers.ts';
+import { securityHeaders, type ResponseKind } from './security/headers.ts';
 import {
   AllowedHosts,
-  isUnsafeMethod,
   isCrossOriginRequest,
   isFromBrowser,
+  isUnsafeMethod,
 } from './security/allowed-hosts.ts';
 import { KnownBrowsers } from './security/known-browsers.ts';
 import { PassphraseBudget } from './security/passphrase-budget.ts';
 import { addressKey, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
-import { plainCookie, Sessions, readSessionToken } from './security/sessions.ts';
+import { plainCookie, readSessionToken, Sessions } from './security/sessions.ts';
 import { sendAsset } from './send-asset.ts';
 import { openTlsListener } from './tls-listener.ts';
 

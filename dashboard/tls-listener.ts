@@ -1,7 +1,11 @@
 import type { RequestListener } from 'node:http';
-import { CertificateError, readCertificate, certificateValidity } from '#node/services';
-import type { CertificateValidity } from '#node/services';
-import { closeGracefully, startListening, createHttpsServer } from './http-listener.ts';
+import {
+  CertificateError,
+  certificateValidity,
+  readCertificate,
+  type CertificateValidity,
+} from '#node/services';
+import { closeGracefully, createHttpsServer, startListening } from './http-listener.ts';
 import type { DashboardClock, DashboardLimits, DashboardLogger, TlsOptions } from './options.ts';
 
 /** A renewed certificate is served this soon. */

@@ -3,15 +3,15 @@
  * secret key, and get the one compartment that he was granted; nothing else opens. Run: `node examples/collusion.ts`.
  */
 import {
+  canOpen,
+  createGrant,
   decodeRecordHeader,
   deriveCompartment,
   deriveNodeKeys,
   derivePersonKeys,
-  canOpen,
-  createGrant,
+  DOMAIN,
   equalBytes,
   hashToScalar,
-  DOMAIN,
   openShares,
   openTerms,
   sealRecord,

@@ -4,8 +4,14 @@ import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { withEnvironment } from './config-environment.ts';
 
-export { createNodeKeyFile, NodeKeyError, readNodeKeyFile, consumeUnusedKeyMarker } from './node-key.ts';
-export type { NodeKey, NodeKeyErrorCode } from './node-key.ts';
+export {
+  consumeUnusedKeyMarker,
+  createNodeKeyFile,
+  NodeKeyError,
+  readNodeKeyFile,
+  type NodeKey,
+  type NodeKeyErrorCode,
+} from './node-key.ts';
 export { listSettings } from './config-environment.ts';
 
 /**

@@ -1,7 +1,6 @@
-import { equalBytes } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { hashHeader, quorum } from '#consensus';
 import { readGrantIds } from '#consensus/ledger';
-import { toHex } from '#crypto';
 import type { LostPart, NodeStatus } from '#client/sdk';
 import { createSelfSealer } from '#node/replication';
 import {
@@ -10,37 +9,34 @@ import {
   PROXY_REQUEST_BYTES_MAX,
   PROXY_RESPONSE_BYTES_MAX,
 } from '#node/proxy';
-import { readBackupLog, retentionEffects, TRANSACTIONS_TOPIC } from '#node/runtime';
-import type { CommittedBlock } from '#node/runtime';
+import { readBackupLog, retentionEffects, TRANSACTIONS_TOPIC, type CommittedBlock } from '#node/runtime';
 import {
   CONSULT_LIMITS,
   CONSULT_PROTOCOL,
   ConsultRelay,
   createNodeServices,
-  IDENTITY_CONCURRENT_MAX,
-  IDENTITY_MESSAGE_BYTES_MAX,
-  IDENTITY_PROTOCOL,
   HARDENING_CONCURRENT_MAX,
   HARDENING_MESSAGE_BYTES_MAX,
   HARDENING_PROTOCOL,
+  IDENTITY_CONCURRENT_MAX,
+  IDENTITY_MESSAGE_BYTES_MAX,
+  IDENTITY_PROTOCOL,
   identityKeyStatement,
   signHostStatement,
   throttle,
+  type NodeServices,
 } from '#node/services';
-import type { NodeServices } from '#node/services';
 import { isMaintenanceHeight, lockDirectory } from '#storage';
 import { NodeEventBus } from './monitoring/event-bus.ts';
 import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';
-import { createNodeContext } from './startup/node-context.ts';
-import type { NodeContext, NodeInit } from './startup/node-context.ts';
+import { createNodeContext, type NodeContext, type NodeInit } from './startup/node-context.ts';
 import { detectDataLoss, quarantineDamagedAccounts } from './startup/data-loss-check.ts';
-import { openComponents } from './startup/components.ts';
-import type { NodeComponents } from './startup/components.ts';
+import { openComponents, type NodeComponents } from './startup/components.ts';
 import type { RosterPeer } from './network/roster.ts';
 import {
   VERSION_EXCHANGE_CONCURRENT_MAX,
-  VERSION_MESSAGE_BYTES_MAX,
   VERSION_EXCHANGE_PROTOCOL,
+  VERSION_MESSAGE_BYTES_MAX,
 } from './network/version-exchange.ts';
 import { buildNodeStatus } from './monitoring/status.ts';
 

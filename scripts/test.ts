@@ -12,9 +12,16 @@ import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensureBuilt } from '#dashboard/build';
 import { ensureBrowser } from './browser.ts';
-import { futureTestDays, environmentForDate, parseDateArgument } from './test-dates.ts';
-import { addTallies, summaryLine, EMPTY_TALLY, slowestFilesReport, tallyFromReport } from './test-report.ts';
-import type { FileTime, TestTally } from './test-report.ts';
+import { environmentForDate, futureTestDays, parseDateArgument } from './test-dates.ts';
+import {
+  addTallies,
+  EMPTY_TALLY,
+  slowestFilesReport,
+  summaryLine,
+  tallyFromReport,
+  type FileTime,
+  type TestTally,
+} from './test-report.ts';
 import { filesOfTier, parseTierArgument } from './test-tiers.ts';
 import { ensureWycheproof } from './wycheproof.ts';
 

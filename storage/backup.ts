@@ -8,8 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { importChainFile } from './chain.ts';
 import { syncDirectory } from './durable-file.ts';
 import type { StoredBlock } from './ledger-store.ts';
-import { copyRows, isCopyComplete } from './row-copy.ts';
-import type { CopyStep } from './row-copy.ts';
+import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
 const BLOCK_NAME = /^[0-9a-f]{64}$/;

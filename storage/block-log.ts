@@ -1,7 +1,6 @@
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openJournal } from './journal.ts';
-import type { Journal, JournalDisk, JournalOptions } from './journal.ts';
+import { openJournal, type Journal, type JournalDisk, type JournalOptions } from './journal.ts';
 import { StorageError } from './storage-error.ts';
 
 /** What one of the two logs may hold before its blocks are synced in their files and it is emptied. */

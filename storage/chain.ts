@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite';
-import { ChainFile } from './chain-file.ts';
-import type { ChainEntry } from './chain-file.ts';
+import { ChainFile, type ChainEntry } from './chain-file.ts';
 import { syncDirectoryNow } from './durable-file.ts';
 import { BLOCKS_PER_WRITE } from './ledger-schema.ts';
 import { STEP_BYTES } from './row-copy.ts';

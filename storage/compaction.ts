@@ -3,8 +3,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { syncDirectoryNow } from './durable-file.ts';
 import { COMPACTED_FILE, DATABASE_FILE } from './ledger-schema.ts';
-import { copyRows, removeCopy } from './row-copy.ts';
-import type { CopyStep } from './row-copy.ts';
+import { copyRows, removeCopy, type CopyStep } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
 /** https://www.sqlite.org/rescode.html */

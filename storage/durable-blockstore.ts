@@ -9,17 +9,17 @@ import * as rawCodec from 'multiformats/codecs/raw';
 import { CID } from 'multiformats/cid';
 import { create as createDigest } from 'multiformats/hashes/digest';
 import {
-  classifyReadError,
   asBytes,
-  fileName,
-  isMissing,
-  isBlockIntact,
   blockFilePath,
-  sha256Hex,
+  classifyReadError,
+  fileName,
+  isBlockIntact,
+  isMissing,
   SHA2_256,
+  sha256Hex,
   verifyLoadedBlock,
+  type LoadedBlock,
 } from './block-file.ts';
-import type { LoadedBlock } from './block-file.ts';
 import { BlockLog } from './block-log.ts';
 import { replaceFile, syncDirectory } from './durable-file.ts';
 import type { JournalDisk } from './journal.ts';

@@ -1,38 +1,44 @@
 /** #storage: everything that must survive a crash. One process per data directory (`lockDirectory`). */
 export { hasBlockFile } from './block-file.ts';
 export {
+  checkDatabaseIntegrity,
   copyBlocks,
   copyDatabase,
   copyLedger,
   countBlocks,
-  checkDatabaseIntegrity,
-  hashFile,
   dropErased,
+  hashFile,
   readLedgerHead,
+  type BlockCount,
+  type CopyOptions,
 } from './backup.ts';
-export type { BlockCount, CopyOptions } from './backup.ts';
 export { compactDatabase } from './compaction.ts';
 export { replaceFile, syncDirectoryNow } from './durable-file.ts';
-export { lockHolderPid, lockDirectory } from './directory-lock.ts';
+export { lockDirectory, lockHolderPid } from './directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './disk-space.ts';
-export { BLOCK_BYTES_MAX, DurableBlockstore, openBlockstore } from './durable-blockstore.ts';
-export type { DurableBlockstore as BlockStore } from './durable-blockstore.ts';
-export { JOURNAL_RECORD_BYTES_MAX, openJournal } from './journal.ts';
-export type { Journal, JournalDisk } from './journal.ts';
+export {
+  BLOCK_BYTES_MAX,
+  DurableBlockstore,
+  openBlockstore,
+  type DurableBlockstore as BlockStore,
+} from './durable-blockstore.ts';
+export { JOURNAL_RECORD_BYTES_MAX, openJournal, type Journal, type JournalDisk } from './journal.ts';
 export {
   COMPACTED_FILE,
   DATABASE_FILE,
   isMaintenanceHeight,
   LEDGER_SCHEMA_VERSION,
 } from './ledger-schema.ts';
-export { openLedgerStore } from './ledger-store.ts';
-export type { LedgerCommit, LedgerStore, StoredBlock } from './ledger-store.ts';
+export { openLedgerStore, type LedgerCommit, type LedgerStore, type StoredBlock } from './ledger-store.ts';
 export { placement } from './placement.ts';
 export { isCopyComplete } from './row-copy.ts';
 export type { PrivateRow } from './row-log.ts';
-export { openStatePages, PAGES_FILE } from './state-pages.ts';
-export type { StatePages } from './state-pages.ts';
+export { openStatePages, PAGES_FILE, type StatePages } from './state-pages.ts';
 export type { StateRow } from './state-rows.ts';
 export { SubmissionLog } from './submission-log.ts';
-export { STORAGE_ERROR_CODES, StorageError } from './storage-error.ts';
-export type { StorageErrorCode, StorageFacts } from './storage-error.ts';
+export {
+  STORAGE_ERROR_CODES,
+  StorageError,
+  type StorageErrorCode,
+  type StorageFacts,
+} from './storage-error.ts';

@@ -1,7 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
-import type { SQLOutputValue, StatementSync } from 'node:sqlite';
+import { DatabaseSync, type SQLOutputValue, type StatementSync } from 'node:sqlite';
 import { Chain } from './chain.ts';
 import type { ChainEntry } from './chain-file.ts';
 import { Checkpoints } from './checkpoints.ts';
@@ -12,18 +11,15 @@ import {
   DATABASE_FILE,
   isMaintenanceHeight,
   migrate,
-  PAGE_BYTES,
   migratePageSize,
+  PAGE_BYTES,
 } from './ledger-schema.ts';
 import { PrivateRows } from './private-rows.ts';
 import { removeCopy } from './row-copy.ts';
-import { decodeRows, encodeRows } from './row-log.ts';
-import type { PrivateRow } from './row-log.ts';
+import { decodeRows, encodeRows, type PrivateRow } from './row-log.ts';
 import { GroupSync } from './group-sync.ts';
-import { openStatePages } from './state-pages.ts';
-import type { StatePages } from './state-pages.ts';
-import { STATE_NAMESPACE, StateRows } from './state-rows.ts';
-import type { StateRow } from './state-rows.ts';
+import { openStatePages, type StatePages } from './state-pages.ts';
+import { STATE_NAMESPACE, StateRows, type StateRow } from './state-rows.ts';
 import { StorageError } from './storage-error.ts';
 
 const BUSY_TIMEOUT_MS = 5_000;

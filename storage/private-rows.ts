@@ -1,6 +1,5 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
-import { estimateRowBytes, decodeRows, encodeRows } from './row-log.ts';
-import type { PrivateRow } from './row-log.ts';
+import { decodeRows, encodeRows, estimateRowBytes, type PrivateRow } from './row-log.ts';
 import { SortedMap } from './sorted-map.ts';
 
 /** Of the log, before its rows go to their places: more costs memory, and time at the start. */

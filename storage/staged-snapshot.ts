@@ -2,8 +2,7 @@ import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite';
 import { stateTable } from './ledger-schema.ts';
-import { openStatePages, PAGES_FILE } from './state-pages.ts';
-import type { StatePages } from './state-pages.ts';
+import { openStatePages, PAGES_FILE, type StatePages } from './state-pages.ts';
 import type { StateRow } from './state-rows.ts';
 
 const STAGED_PAGES_FILE = 'coming.pages';

@@ -5,18 +5,18 @@ import type { LedgerState } from '#consensus/ledger';
 import { equalBytes } from '#crypto';
 import { createTimeSlicer, StateStore, systemClock } from '#node/runtime';
 import {
-  COMPACTED_FILE,
   compactDatabase,
+  COMPACTED_FILE,
   DATABASE_FILE,
   openLedgerStore,
   openStatePages,
   PAGES_FILE,
   StorageError,
   syncDirectoryNow,
+  type LedgerStore,
+  type StateRow,
 } from '#storage';
-import type { LedgerStore, StateRow } from '#storage';
-import { formatProgressLine } from '../terminal/progress.ts';
-import type { ProgressContext } from '../terminal/progress.ts';
+import { formatProgressLine, type ProgressContext } from '../terminal/progress.ts';
 
 const COMPACTED_PAGES = /^compacted-\d+\.pages$/;
 /** The rows come in order, so nothing is gained by more at a time, and each takes ten times its bytes in memory. */

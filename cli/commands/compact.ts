@@ -3,10 +3,16 @@ import { join, resolve } from 'node:path';
 import process from 'node:process';
 import { DATABASE_FILE, DiskSpace, lockDirectory } from '#storage';
 import { dataLayout, loadConfig } from '#node/config';
-import { EXIT, flagOption, requiredOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
-import { partialCopyBytes, compactLedger, ledgerSizes } from './compact-ledger.ts';
-import type { CompactionResult } from './compact-ledger.ts';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
+import { compactLedger, ledgerSizes, partialCopyBytes, type CompactionResult } from './compact-ledger.ts';
 import { formatMegabytes, withProgress } from '../terminal/progress.ts';
 
 /** What other commands and the node have put aside in a data directory: only a person knows whether it is needed. */

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import { configSchema, listSettings, traceConfig } from '#node/config';
-import { EXIT, flagOption, requiredOption, UsageError } from '../command.ts';
-import type { Command } from '../command.ts';
+import { EXIT, flagOption, requiredOption, UsageError, type Command } from '../command.ts';
 
 export const configCommand: Command = {
   name: 'config',

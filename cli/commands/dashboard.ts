@@ -4,8 +4,16 @@ import { resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { fromHex, toHex } from '#crypto';
 import { pagesManifest } from '#node/version.ts';
-import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
 import { connectPerson, parseNodeOrigin, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
 
 const MANIFEST_BYTES_MAX = 1024 * 1024;

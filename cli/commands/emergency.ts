@@ -2,18 +2,19 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fromHex, toHex } from '#crypto';
 import { EMERGENCY_REASONS, EMERGENCY_VERDICTS, verdictOf } from '#consensus/ledger';
-import { mapConcurrently } from '#client/sdk';
-import type { PhrClient, SummaryStatus } from '#client/sdk';
+import { mapConcurrently, type PhrClient, type SummaryStatus } from '#client/sdk';
 import {
   EXIT,
   flagOption,
   numberOption,
   requiredOption,
-  textOption,
   textListOption,
+  textOption,
   UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
 } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,5 +1,4 @@
-import { EXIT, flagOption } from '../command.ts';
-import type { Command } from '../command.ts';
+import { EXIT, flagOption, type Command } from '../command.ts';
 import { EXPLAINED_ERROR_CODES, explainErrorCode } from '../errors/guide.ts';
 
 export const explainCommand: Command = {

@@ -3,8 +3,15 @@ import { resolve } from 'node:path';
 import { fromHex, toHex } from '#crypto';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer, readEnrolmentCode } from '#client/sdk';
-import { EXIT, numberOption, requiredOption, textOption, UsageError } from '../command.ts';
-import type { CommandArgs, ExitCode } from '../command.ts';
+import {
+  EXIT,
+  numberOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
 import { connectPerson, fetchNodeIdAt, parseNodeOrigin } from '../connect.ts';
 import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 

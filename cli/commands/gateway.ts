@@ -1,7 +1,15 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { EXIT, numberOption, requiredOption, textOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
+import {
+  EXIT,
+  numberOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
 import { admitGateway, inviteGateway } from './gateway-invite.ts';
 import { readPassphrase } from '../files/passphrase-file.ts';
 import { PERSON_OPTIONS } from '../connect.ts';

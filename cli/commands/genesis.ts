@@ -1,19 +1,24 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { nobleBackend, toHex } from '#crypto';
-import { chainIdOf, defaultParameters, encodeGenesis, RULES_KNOWN, verifyGenesis } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
-import { EXIT, UsageError, flagOption, numberOption, requiredOption } from '../command.ts';
-import type { Command } from '../command.ts';
+import {
+  chainIdOf,
+  defaultParameters,
+  encodeGenesis,
+  RULES_KNOWN,
+  verifyGenesis,
+  type Genesis,
+} from '#consensus/ledger';
+import { EXIT, flagOption, numberOption, requiredOption, UsageError, type Command } from '../command.ts';
 import { isDevnetName } from '../membership/genesis-file.ts';
 import {
   EntryError,
-  institutionEntrySchema,
   entryFingerprint,
+  institutionEntrySchema,
   institutionFromEntry,
   readJsonFile,
+  type InstitutionEntry,
 } from '../membership/institution-entry.ts';
-import type { InstitutionEntry } from '../membership/institution-entry.ts';
 import { timeOption } from '../filter-options.ts';
 
 /** Below four institutions no fault at all is tolerated. */

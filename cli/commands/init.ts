@@ -3,18 +3,18 @@ import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { deriveNodeKeys, nobleBackend } from '#crypto';
 import { readCertificate } from '#node/services/tls-certificate.ts';
-import { parseConfig, parseListenAddress } from '#node/config';
-import type { ConfigInput } from '#node/config';
+import { parseConfig, parseListenAddress, type ConfigInput } from '#node/config';
 import {
   EXIT,
-  UsageError,
   flagOption,
   numberOption,
   requiredOption,
-  textOption,
   textListOption,
+  textOption,
+  UsageError,
+  type Command,
+  type OptionValues,
 } from '../command.ts';
-import type { Command, OptionValues } from '../command.ts';
 import {
   createInstitutionEntry,
   entryFingerprint,

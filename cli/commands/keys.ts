@@ -9,8 +9,7 @@ import {
   toHex,
   wrapRoot,
 } from '#crypto';
-import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
-import type { Command } from '../command.ts';
+import { EXIT, flagOption, requiredOption, textOption, UsageError, type Command } from '../command.ts';
 import { publicKeysToText } from '../membership/institution-entry.ts';
 import { PASSPHRASE_CHARACTERS_MIN, readPassphrase } from '../files/passphrase-file.ts';
 import { readSmallTextFile } from '../files/small-file.ts';

@@ -1,23 +1,38 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { deriveNodeKeys, fromHex, nobleBackend, toHex } from '#crypto';
-import { decodeGenesis, membershipMajority, RULES_KNOWN } from '#consensus/ledger';
-import type { Ballot, InstitutionEntry, Proposal, RuleChange, RulesProposal } from '#consensus/ledger';
+import {
+  decodeGenesis,
+  membershipMajority,
+  RULES_KNOWN,
+  type Ballot,
+  type InstitutionEntry,
+  type Proposal,
+  type RuleChange,
+  type RulesProposal,
+} from '#consensus/ledger';
 import type { ConsortiumView, NodeStatus, PhrClient } from '#client/sdk';
 import {
   admissionFromApplication,
-  createMemberApplication,
   applicationSchema,
+  createMemberApplication,
 } from '../membership/application.ts';
-import { EXIT, flagOption, numberOption, requiredOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
+import {
+  EXIT,
+  flagOption,
+  numberOption,
+  requiredOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
 import { readGenesisFile } from '../membership/genesis-file.ts';
-import { institutionEntrySchema, entryFingerprint, readJsonFile } from '../membership/institution-entry.ts';
+import { entryFingerprint, institutionEntrySchema, readJsonFile } from '../membership/institution-entry.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
 import { rulesRows } from './status.ts';
-import { runSubcommand, subcommandNames } from '../subcommands.ts';
-import type { Subcommands } from '../subcommands.ts';
+import { runSubcommand, subcommandNames, type Subcommands } from '../subcommands.ts';
 
 /** A change is stated for so many blocks ahead unless the proposer says otherwise. */
 const ACTIVATION_DELAY_BLOCKS = 16;

@@ -1,10 +1,17 @@
 import { fromHex, toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
-import { runSubcommand, subcommandNames } from '../subcommands.ts';
-import type { Subcommands } from '../subcommands.ts';
+import { runSubcommand, subcommandNames, type Subcommands } from '../subcommands.ts';
 
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 

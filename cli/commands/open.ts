@@ -1,10 +1,23 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { listAttachedFiles } from '#client/sdk';
-import type { AttachedFile, CallOptions, PhrClient, SearchGap } from '#client/sdk';
+import {
+  listAttachedFiles,
+  type AttachedFile,
+  type CallOptions,
+  type PhrClient,
+  type SearchGap,
+} from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
 import { writeFileAtomically } from './export/run.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';

@@ -2,21 +2,29 @@ import { resolve } from 'node:path';
 import {
   bannerLines,
   buildPatientBanner,
-  trendLines,
+  createRecordContext,
   emergencyViewLines,
   ENGLISH_DISPLAY_MESSAGES,
-  resourceListLines,
-  otherSubjects,
-  renderPhrase,
-  createRecordContext,
-  patientSummaryLines,
   latestValueLines,
+  otherSubjects,
+  patientSummaryLines,
+  renderPhrase,
+  resourceListLines,
+  trendLines,
+  type DisplayMessages,
+  type RecordContext,
 } from '#client/clinical';
-import type { RecordContext, DisplayMessages } from '#client/clinical';
-import { EXIT, flagOption, textOption, UsageError } from '../command.ts';
-import type { CliIo, Command, CommandArgs, ExitCode } from '../command.ts';
-import { FhirFileError, formatFhirFileError, readFhirFile } from '../files/fhir-file.ts';
-import type { FhirFile } from '../files/fhir-file.ts';
+import {
+  EXIT,
+  flagOption,
+  textOption,
+  UsageError,
+  type CliIo,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
+import { FhirFileError, formatFhirFileError, readFhirFile, type FhirFile } from '../files/fhir-file.ts';
 
 type Print = (context: RecordContext, words: DisplayMessages) => string[];
 

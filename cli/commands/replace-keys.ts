@@ -1,10 +1,23 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CryptoError, equalBytes, rootFromRecoveryCode, toHex, unwrapRoot, wrapRoot } from '#crypto';
-import { ClientError, newRecoveryCode, reviewAccess } from '#client/sdk';
-import type { AccessReview, PhrClient, ReplacedKeys } from '#client/sdk';
-import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs } from '../command.ts';
+import {
+  ClientError,
+  newRecoveryCode,
+  reviewAccess,
+  type AccessReview,
+  type PhrClient,
+  type ReplacedKeys,
+} from '#client/sdk';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+} from '../command.ts';
 import { PASSPHRASE_CHARACTERS_MIN, readPassphrase } from '../files/passphrase-file.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
 import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';

@@ -1,8 +1,6 @@
 import { resolve } from 'node:path';
-import { loadConfig, requireSameNetworkKind } from '#node/config';
-import type { Config } from '#node/config';
-import { EXIT, requiredOption } from '../command.ts';
-import type { Command } from '../command.ts';
+import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
+import { EXIT, requiredOption, type Command } from '../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
 

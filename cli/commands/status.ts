@@ -1,10 +1,9 @@
 import { resolve } from 'node:path';
 import { loadConfig } from '#node/config';
-import { EXIT, flagOption, numberOption, requiredOption } from '../command.ts';
-import type { Command, ExitCode } from '../command.ts';
+import { EXIT, flagOption, numberOption, requiredOption, type Command, type ExitCode } from '../command.ts';
 import { describeCertificateExpiry } from './doctor/certificate.ts';
 import { DATA_LOSS_MESSAGES } from './check/data-loss-messages.ts';
-import { localApiUrl, fetchNodeStatus } from '../fetch-status.ts';
+import { fetchNodeStatus, localApiUrl } from '../fetch-status.ts';
 import type { CopyStatus, NodeStatus } from '#client/sdk';
 
 const TIMEOUT_MS_DEFAULT = 5_000;

@@ -1,23 +1,36 @@
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { open } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, type FileHandle } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { toHex } from '#crypto';
-import { FILE_BYTES_MAX, isLabel } from '#client/sdk';
-import type { FileProgress, FileSource, PhrClient, UploadedFile, UploadRecord } from '#client/sdk';
+import {
+  FILE_BYTES_MAX,
+  isLabel,
+  type FileProgress,
+  type FileSource,
+  type PhrClient,
+  type UploadedFile,
+  type UploadRecord,
+} from '#client/sdk';
 import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#client/clinical';
-import { FILE_TITLE_LENGTH_MAX, titleFromPath, mediaTypeFromPath } from '../files/file-metadata.ts';
-import { EXIT, flagOption, textOption, UsageError } from '../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../command.ts';
+import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '../files/file-metadata.ts';
+import {
+  EXIT,
+  flagOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../command.ts';
 import {
   connectPerson,
-  RETRY_HELP,
-  RETRY_OPTIONS,
-  retryTimeoutOption,
   PERSON_HELP,
   PERSON_OPTIONS,
   PERSON_USAGE,
+  RETRY_HELP,
+  RETRY_OPTIONS,
+  retryTimeoutOption,
 } from '../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
 import { idOption, timeOption } from '../filter-options.ts';

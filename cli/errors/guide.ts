@@ -1,8 +1,7 @@
 import { ERROR_TEXTS } from '#node/services/error-texts.ts';
 import { DASHBOARD_ERROR_TEXTS } from './dashboard-texts.ts';
 import { GATEWAY_ERROR_TEXTS } from './gateway-texts.ts';
-import { LEDGER_ERROR_TEXTS, LEDGER_REFUSAL_TEXTS } from './ledger-texts.ts';
-import type { ErrorHelp } from './ledger-texts.ts';
+import { LEDGER_ERROR_TEXTS, LEDGER_REFUSAL_TEXTS, type ErrorHelp } from './ledger-texts.ts';
 import { NODE_ERROR_TEXTS, SYSTEM_ERROR_TEXTS } from './node-texts.ts';
 import { RECORDS_ERROR_TEXTS } from './clinical-texts.ts';
 import {

@@ -2,13 +2,13 @@ import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import {
-  importBundle,
+  bundleEntryRejections,
   convertFhirXml,
+  importBundle,
   parseJsonKeepingDecimals,
   RecordsError,
-  bundleEntryRejections,
+  type Resource,
 } from '#client/clinical';
-import type { Resource } from '#client/clinical';
 
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 const BUNDLE_DEPTH_MAX = 4;

@@ -1,11 +1,20 @@
 import { z } from 'zod';
-import { fromBase64Url, toBase64Url, toHex } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
-import { applicantId, chainIdOf, signAdmission, verifyAdmission } from '#consensus/ledger';
-import type { Applicant, Genesis } from '#consensus/ledger';
+import { fromBase64Url, toBase64Url, toHex, type Backend, type NodeKeys } from '#crypto';
+import {
+  applicantId,
+  chainIdOf,
+  signAdmission,
+  verifyAdmission,
+  type Applicant,
+  type Genesis,
+} from '#consensus/ledger';
 import { isDevnetGenesis } from './genesis-file.ts';
-import { EntryError, institutionEntrySchema, institutionFromEntry } from './institution-entry.ts';
-import type { InstitutionEntry } from './institution-entry.ts';
+import {
+  EntryError,
+  institutionEntrySchema,
+  institutionFromEntry,
+  type InstitutionEntry,
+} from './institution-entry.ts';
 
 /**
  * What an institution sends to the members of a running network: its public entry, and its validator key's signature

@@ -1,6 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
-import { decodeGenesis } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { decodeGenesis, type Genesis } from '#consensus/ledger';
 
 /** More than the largest genesis that the ledger accepts; the ledger has the exact bound. */
 const GENESIS_FILE_BYTES_MAX = 16 * 1024 * 1024;

@@ -1,7 +1,16 @@
 import { readFileSync, statSync } from 'node:fs';
 import { z } from 'zod';
-import { fromBase64Url, nodeIdOf, sha256, toBase64Url, toHex, verifyPublicKeys } from '#crypto';
-import type { Backend, NodeKeys, PublicKeys } from '#crypto';
+import {
+  fromBase64Url,
+  nodeIdOf,
+  sha256,
+  toBase64Url,
+  toHex,
+  verifyPublicKeys,
+  type Backend,
+  type NodeKeys,
+  type PublicKeys,
+} from '#crypto';
 import type { Institution } from '#consensus/ledger';
 
 /**

@@ -1,5 +1,4 @@
-import { objectsOf, textOf } from './resource.ts';
-import type { JsonObject } from './resource.ts';
+import { objectsOf, textOf, type JsonObject } from './resource.ts';
 
 /** Characters: what a text of ours may have. */
 export const MESSAGE_LENGTH_MAX = 4_000;

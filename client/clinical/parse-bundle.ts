@@ -1,7 +1,6 @@
-import { jsonElements, findJsonMember, jsonValueSpan } from './json-span.ts';
-import { isObject } from './resource.ts';
+import { findJsonMember, jsonElements, jsonValueSpan } from './json-span.ts';
+import { isObject, type Resource } from './resource.ts';
 import { RecordsError } from './records-error.ts';
-import type { Resource } from './resource.ts';
 
 export const BUNDLE_BYTES_MAX = 64 * 1024 * 1024;
 export const BUNDLE_ENTRIES_MAX = 100_000;

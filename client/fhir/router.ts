@@ -1,20 +1,19 @@
-import { buildPatientBanner, createRecordContext, textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { buildPatientBanner, createRecordContext, textOf, type Resource } from '#client/clinical';
 import { AccessScopes } from './auth/access.ts';
-import type { FhirAccount, AccountHolder } from './account/account.ts';
+import type { AccountHolder, FhirAccount } from './account/account.ts';
 import { BulkExports } from './handlers/bulk-export.ts';
 import { capabilityStatement } from './handlers/capability-statement.ts';
 import { WriteHandlers } from './handlers/write-handlers.ts';
-import type { FhirResponse, FhirRequest } from './request-response.ts';
+import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { FhirError } from './fhir-error.ts';
 import { operationParameters, validateOperation } from './handlers/operations.ts';
 import { ReadHandlers } from './handlers/read-handlers.ts';
 import { everythingOperation, lastNOperation } from './handlers/record-operations.ts';
 import { isSupportedType } from './search/parameters.ts';
-import { SubscriptionManager } from './subscriptions/subscription-manager.ts';
-import type {
-  SubscriptionAuthorizer,
-  SubscriptionManagerInit,
+import {
+  SubscriptionManager,
+  type SubscriptionAuthorizer,
+  type SubscriptionManagerInit,
 } from './subscriptions/subscription-manager.ts';
 import { TransactionHandler } from './handlers/transaction.ts';
 

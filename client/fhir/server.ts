@@ -3,12 +3,12 @@ import { ClientError } from '#client/sdk';
 import { convertFhirXml } from '#client/clinical';
 import { LocalServer, readBody } from '../local-server.ts';
 import { AccessScopes } from './auth/access.ts';
-import type { FhirResponse, FhirRequest } from './request-response.ts';
+import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { FhirError, operationOutcome } from './fhir-error.ts';
 import type { RegisteredClient } from './auth/registered-clients.ts';
 import { FhirRouter } from './router.ts';
 import { OAuthServer } from './auth/oauth-server.ts';
-import { encodeFhirXml, acceptsOnlyXml } from './format/xml-encoder.ts';
+import { acceptsOnlyXml, encodeFhirXml } from './format/xml-encoder.ts';
 
 /** Of one call, which is several Bundles of a laboratory or one large document. */
 export const FHIR_BODY_BYTES_MAX = 32 * 1024 * 1024;

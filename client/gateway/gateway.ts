@@ -1,16 +1,14 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { equalBytes } from '#crypto';
-import type { Backend } from '#crypto';
+import { equalBytes, type Backend } from '#crypto';
 import { ClientError, ledgerRefusalOf } from '#client/sdk';
 import { IntakeRouter } from './intake/router.ts';
-import { GatewayClock } from './gateway-clock.ts';
-import type { ClockSources } from './gateway-clock.ts';
+import { GatewayClock, type ClockSources } from './gateway-clock.ts';
 import {
   enrolmentDirectory,
   ENROLMENTS_MAX,
-  removeEnrolment,
   readWithdrawalMode,
+  removeEnrolment,
 } from './enrolment/folders.ts';
 import { EnrolmentWatcher } from './enrolment/watcher.ts';
 import { GatewayError } from './gateway-error.ts';
@@ -18,8 +16,7 @@ import type { GatewayEnrolment } from './enrolment/enrolment-file.ts';
 import { HttpIntake } from './intake/http-intake.ts';
 import { Intake } from './intake/intake.ts';
 import { GatewayLane } from './lane.ts';
-import { MqttIntake } from './intake/mqtt-intake.ts';
-import type { MqttState } from './intake/mqtt-intake.ts';
+import { MqttIntake, type MqttState } from './intake/mqtt-intake.ts';
 import type { QueuedObject } from './queue/queue.ts';
 import { enrolmentOfLane, QUEUE_FILE, QueueDatabase } from './queue/database.ts';
 import { RoundRobin } from './upload/round-robin.ts';

@@ -1,7 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import { MESSAGE_READINGS_MAX } from './intake/device-reading.ts';
-import type { DeviceReading } from './intake/device-reading.ts';
+import { MESSAGE_READINGS_MAX, type DeviceReading } from './intake/device-reading.ts';
 import { simulateSource } from './simulated-source.ts';
 
 const RETRY_MS = 250;

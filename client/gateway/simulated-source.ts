@@ -1,5 +1,4 @@
-import { simulateWearable } from '#client/clinical';
-import type { VitalSignsObservation } from '#client/clinical';
+import { simulateWearable, type VitalSignsObservation } from '#client/clinical';
 import type { DeviceReading } from './intake/device-reading.ts';
 
 /** Chance in a second that the sensor loses contact, and for how long it does. */

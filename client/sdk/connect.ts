@@ -1,14 +1,10 @@
-import { fromHex, nobleBackend, toHex } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
+import { fromHex, nobleBackend, toHex, type Backend, type PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis } from '#consensus/ledger';
-import { unlockAccount } from './account/account.ts';
-import type { Unlock } from './account/account.ts';
+import { unlockAccount, type Unlock } from './account/account.ts';
 import { withFormerKeys } from './key-rotation/former-roots.ts';
 import { emptyVault } from './account/vault.ts';
-import { statusSchema } from '#node/api';
-import { createClient } from './client.ts';
-import type { PhrClient } from './client.ts';
-import { ClientError } from '#node/api';
+import { ClientError, statusSchema } from '#node/api';
+import { createClient, type PhrClient } from './client.ts';
 import type { ConnectionInit } from './connection.ts';
 import type { CallOptions } from './transport/call-options.ts';
 import { NodeHttpClient } from './transport/http-client.ts';

@@ -1,6 +1,5 @@
 import type { Backend, PersonKeys } from '#crypto';
-import { chainIdOf, decodeGenesis } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
 import { BlockClient } from './transport/block-client.ts';
 import { ClientError } from '#node/api';
 import { ClientEvidenceStore } from './evidence/evidence-store.ts';
@@ -10,10 +9,9 @@ import { NodeHttpClient } from './transport/http-client.ts';
 import { ProvenState } from './ledger/proven-state.ts';
 import { Session } from './transport/session.ts';
 import { TransactionSubmitter } from './ledger/submission.ts';
-import { emptyVault } from './account/vault.ts';
+import { emptyVault, type Vault } from './account/vault.ts';
 import type { KeyringCache } from './keyring/open-keyring.ts';
 import type { ReportStore } from './audit/report-queue.ts';
-import type { Vault } from './account/vault.ts';
 
 export interface ConnectionInit {
   /** Origin of the node, without the API prefix. */

@@ -1,17 +1,13 @@
 import type { Backend } from '#crypto';
-import { NO_EVIDENCE, recordEvidence } from './block-evidence.ts';
-import type { EvidenceOfBlock } from './block-evidence.ts';
-import { execute, judge } from './execute.ts';
-import type { LedgerEvent } from './execute.ts';
-import { LedgerError } from './ledger-error.ts';
-import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
+import { NO_EVIDENCE, recordEvidence, type EvidenceOfBlock } from './block-evidence.ts';
+import { execute, judge, type LedgerEvent } from './execute.ts';
+import { LedgerError, type Facts, type Refusal, type RefusalCode } from './ledger-error.ts';
 import type { LedgerState, StateChange } from './ledger-state.ts';
 import { Overlay } from './overlay.ts';
 import { readsOf } from './reads.ts';
 import type { BlockContext } from './rules/rule.ts';
 import { RULES_KNOWN, rulesAt } from './schema/index.ts';
-import { decodeTransaction } from './transaction.ts';
-import type { DecodedTransaction } from './transaction.ts';
+import { decodeTransaction, type DecodedTransaction } from './transaction.ts';
 
 /** A state after a block, what the block changed (sorted by key) and what happened, in order. */
 export interface Applied {

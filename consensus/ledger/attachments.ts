@@ -1,6 +1,5 @@
 import { CID } from '#crypto';
-import { KINDS } from './schema/index.ts';
-import type { Get, TransactionKind } from './schema/index.ts';
+import { KINDS, type Get, type TransactionKind } from './schema/index.ts';
 import type { TransactionOf } from './transaction.ts';
 
 /**

@@ -1,5 +1,4 @@
-import { DOMAIN, encode, hash } from '#crypto';
-import type { Backend } from '#crypto';
+import { DOMAIN, encode, hash, type Backend } from '#crypto';
 import {
   ACCESS_ITEMS_MAX,
   BLOCK_EVIDENCE_BYTES_MAX,
@@ -7,16 +6,12 @@ import {
   PROXY_PAYLOAD_BYTES_MAX,
   SIGNATURE_BYTES,
 } from './bounds.ts';
-import { equivocationOf, falseConversionOf } from './evidence.ts';
-import type { Fault } from './evidence.ts';
-import { LedgerError } from './ledger-error.ts';
-import type { RefusalCode } from './ledger-error.ts';
+import { equivocationOf, falseConversionOf, type Fault } from './evidence.ts';
+import { LedgerError, type RefusalCode } from './ledger-error.ts';
 import { validatorsAt } from './membership.ts';
 import type { Overlay } from './overlay.ts';
-import type { BlockContext } from './rules/rule.ts';
-import { append } from './rules/rule.ts';
-import { readEvidence, STATE } from './schema/index.ts';
-import type { EvidenceEntry, Get, ProxyEvidenceBody } from './schema/index.ts';
+import { append, type BlockContext } from './rules/rule.ts';
+import { readEvidence, STATE, type EvidenceEntry, type Get, type ProxyEvidenceBody } from './schema/index.ts';
 import { bytesShape, decodeShape, integerShape, listShape, oneOf, ShapeError } from './shape.ts';
 
 /** What nodes put into blocks themselves, without a person: the same proofs as the bodies of `evidence.*`. */

@@ -1,8 +1,18 @@
 import { equalBytes } from '#crypto';
 import { COUNTERSIGN_WINDOW_MS } from './bounds.ts';
 import { isMemberAt } from './membership.ts';
-import { readEmergency, readKitSerial, readKitSince, readPerson, readSharing } from './schema/index.ts';
-import type { Emergency, EmergencyReview, EmergencySharing, EmergencyVerdict, Get } from './schema/index.ts';
+import {
+  readEmergency,
+  readKitSerial,
+  readKitSince,
+  readPerson,
+  readSharing,
+  type Emergency,
+  type EmergencyReview,
+  type EmergencySharing,
+  type EmergencyVerdict,
+  type Get,
+} from './schema/index.ts';
 
 /**
  * `waiting`: for the countersignature. `lapsed`: it did not come in time, nothing was ever open. `open`: nodes release.

@@ -1,7 +1,5 @@
-import { DOMAIN, encode, equalBytes, hash, verifyConversion, verifyTagged } from '#crypto';
-import type { Backend } from '#crypto';
-import { VOTE_KINDS, voteBytes } from '../block.ts';
-import type { ValidatorSet, VoteKind } from '../block.ts';
+import { DOMAIN, encode, equalBytes, hash, verifyConversion, verifyTagged, type Backend } from '#crypto';
+import { VOTE_KINDS, voteBytes, type ValidatorSet, type VoteKind } from '../block.ts';
 import {
   ACCESS_ITEMS_MAX,
   EVIDENCE_BYTES_MAX,
@@ -12,8 +10,7 @@ import {
   SIGNATURE_BYTES,
 } from './bounds.ts';
 import { LedgerError } from './ledger-error.ts';
-import { readAccess, readGrant, readInstitution } from './schema/index.ts';
-import type { Get, ProxyEvidenceBody } from './schema/index.ts';
+import { readAccess, readGrant, readInstitution, type Get, type ProxyEvidenceBody } from './schema/index.ts';
 import {
   bytesShape,
   decodeShape,

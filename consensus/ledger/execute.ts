@@ -1,5 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { equalBytes, toHex, type Backend } from '#crypto';
 import { EXPIRY_HEIGHTS_MAX, SIGNATURE_BYTES } from './bounds.ts';
 import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import { isMemberAt } from './membership.ts';
@@ -24,10 +23,19 @@ import { RECORD_RULES } from './rules/record.ts';
 import { RECOVERY_DEPOSIT_RULES } from './rules/recovery-deposit.ts';
 import { RESHARING_RULES } from './rules/resharing.ts';
 import { VERSION_RULES } from './rules/rule-versions.ts';
-import { append, Refused } from './rules/rule.ts';
-import type { BlockContext, Outcome, Rule, Run } from './rules/rule.ts';
-import { KINDS, readInstitution, readNonce, readPerson, RULES, rulesAt, STATE } from './schema/index.ts';
-import type { Get, Person, TransactionKind } from './schema/index.ts';
+import { append, Refused, type BlockContext, type Outcome, type Rule, type Run } from './rules/rule.ts';
+import {
+  KINDS,
+  readInstitution,
+  readNonce,
+  readPerson,
+  RULES,
+  rulesAt,
+  STATE,
+  type Get,
+  type Person,
+  type TransactionKind,
+} from './schema/index.ts';
 import type { DecodedTransaction, Transaction, TransactionOf } from './transaction.ts';
 import { verifyTransaction } from './verify.ts';
 

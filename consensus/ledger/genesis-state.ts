@@ -1,5 +1,4 @@
-import { nodesOf } from './genesis.ts';
-import type { Genesis } from './genesis.ts';
+import { nodesOf, type Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
 import { LedgerState } from './ledger-state.ts';
 import { Overlay } from './overlay.ts';

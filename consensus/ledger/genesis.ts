@@ -7,10 +7,10 @@ import {
   nodeIdOf,
   SEAL_PUBLIC_KEY_BYTES,
   verifyPublicKeys,
+  type Backend,
+  type PublicKeys,
 } from '#crypto';
-import type { Backend, PublicKeys } from '#crypto';
-import { quorum, validatorSetOf } from '../block.ts';
-import type { ValidatorSet } from '../block.ts';
+import { quorum, validatorSetOf, type ValidatorSet } from '../block.ts';
 import {
   ADMINISTRATORS_MAX,
   GENESIS_BYTES_MAX,

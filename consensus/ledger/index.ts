@@ -1,10 +1,22 @@
 /** The ledger: transactions, the deterministic state they make, its proofs, and the light client that checks them. */
-export { applyTransactions, checkTransaction, selectTransactions } from './apply.ts';
-export type { Applied, BlockRefusal, Selection } from './apply.ts';
+export {
+  applyTransactions,
+  checkTransaction,
+  selectTransactions,
+  type Applied,
+  type BlockRefusal,
+  type Selection,
+} from './apply.ts';
 export { approvalsNeeded } from './approvals.ts';
 export { attachmentsOf, personConcerned } from './attachments.ts';
-export { checkEvidence, decodeNodeEvidence, encodeNodeEvidence, faultOf } from './block-evidence.ts';
-export type { EvidenceOfBlock, NodeEvidence } from './block-evidence.ts';
+export {
+  checkEvidence,
+  decodeNodeEvidence,
+  encodeNodeEvidence,
+  faultOf,
+  type EvidenceOfBlock,
+  type NodeEvidence,
+} from './block-evidence.ts';
 export * from './bounds.ts';
 export {
   hasBoxSince,
@@ -16,8 +28,7 @@ export {
   wasGivenKeys,
 } from './readers.ts';
 export { objectorKeys, objectorsOf } from './objectors.ts';
-export { readRecoverable } from './recovery-phase.ts';
-export type { Recoverable } from './recovery-phase.ts';
+export { readRecoverable, type Recoverable } from './recovery-phase.ts';
 export {
   emergencyPhase,
   holdsDeposit,
@@ -25,8 +36,8 @@ export {
   isServed,
   readReleasable,
   verdictOf,
+  type EmergencyPhase,
 } from './emergency-phase.ts';
-export type { EmergencyPhase } from './emergency-phase.ts';
 export type { LedgerEvent } from './execute.ts';
 export {
   chainIdOf,
@@ -36,24 +47,34 @@ export {
   nodesOf,
   validatorsOf,
   verifyGenesis,
+  type Genesis,
+  type GenesisNode,
+  type GenesisParameters,
+  type Institution,
 } from './genesis.ts';
-export type { Genesis, GenesisNode, GenesisParameters, Institution } from './genesis.ts';
 export { genesisState } from './genesis-state.ts';
 export { signDeviceConsent, signKeyChange, verifyDeviceConsent } from './key-change.ts';
-export { LEDGER_ERROR_CODES, LedgerError, REFUSAL_CODES } from './ledger-error.ts';
-export type { Facts, LedgerErrorCode, Refusal, RefusalCode } from './ledger-error.ts';
-export { LedgerState, restoreState } from './ledger-state.ts';
+export {
+  LEDGER_ERROR_CODES,
+  LedgerError,
+  REFUSAL_CODES,
+  type Facts,
+  type LedgerErrorCode,
+  type Refusal,
+  type RefusalCode,
+} from './ledger-error.ts';
+export { LedgerState, restoreState, type StateChange } from './ledger-state.ts';
 export { StoredStates } from './stored-states.ts';
 export { carryOverReads, readsOf } from './reads.ts';
-export type { StateChange } from './ledger-state.ts';
 export {
   provenReader,
   transactionProof,
   ValidatorHistory,
   verifyHead,
   verifyTransactionInclusion,
+  type SetChange,
+  type TransactionProof,
 } from './light-client.ts';
-export type { SetChange, TransactionProof } from './light-client.ts';
 export {
   applicantId,
   epochAt,
@@ -69,8 +90,7 @@ export {
   validatorsOfEpoch,
   verifyAdmission,
 } from './membership.ts';
-export { outlineOf, piecesOf } from './map/outline.ts';
-export type { Outline, Piece } from './map/outline.ts';
+export { outlineOf, piecesOf, type Outline, type Piece } from './map/outline.ts';
 export { verifyProof } from './map/proof.ts';
 export {
   commitmentsOf,
@@ -83,8 +103,7 @@ export {
   lockOf,
   reshareThreshold,
 } from './resharing.ts';
-export { anchoredIn, storedHashOf } from './receipt.ts';
-export type { StoredRecord } from './receipt.ts';
+export { anchoredIn, storedHashOf, type StoredRecord } from './receipt.ts';
 export { identityKeyBytes } from './rules/identity.ts';
 export type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
 export * from './schema/index.ts';
@@ -94,6 +113,8 @@ export {
   hashTransaction,
   signTransaction,
   TransactionDecoder,
+  type DecodedTransaction,
+  type Transaction,
+  type TransactionOf,
 } from './transaction.ts';
-export type { DecodedTransaction, Transaction, TransactionOf } from './transaction.ts';
 export { VerifiedCache, verifyTransaction } from './verify.ts';

@@ -1,5 +1,4 @@
-import { DOMAIN, encode, personIdOf, signTagged, verifyTagged } from '#crypto';
-import type { Backend, PublicKeys } from '#crypto';
+import { DOMAIN, encode, personIdOf, signTagged, verifyTagged, type Backend, type PublicKeys } from '#crypto';
 
 function keyChangeBytes(chainId: Uint8Array, person: Uint8Array, keys: PublicKeys): Uint8Array {
   return encode([chainId, person, personIdOf(keys)]);

@@ -1,6 +1,14 @@
 import { prove } from './map/proof.ts';
-import { bytesToText, find, lastOf, leavesOf, textToBytes, update } from './map/tree.ts';
-import type { Change, Tree } from './map/tree.ts';
+import {
+  bytesToText,
+  find,
+  lastOf,
+  leavesOf,
+  textToBytes,
+  update,
+  type Change,
+  type Tree,
+} from './map/tree.ts';
 import { wordsToBytes } from './map/tree-hash.ts';
 import type { Reads } from './reads.ts';
 

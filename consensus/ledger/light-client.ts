@@ -1,5 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { equalBytes, toHex, type Backend } from '#crypto';
 import {
   decodeCertificate,
   decodeHeader,
@@ -7,12 +6,12 @@ import {
   validatorSetOf,
   validatorsHashOf,
   verifyCertificate,
+  type Header,
+  type ValidatorSet,
 } from '../block.ts';
-import type { Header, ValidatorSet } from '../block.ts';
 import { ConsensusError } from '../wire-shape.ts';
 import { rootFromTransactionPath, transactionPath } from '../transaction-tree.ts';
-import { chainIdOf, validatorsOf } from './genesis.ts';
-import type { Genesis } from './genesis.ts';
+import { chainIdOf, validatorsOf, type Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
 import type { Get } from './schema/index.ts';
 

@@ -1,11 +1,17 @@
-import { DOMAIN, encode, equalBytes, nodeIdOf, signTagged, verifyTagged } from '#crypto';
-import type { Backend } from '#crypto';
-import { quorum, validatorsHashOf } from '../block.ts';
-import type { ValidatorSet } from '../block.ts';
+import { DOMAIN, encode, equalBytes, nodeIdOf, signTagged, verifyTagged, type Backend } from '#crypto';
+import { quorum, validatorsHashOf, type ValidatorSet } from '../block.ts';
 import type { Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
-import { readEpoch, readInstitution, STATE } from './schema/index.ts';
-import type { Applicant, Epoch, Get, InstitutionEntry, Schedule } from './schema/index.ts';
+import {
+  readEpoch,
+  readInstitution,
+  STATE,
+  type Applicant,
+  type Epoch,
+  type Get,
+  type InstitutionEntry,
+  type Schedule,
+} from './schema/index.ts';
 import type { Given } from './shape.ts';
 
 /** Heights between a decision and the first height that it can change: what header h promises of h+1 is settled by then. */

@@ -1,5 +1,11 @@
-import { guardianKeys, readCustodians, readDismissed, readGuardians, stateKeys } from './schema/index.ts';
-import type { Get } from './schema/index.ts';
+import {
+  guardianKeys,
+  readCustodians,
+  readDismissed,
+  readGuardians,
+  stateKeys,
+  type Get,
+} from './schema/index.ts';
 
 /**
  * Who is told of a recovery, guardianship or erasure that concerns a person, and can object to it, suspended or not: the

@@ -19,8 +19,8 @@ import {
   readRestartHeight,
   recoveredKeys,
   stateKeys,
+  type Get,
 } from './schema/index.ts';
-import type { Get } from './schema/index.ts';
 
 /** The state keys that `inChargeOf` reads. */
 export const inChargeKeys = (patient: Uint8Array): Uint8Array[] => [

@@ -1,9 +1,7 @@
-import { DOMAIN, encode, hash, recordIdOf, toHex, verifyTagged } from '#crypto';
-import type { Backend, CID } from '#crypto';
+import { DOMAIN, encode, hash, recordIdOf, toHex, verifyTagged, type Backend, type CID } from '#crypto';
 import { hashedOnce } from '../hashed-once.ts';
 import type { Facts, RefusalCode } from './ledger-error.ts';
-import { readInstitution } from './schema/index.ts';
-import type { Get, Receipt } from './schema/index.ts';
+import { readInstitution, type Get, type Receipt } from './schema/index.ts';
 import type { TransactionOf } from './transaction.ts';
 
 /** The records that a transaction anchors, in its order, with their ids. */

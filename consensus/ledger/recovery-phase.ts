@@ -1,6 +1,13 @@
 import { equalBytes } from '#crypto';
-import { readPerson, readRecovery, readRecoverySharing } from './schema/index.ts';
-import type { EmergencySharing, Get, Person, Recovery } from './schema/index.ts';
+import {
+  readPerson,
+  readRecovery,
+  readRecoverySharing,
+  type EmergencySharing,
+  type Get,
+  type Person,
+  type Recovery,
+} from './schema/index.ts';
 
 export interface Recoverable {
   readonly person: Person;

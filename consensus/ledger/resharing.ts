@@ -3,8 +3,15 @@ import { quorum } from '../block.ts';
 import { RESHARE_WINDOW_MS } from './bounds.ts';
 import type { Genesis } from './genesis.ts';
 import { thresholdAmong } from './membership.ts';
-import { readDeal, readPerson } from './schema/index.ts';
-import type { Epoch, Get, Grant, Held, Resharing } from './schema/index.ts';
+import {
+  readDeal,
+  readPerson,
+  type Epoch,
+  type Get,
+  type Grant,
+  type Held,
+  type Resharing,
+} from './schema/index.ts';
 
 /** No holder of a deposit opens it alone, whatever a grant may ask for. */
 export const DEPOSIT_THRESHOLD_LEAST = 2;

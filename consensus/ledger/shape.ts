@@ -1,7 +1,5 @@
-import { CID, decode, SEAL_PUBLIC_KEY_BYTES } from '#crypto';
-import type { PublicKeys } from '#crypto';
-import { LedgerError } from './ledger-error.ts';
-import type { LedgerErrorCode } from './ledger-error.ts';
+import { CID, decode, SEAL_PUBLIC_KEY_BYTES, type PublicKeys } from '#crypto';
+import { LedgerError, type LedgerErrorCode } from './ledger-error.ts';
 
 /** Turns a decoded value into `T` or throws `ShapeError` with the name of the field. */
 export type Shape<T> = (value: unknown, field: string) => T;

@@ -1,8 +1,7 @@
 import { LedgerState } from './ledger-state.ts';
 import { folded, Folder } from './map/fold.ts';
 import { StoredPage } from './map/page-tree.ts';
-import { PageCache } from './map/page-cache.ts';
-import type { PageStore } from './map/page-cache.ts';
+import { PageCache, type PageStore } from './map/page-cache.ts';
 import { bytesToText, KEY_BYTES, textToBytes } from './map/tree.ts';
 import { setWords, wordsToBytes } from './map/tree-hash.ts';
 

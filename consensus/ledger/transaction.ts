@@ -1,9 +1,7 @@
-import { DOMAIN, encode, hash, signTagged, verifyTagged } from '#crypto';
-import type { Backend } from '#crypto';
+import { DOMAIN, encode, hash, signTagged, verifyTagged, type Backend } from '#crypto';
 import { HEIGHT_MAX, NONCE_MAX, SIGNATURE_BYTES, TRANSACTION_BYTES_MAX } from './bounds.ts';
 import { bytesToText } from './map/tree.ts';
-import { KINDS, TRANSACTION_KINDS } from './schema/index.ts';
-import type { Bodies, TransactionKind } from './schema/index.ts';
+import { KINDS, TRANSACTION_KINDS, type Bodies, type TransactionKind } from './schema/index.ts';
 import { bytesShape, decodeShape, idShape, integerShape, listShape, objectShape, oneOf } from './shape.ts';
 
 /** The envelope of one kind. All of it is signed. */

@@ -1,13 +1,11 @@
-import { equalBytes, personIdOf, verifyPublicKeys } from '#crypto';
-import type { Backend } from '#crypto';
+import { equalBytes, personIdOf, verifyPublicKeys, type Backend } from '#crypto';
 import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import { verifyDeviceConsent, verifyKeyChange } from './key-change.ts';
 import { applicantOf, verifyAdmission } from './membership.ts';
 import { anchoredIn, receiptFault, storedHashOf } from './receipt.ts';
 import type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
 import type { Get, MembershipAdmitBody, RotateKeysBody } from './schema/index.ts';
-import { verifyTransactionSignature } from './transaction.ts';
-import type { DecodedTransaction } from './transaction.ts';
+import { verifyTransactionSignature, type DecodedTransaction } from './transaction.ts';
 
 /** Remembers the key under which a transaction passed `verifyTransaction` on this node, while somebody has the very object. */
 export class VerifiedCache implements VerifiedTransactions {

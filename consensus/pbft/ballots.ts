@@ -1,6 +1,5 @@
 import type { VoteKind } from '../block.ts';
-import { sameVote } from './message.ts';
-import type { Message, SignedVote } from './message.ts';
+import { sameVote, type Message, type SignedVote } from './message.ts';
 
 /** What became of a message put into the box. */
 export type Put =

@@ -1,8 +1,6 @@
-import { isPrepared } from './rules.ts';
-import { sameVote } from './message.ts';
+import { isPrepared, type Rules } from './rules.ts';
+import { sameVote, type BlockHash, type Proposal, type SignedVote } from './message.ts';
 import type { Height } from './height.ts';
-import type { BlockHash, Proposal, SignedVote } from './message.ts';
-import type { Rules } from './rules.ts';
 
 /** What the proposer of a round may do now. */
 export type Choice<B> =

@@ -1,20 +1,21 @@
 import { decode, encode, fromHex, toHex } from '#crypto';
 import {
+  bitmapOf,
   BLOCK_BYTES_MAX,
+  CERTIFICATE_SCHEME_ED25519,
   decodeBlock,
   encodeBlock,
   hashHeader,
   HEIGHT_MAX,
   ROUND_MAX,
   SIGNATURE_BYTES,
+  signersOf,
   VALIDATORS_MAX,
   VOTE_KINDS,
-  bitmapOf,
-  CERTIFICATE_SCHEME_ED25519,
-  signersOf,
   voteBytes,
+  type Block,
+  type CommitCertificate,
 } from '../block.ts';
-import type { Block, CommitCertificate } from '../block.ts';
 import { asArray, asBytes, asHash, asInteger, ConsensusError } from '../wire-shape.ts';
 import type {
   BlockHash,

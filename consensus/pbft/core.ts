@@ -1,7 +1,7 @@
 import { Ballots } from './ballots.ts';
 import { choiceOf } from './choice.ts';
 import { Height } from './height.ts';
-import { isJustifiedProposal, isJustifiedRoundChange } from './rules.ts';
+import { isJustifiedProposal, isJustifiedRoundChange, type Rules } from './rules.ts';
 import type { CoreInit, CoreStatus, Effect, Event } from './effect.ts';
 import type {
   BlockHash,
@@ -13,7 +13,6 @@ import type {
   SignedVote,
   Vote,
 } from './message.ts';
-import type { Rules } from './rules.ts';
 
 /**
  * QBFT, one validator, as a pure state machine: `step(event)` returns effects and does nothing else; no clock, no

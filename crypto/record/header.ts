@@ -1,10 +1,8 @@
 import { RECORD_SLOTS_MAX } from '../bounds.ts';
 import type { CID } from 'multiformats/cid';
 import type { Backend } from '../backend/backend.ts';
-import { toHex } from '../bytes.ts';
-import type { DelegateCompartment } from '../compartment.ts';
-import { laneIndexKey } from '../compartment.ts';
-import { equalBytes } from '../bytes.ts';
+import { equalBytes, toHex } from '../bytes.ts';
+import { laneIndexKey, type DelegateCompartment } from '../compartment.ts';
 import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { decode, encode } from '../encoding.ts';

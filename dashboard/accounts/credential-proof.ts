@@ -1,11 +1,7 @@
-import { DOMAIN, verifyTagged } from '#crypto';
-import type { Backend } from '#crypto';
-import { credentialChangeDigest } from '#client/sdk';
-import type { CredentialChange, CredentialProof } from '#client/sdk';
-import { ServiceError } from '#node/services';
-import type { NodeServices } from '#node/services';
-import { decodeBase64Field } from '../api/handler-types.ts';
-import type { HandlerRequest } from '../api/handler-types.ts';
+import { DOMAIN, verifyTagged, type Backend } from '#crypto';
+import { credentialChangeDigest, type CredentialChange, type CredentialProof } from '#client/sdk';
+import { ServiceError, type NodeServices } from '#node/services';
+import { decodeBase64Field, type HandlerRequest } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
 import type { Challenges } from '../security/challenges.ts';
 import type { Sessions } from '../security/sessions.ts';

@@ -1,15 +1,19 @@
 import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
-import { ServiceError } from '#node/services';
-import type { LedgerAccount, NodeServices } from '#node/services';
-import { decodeBase64Field, replyEmpty, replyJson } from '../api/handler-types.ts';
-import type { HandlerResponse, HandlerRequest, RouteHandlers } from '../api/handler-types.ts';
+import { ServiceError, type LedgerAccount, type NodeServices } from '#node/services';
+import {
+  decodeBase64Field,
+  replyEmpty,
+  replyJson,
+  type HandlerRequest,
+  type HandlerResponse,
+  type RouteHandlers,
+} from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
 import type { DashboardClock } from '../options.ts';
 import type { KnownBrowsers } from '../security/known-browsers.ts';
 import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import { SIGN_OUT_HEADERS } from '../security/sessions.ts';
-import { requireCredentialProof } from './credential-proof.ts';
-import type { CredentialProofDeps } from './credential-proof.ts';
+import { requireCredentialProof, type CredentialProofDeps } from './credential-proof.ts';
 import type { LegacyWrapMigration } from './legacy-wrap-migration.ts';
 import type { EncryptedViewCache } from './view-cache.ts';
 import type { WrapStore } from './wrap-store.ts';

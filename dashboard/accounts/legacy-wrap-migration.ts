@@ -1,5 +1,4 @@
-import { sealAccountBox } from '#crypto';
-import type { Backend } from '#crypto';
+import { sealAccountBox, type Backend } from '#crypto';
 import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import type { NodeServices } from '#node/services';
 import type { DashboardClock, DashboardLogger } from '../options.ts';

@@ -1,7 +1,6 @@
 import { fromHex, toHex } from '#crypto';
 import type { NodeServices } from '#node/services';
-import { replyJson } from '../api/handler-types.ts';
-import type { RouteHandlers } from '../api/handler-types.ts';
+import { replyJson, type RouteHandlers } from '../api/handler-types.ts';
 
 /** For who has the new code of a recovery, and no session yet: the hash of its keys is not to be guessed. */
 export const recoveredHandler = (

@@ -1,4 +1,4 @@
-import type { DatabaseSync, StatementSync, SQLOutputValue } from 'node:sqlite';
+import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite';
 import {
   decode,
   encode,

@@ -1,7 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
-import type { SQLOutputValue } from 'node:sqlite';
+import { DatabaseSync, type SQLOutputValue } from 'node:sqlite';
 import { DOMAIN, encode, kdf, utf8 } from '#crypto';
 import type { WrapKind } from '#client/sdk';
 import { DashboardError } from '../options.ts';

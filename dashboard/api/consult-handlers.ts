@@ -1,7 +1,6 @@
 import { fromHex, toBase64Url, toHex } from '#crypto';
 import type { NodeServices } from '#node/services';
-import { decodeBase64Field, replyJson } from './handler-types.ts';
-import type { RouteHandlers } from './handler-types.ts';
+import { decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
 import { sessionPersonId } from '../accounts/handlers.ts';
 
 type ConsultRoutes = 'GET /advice' | 'POST /advice' | 'POST /advice/read';

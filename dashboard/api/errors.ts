@@ -1,6 +1,12 @@
 import type { ApiErrorBody } from '#client/sdk';
-import { ERROR_TEXTS, SERVICE_ERROR_CODES, ServiceError } from '#node/services';
-import type { ApiErrorCode, ServiceErrorDetails, HttpErrorCode } from '#node/services';
+import {
+  ERROR_TEXTS,
+  SERVICE_ERROR_CODES,
+  ServiceError,
+  type ApiErrorCode,
+  type HttpErrorCode,
+  type ServiceErrorDetails,
+} from '#node/services';
 
 /** A refusal of the HTTP layer; `facts` as in a ServiceError: no plaintext, keys, keywords or names. */
 export class HttpError extends Error {

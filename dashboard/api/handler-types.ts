@@ -2,7 +2,7 @@ import { fromBase64Url } from '#crypto';
 import { ServiceError } from '#node/services';
 import type { Requester } from '../security/authorize.ts';
 import type { SecurityEvent } from '../security/security-log.ts';
-import type { RequestOf, ApiRoute, RouteKey } from './schemas.ts';
+import type { ApiRoute, RequestOf, RouteKey } from './schemas.ts';
 
 /** What a handler is given: everything is decoded, shape-checked and allowed already. */
 export interface HandlerRequest<Body> {

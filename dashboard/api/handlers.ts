@@ -9,21 +9,30 @@ import {
   toHex,
   verifyTagged,
 } from '#crypto';
-import { accountHandlers } from '../accounts/handlers.ts';
+import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.ts';
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
-import type { AccountHandlerDeps } from '../accounts/handlers.ts';
 import { recoveredHandler } from '../accounts/recovered-handler.ts';
 import { basicStatusSchema, CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#client/sdk';
-import { ServiceError } from '#node/services';
-import type { CertifiedHead, CollectedConversions, DirectoryResult, NodeServices } from '#node/services';
+import {
+  ServiceError,
+  type CertifiedHead,
+  type CollectedConversions,
+  type DirectoryResult,
+  type NodeServices,
+} from '#node/services';
 import { mailHandlers } from '../mail/handlers.ts';
 import type { MailNotifier } from '../mail/mail-notifier.ts';
 import { bindingOf, mayHoldSession } from '../security/authorize.ts';
-import { SIGN_OUT_HEADERS, sessionCookie } from '../security/sessions.ts';
+import { sessionCookie, SIGN_OUT_HEADERS } from '../security/sessions.ts';
 import { HttpError } from './errors.ts';
-import { decodeBase64Field, replyEmpty, replyJson } from './handler-types.ts';
-import type { HandlerResponse, RouteHandlers } from './handler-types.ts';
+import {
+  decodeBase64Field,
+  replyEmpty,
+  replyJson,
+  type HandlerResponse,
+  type RouteHandlers,
+} from './handler-types.ts';
 import type { RouteKey } from './schemas.ts';
 
 const SIGNATURE_BYTES = 64;

@@ -1,15 +1,14 @@
 import {
   API_PREFIX,
+  blockEventSchema,
+  errorSchema,
   ROUTES,
   SESSION_COOKIE,
   STORE_CONTENT_TYPE,
-  blockEventSchema,
-  errorSchema,
 } from '#client/sdk';
 import { ERROR_TEXTS } from '#node/services';
 import { ROUTE_SUMMARIES } from './route-summaries.ts';
-import { routeKey, REQUEST_SCHEMAS, RESPONSE_SCHEMAS } from './schemas.ts';
-import type { ApiRoute } from './schemas.ts';
+import { REQUEST_SCHEMAS, RESPONSE_SCHEMAS, routeKey, type ApiRoute } from './schemas.ts';
 
 const ACCESS_TEXTS: Record<ApiRoute['access'], string> = {
   public: 'Anybody.',

@@ -1,19 +1,15 @@
 import type { Context } from 'koa';
 import { toHex } from '#crypto';
-import { ServiceError } from '#node/services';
-import type { NodeServices } from '#node/services';
+import { ServiceError, type NodeServices } from '#node/services';
 import type { SseHub } from '../server-sent-events.ts';
 import type { DashboardClock, DashboardLimits } from '../options.ts';
-import { authorize } from '../security/authorize.ts';
-import type { RequestedAction, Requester } from '../security/authorize.ts';
+import { authorize, type RequestedAction, type Requester } from '../security/authorize.ts';
 import { isFromBrowser } from '../security/allowed-hosts.ts';
 import type { RateLimiter } from '../security/rate-limits.ts';
 import type { SecurityLog } from '../security/security-log.ts';
 import type { BodyReader } from './body-reader.ts';
-import { decodeBase64Field } from './handler-types.ts';
-import type { HandlerResponse, HandlerRequest } from './handler-types.ts';
-import { bodyKindOf, requestSchemaOf, responseSchemaOf } from './schemas.ts';
-import type { ApiRoute } from './schemas.ts';
+import { decodeBase64Field, type HandlerRequest, type HandlerResponse } from './handler-types.ts';
+import { bodyKindOf, requestSchemaOf, responseSchemaOf, type ApiRoute } from './schemas.ts';
 
 /** Who sent a request, found out once for every request, before any route. */
 export interface Caller {

@@ -1,5 +1,4 @@
-import { respondToFetch } from './offline/cache-strategy.ts';
-import type { ShellCache } from './offline/cache-strategy.ts';
+import { respondToFetch, type ShellCache } from './offline/cache-strategy.ts';
 
 /** Put in by the build: what the page needs to stand, and the name of the cache, which changes with any of it. */
 declare const SHELL: readonly string[];

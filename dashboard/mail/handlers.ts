@@ -1,7 +1,5 @@
-import { ServiceError } from '#node/services';
-import type { LedgerAccount } from '#node/services';
-import { replyJson } from '../api/handler-types.ts';
-import type { HandlerRequest, RouteHandlers } from '../api/handler-types.ts';
+import { ServiceError, type LedgerAccount } from '#node/services';
+import { replyJson, type HandlerRequest, type RouteHandlers } from '../api/handler-types.ts';
 import { MailError } from './smtp-client.ts';
 import type { MailNotifier } from './mail-notifier.ts';
 

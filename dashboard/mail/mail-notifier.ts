@@ -1,14 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
-import type { LedgerAccount, NotificationTarget, NodeServices } from '#node/services';
+import type { LedgerAccount, NodeServices, NotificationTarget } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
 import type { DashboardClock, DashboardLogger } from '../options.ts';
 import { AddressVerification } from './address-verification.ts';
-import { renderMail } from './templates.ts';
-import type { MailContent } from './templates.ts';
-import { SubscriberStore } from './subscriber-store.ts';
-import type { Subscriber, PendingNotifications } from './subscriber-store.ts';
-import { MailError, sendMail } from './smtp-client.ts';
-import type { MailOptions } from './smtp-client.ts';
+import { renderMail, type MailContent } from './templates.ts';
+import { SubscriberStore, type PendingNotifications, type Subscriber } from './subscriber-store.ts';
+import { MailError, sendMail, type MailOptions } from './smtp-client.ts';
 
 /** Whoever was told of something new hears of the rest this much later, all in one mail. What is urgent never waits. */
 export const MAIL_DIGEST_DELAY_MS = 3 * 60 * 60_000;

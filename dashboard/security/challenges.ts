@@ -1,6 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { concatBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { concatBytes, toHex, type Backend } from '#crypto';
 import type { DashboardClock } from '../options.ts';
 
 export const CHALLENGE_BYTES = 32;

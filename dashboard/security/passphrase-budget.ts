@@ -1,7 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import type { DashboardClock, TokenBucketRate } from '../options.ts';
-import { networkKeys, RateLimiter } from './rate-limits.ts';
-import type { RateLimitResult } from './rate-limits.ts';
+import { networkKeys, RateLimiter, type RateLimitResult } from './rate-limits.ts';
 
 const hourly = (perHour: number, burst: number): TokenBucketRate => ({ perSecond: perHour / 3600, burst });
 

@@ -1,7 +1,5 @@
-import { fromBase64Url, sha256, toBase64Url, toHex } from '#crypto';
-import type { Backend } from '#crypto';
-import { SESSION_COOKIE } from '#client/sdk';
-import type { SessionInfo } from '#client/sdk';
+import { fromBase64Url, sha256, toBase64Url, toHex, type Backend } from '#crypto';
+import { SESSION_COOKIE, type SessionInfo } from '#client/sdk';
 import type { UserAgentSummary } from '../accounts/user-agent.ts';
 import type { DashboardClock } from '../options.ts';
 import { WrappingKey } from './wrapping-key.ts';

@@ -1,5 +1,4 @@
-import { wipe } from '#crypto';
-import type { Backend } from '#crypto';
+import { wipe, type Backend } from '#crypto';
 import type { DashboardClock } from '../options.ts';
 
 const KEY_BYTES = 32;

@@ -1,5 +1,16 @@
-import { BASE64URL, bool, choice, facts, int, list, nullable, object, optional, text } from './wire-shape.ts';
-import type { ShapeOf } from './wire-shape.ts';
+import {
+  BASE64URL,
+  bool,
+  choice,
+  facts,
+  int,
+  list,
+  nullable,
+  object,
+  optional,
+  text,
+  type ShapeOf,
+} from './wire-shape.ts';
 
 /**
  * The wire of the node's HTTP API, shared by the server and every client.

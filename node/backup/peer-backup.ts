@@ -1,20 +1,17 @@
-import { concatBytes, toHex, uint64, utf8 } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
+import { concatBytes, toHex, uint64, utf8, type Backend, type NodeKeys } from '#crypto';
 import { NetworkError } from '#node/network';
-import { errorCode } from '#node/runtime';
-import type { Clock, Logger } from '#node/runtime';
+import { errorCode, type Clock, type Logger } from '#node/runtime';
 import type { PeerBackupSource } from '#node/services';
 import type { LedgerStore } from '#storage';
-import { createSelfSealer } from './self-sealed-box.ts';
-import type { SelfSealer } from './self-sealed-box.ts';
+import { createSelfSealer, type SelfSealer } from './self-sealed-box.ts';
 import {
   decodeBackupPage,
-  decodeRevisions,
   decodePeerBackupRequest,
+  decodeRevisions,
   encodePeerBackupMessage,
   PEER_BACKUP_PAGES,
+  type PeerBackupRequest,
 } from './peer-backup-messages.ts';
-import type { PeerBackupRequest } from './peer-backup-messages.ts';
 
 /** node | page -> u64 revision | box: what this node keeps for another. */
 const ROW_NAMESPACE = 'kept-for';

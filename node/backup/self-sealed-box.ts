@@ -1,5 +1,4 @@
-import { openBox, sealBox } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
+import { openBox, sealBox, type Backend, type NodeKeys } from '#crypto';
 
 /** What a node seals so that it alone can read it again: for its disk, or for others to keep. */
 export interface SelfSealer {

@@ -1,11 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
-import { bodyMatchesHeader, decodeCertificate, verifyCertificate } from '#consensus';
-import type { CommitCertificate } from '#consensus';
-import { decodeProposal, isWithin } from '#consensus/pbft';
-import type { BlockBody, Proposal } from '#consensus/pbft';
+import { bodyMatchesHeader, decodeCertificate, verifyCertificate, type CommitCertificate } from '#consensus';
+import { decodeProposal, isWithin, type BlockBody, type Proposal } from '#consensus/pbft';
 import type { ConsensusPorts } from './ports.ts';
-import { RANGE_BLOCKS_MAX, RANGE_BYTES_MAX } from './messages.ts';
-import type { CertifiedBytes } from './messages.ts';
+import { RANGE_BLOCKS_MAX, RANGE_BYTES_MAX, type CertifiedBytes } from './messages.ts';
 
 /** One peer is answered at most once in this time. */
 export const ANSWER_INTERVAL_MS = 50;

@@ -1,5 +1,4 @@
-import { ConsensusError, quorum } from '#consensus';
-import type { Block, CommitCertificate } from '#consensus';
+import { ConsensusError, quorum, type Block, type CommitCertificate } from '#consensus';
 import {
   blockHashOf,
   CatchUp,
@@ -8,13 +7,18 @@ import {
   PbftCore,
   qbftRules,
   votesOf,
+  type BlockBody,
+  type Certificate,
+  type Effect,
+  type Event,
+  type Outward,
+  type Proposal,
+  type Rules,
 } from '#consensus/pbft';
-import type { BlockBody, Certificate, Effect, Event, Outward, Proposal, Rules } from '#consensus/pbft';
 import { fromHex, toHex } from '#crypto';
 import { yieldToEventLoop } from '../runtime/clock.ts';
 import { HeadStatements } from './head-statements.ts';
-import { DriverInbox } from './inbox.ts';
-import type { DriverInput } from './inbox.ts';
+import { DriverInbox, type DriverInput } from './inbox.ts';
 import { VoteJournal } from './vote-journal.ts';
 import { ConsensusPeers } from './peers.ts';
 import type { ConsensusDriver, ConsensusPorts, DriverStatus, HeadFreshness, OpenBlock } from './ports.ts';
@@ -22,8 +26,7 @@ import { buildProposal, validateProposal } from './proposals.ts';
 import { ValidatorIndex } from './validator-index.ts';
 import { verifyCertifiedBlock } from './block-server.ts';
 import type { CertifiedBytes } from './messages.ts';
-import { ForkDetector } from '../evidence/fork-detector.ts';
-import type { Fork } from '../evidence/fork-detector.ts';
+import { ForkDetector, type Fork } from '../evidence/fork-detector.ts';
 import { errorCode } from '../runtime/logger.ts';
 import { DoubleSignGuard } from './double-sign-guard.ts';
 import { VoteSigning } from './vote-signing.ts';

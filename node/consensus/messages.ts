@@ -1,6 +1,16 @@
 import { decode, encode } from '#crypto';
-import { BLOCK_BYTES_MAX, CERTIFICATE_BYTES_MAX, HEIGHT_MAX, SIGNATURE_BYTES, TIME_MS_MAX } from '#consensus';
-import { asArray, asBytes, asHash, asInteger, VALIDATORS_MAX } from '#consensus';
+import {
+  asArray,
+  asBytes,
+  asHash,
+  asInteger,
+  BLOCK_BYTES_MAX,
+  CERTIFICATE_BYTES_MAX,
+  HEIGHT_MAX,
+  SIGNATURE_BYTES,
+  TIME_MS_MAX,
+  VALIDATORS_MAX,
+} from '#consensus';
 import { MESSAGE_BYTES_MAX } from '#consensus/pbft';
 
 /** A range answer stops before this many bytes of blocks, except that it always has its first. */

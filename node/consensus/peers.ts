@@ -1,17 +1,28 @@
 import { CryptoError, toHex } from '#crypto';
 import { bodyMatchesHeader, ConsensusError, decodeCertificate } from '#consensus';
-import { blockHashOf, decodeMessage, decodeProposal, encodeMessage, verifyMessage } from '#consensus/pbft';
-import type { BlockBody, CatchUp, Event, Message, PbftCore, Rules, SignedVote } from '#consensus/pbft';
+import {
+  blockHashOf,
+  decodeMessage,
+  decodeProposal,
+  encodeMessage,
+  verifyMessage,
+  type BlockBody,
+  type CatchUp,
+  type Event,
+  type Message,
+  type PbftCore,
+  type Rules,
+  type SignedVote,
+} from '#consensus/pbft';
 import { EmptyBlockRequests } from './empty-block-requests.ts';
 import type { HeadStatements } from './head-statements.ts';
 import type { ConsensusPorts } from './ports.ts';
-import { StandbyValidators, STANDBY_BLOCK_BYTES_MAX } from './standby-validators.ts';
+import { STANDBY_BLOCK_BYTES_MAX, StandbyValidators } from './standby-validators.ts';
 import type { DoubleSignGuard } from './double-sign-guard.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 import { ANSWER_INTERVAL_MS, BlockServer } from './block-server.ts';
 import type { ForkDetector } from '../evidence/fork-detector.ts';
-import { decodePeerMessage, encodePeerMessage } from './messages.ts';
-import type { CertifiedBytes, PeerMessage } from './messages.ts';
+import { decodePeerMessage, encodePeerMessage, type CertifiedBytes, type PeerMessage } from './messages.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { VoteSigning } from './vote-signing.ts';
 

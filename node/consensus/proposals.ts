@@ -1,9 +1,7 @@
 import { equalBytes } from '#crypto';
-import { validatorsHashOf } from '#consensus';
-import type { Block } from '#consensus';
-import { proposalOf } from '#consensus/pbft';
-import type { BlockBody, Proposal } from '#consensus/pbft';
-import type { ConsensusPorts, BlockVerdict } from './ports.ts';
+import { validatorsHashOf, type Block } from '#consensus';
+import { proposalOf, type BlockBody, type Proposal } from '#consensus/pbft';
+import type { BlockVerdict, ConsensusPorts } from './ports.ts';
 import { errorCode } from '../runtime/logger.ts';
 
 /** A proposer's clock may be this far ahead of ours. */

@@ -1,6 +1,5 @@
 import { quorum } from '#consensus';
-import { isWithin } from '#consensus/pbft';
-import type { Rules, SignedVote } from '#consensus/pbft';
+import { isWithin, type Rules, type SignedVote } from '#consensus/pbft';
 import type { Clock } from '../runtime/clock.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 

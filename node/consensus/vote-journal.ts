@@ -1,7 +1,13 @@
 import { decode, encode, equalBytes } from '#crypto';
 import { asArray, asHash, asInteger, ConsensusError, HEIGHT_MAX } from '#consensus';
-import { decodeRecord, encodeRecord, heightOf } from '#consensus/pbft';
-import type { BlockBody, JournalRecord, SignedVote } from '#consensus/pbft';
+import {
+  decodeRecord,
+  encodeRecord,
+  heightOf,
+  type BlockBody,
+  type JournalRecord,
+  type SignedVote,
+} from '#consensus/pbft';
 import type { ConsensusPorts } from './ports.ts';
 
 /** Old heights are dropped from the journal when it has grown beyond this. */

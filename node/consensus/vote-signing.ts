@@ -1,8 +1,15 @@
 import { DOMAIN, hash } from '#crypto';
-import { bodyMatchesHeader } from '#consensus';
-import type { ValidatorSet } from '#consensus';
-import { ownMessage, signedBytesOf } from '#consensus/pbft';
-import type { BlockBody, Draft, Message, SignedVote, Verifier, Vote } from '#consensus/pbft';
+import { bodyMatchesHeader, type ValidatorSet } from '#consensus';
+import {
+  ownMessage,
+  signedBytesOf,
+  type BlockBody,
+  type Draft,
+  type Message,
+  type SignedVote,
+  type Verifier,
+  type Vote,
+} from '#consensus/pbft';
 import type { ConsensusPorts } from './ports.ts';
 
 /** Signs and checks votes, as `signTagged` and `verifyTagged` do under `DOMAIN.vote`. */

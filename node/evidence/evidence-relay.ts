@@ -1,10 +1,14 @@
-import { decode, encode } from '#crypto';
-import type { Backend } from '#crypto';
+import { decode, encode, type Backend } from '#crypto';
 import { decodeBlock, encodeHeader } from '#consensus';
-import { encodeNodeEvidence, readAccess, stateKeys } from '#consensus/ledger';
-import type { Genesis, SetChange } from '#consensus/ledger';
-import { decodeProxyAnswer, encodeTwoCertificates, unnamedSigners, verifyTwoCertificates } from '#client/sdk';
-import type { ForkHeads, StateEvidence } from '#client/sdk';
+import { encodeNodeEvidence, readAccess, stateKeys, type Genesis, type SetChange } from '#consensus/ledger';
+import {
+  decodeProxyAnswer,
+  encodeTwoCertificates,
+  unnamedSigners,
+  verifyTwoCertificates,
+  type ForkHeads,
+  type StateEvidence,
+} from '#client/sdk';
 import type { Fork, LedgerApplication, Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
 

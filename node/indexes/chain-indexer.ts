@@ -1,9 +1,7 @@
 import { uint64, utf8 } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
-import { startTimeSlice } from '../runtime/clock.ts';
-import type { Clock } from '../runtime/clock.ts';
-import { errorCode } from '../runtime/logger.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { startTimeSlice, type Clock } from '../runtime/clock.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
 
 const HEIGHT = utf8('height');
 /** Whoever reads the rows waits for so many blocks of which there are none yet. */

@@ -1,13 +1,12 @@
 import { concatBytes, fromHex, toHex, uint64 } from '#crypto';
 import { hashHeader } from '#consensus';
-import { restoreState } from '#consensus/ledger';
-import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
+import { restoreState, type DecodedTransaction, type LedgerState } from '#consensus/ledger';
 import {
+  advanceListHead,
   decodeListHead,
-  encodeListHead,
   deriveDirectoryEntries,
   EMPTY_LIST_HEAD,
-  advanceListHead,
+  encodeListHead,
 } from '#client/sdk';
 import type { LedgerStore, PrivateRow } from '#storage';
 import { ChainIndexer } from './chain-indexer.ts';

@@ -1,9 +1,13 @@
 import { concatBytes, decode, encode, uint64 } from '#crypto';
 import { encodeHeader, transactionPaths } from '#consensus';
-import { readPerson, readsOf } from '#consensus/ledger';
-import type { AnchorBody, DecodedTransaction, LedgerState } from '#consensus/ledger';
-import { committedTransactionFields, ERASURE_LANE, erasurePosition } from '#client/sdk';
-import type { LaneRange } from '#client/sdk';
+import {
+  readPerson,
+  readsOf,
+  type AnchorBody,
+  type DecodedTransaction,
+  type LedgerState,
+} from '#consensus/ledger';
+import { committedTransactionFields, ERASURE_LANE, erasurePosition, type LaneRange } from '#client/sdk';
 import type { LedgerStore, PrivateRow } from '#storage';
 import { SECURE_DELETE_PENDING } from '../retention/block-retention.ts';
 import { ChainIndexer } from './chain-indexer.ts';

@@ -1,6 +1,5 @@
 import { personIdOf } from '#crypto';
-import { readPerson } from '#consensus/ledger';
-import type { Get, LedgerEvent } from '#consensus/ledger';
+import { readPerson, type Get, type LedgerEvent } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 
 /** Hash of the new keys -> id of the person. */

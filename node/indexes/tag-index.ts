@@ -6,9 +6,9 @@ import {
   readPerson,
   readProvisional,
   readWriters,
+  type LedgerState,
 } from '#consensus/ledger';
-import type { LedgerState } from '#consensus/ledger';
-import { parseCommittedTransaction, LOG_ANSWER_BYTES_MAX, TagTable } from '#client/sdk';
+import { LOG_ANSWER_BYTES_MAX, parseCommittedTransaction, TagTable } from '#client/sdk';
 import type { RecordLog } from './record-log.ts';
 
 /** Anchors that are taken in one go: nothing else of the node waits longer. */

@@ -1,5 +1,4 @@
-import { decodeBlock } from '#consensus';
-import type { Block } from '#consensus';
+import { decodeBlock, type Block } from '#consensus';
 import type { LedgerStore } from '#storage';
 import { HeightRingBuffer } from './height-ring-buffer.ts';
 

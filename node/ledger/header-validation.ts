@@ -1,9 +1,13 @@
-import { equalBytes } from '#crypto';
-import type { Backend } from '#crypto';
-import { evidenceHashOf, lastCommitHashOf, txRootOf, verifyCertificate } from '#consensus';
-import type { Block, CommitCertificate } from '#consensus';
-import { headerVersionAt, validatorsAt, validatorsHashAt } from '#consensus/ledger';
-import type { Get } from '#consensus/ledger';
+import { equalBytes, type Backend } from '#crypto';
+import {
+  evidenceHashOf,
+  lastCommitHashOf,
+  txRootOf,
+  verifyCertificate,
+  type Block,
+  type CommitCertificate,
+} from '#consensus';
+import { headerVersionAt, validatorsAt, validatorsHashAt, type Get } from '#consensus/ledger';
 
 /** What a block stands on: the state after the head, and the head. */
 interface Place {

@@ -1,5 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { equalBytes, toHex, type Backend } from '#crypto';
 import {
   BLOCK_EVIDENCE_MAX,
   BLOCK_TRANSACTIONS_MAX,
@@ -12,15 +11,18 @@ import {
   hashHeader,
   lastCommitHashOf,
   txRootOf,
+  type Block,
+  type CommitCertificate,
+  type Header,
+  type ValidatorSet,
 } from '#consensus';
-import type { Block, CommitCertificate, Header, ValidatorSet } from '#consensus';
 import {
   applyTransactions,
+  carryOverReads,
   checkEvidence,
   checkTransaction,
   genesisState,
   headerVersionAt,
-  carryOverReads,
   readPerson,
   readRuleChange,
   readSchedule,
@@ -32,18 +34,16 @@ import {
   validatorsHashAt,
   VerifiedCache,
   verifyHead,
-} from '#consensus/ledger';
-import type {
-  Applied,
-  BlockContext,
-  DecodedTransaction,
-  EvidenceOfBlock,
-  Genesis,
-  LedgerEvent,
-  LedgerState,
-  Refusal,
-  SetChange,
-  StateChange,
+  type Applied,
+  type BlockContext,
+  type DecodedTransaction,
+  type EvidenceOfBlock,
+  type Genesis,
+  type LedgerEvent,
+  type LedgerState,
+  type Refusal,
+  type SetChange,
+  type StateChange,
 } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 import { EvidencePool } from '../evidence/evidence-pool.ts';

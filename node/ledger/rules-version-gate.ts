@@ -1,6 +1,12 @@
 import { quorum } from '#consensus';
-import { membersAt, readRuleChange, rulesAt } from '#consensus/ledger';
-import type { DecodedTransaction, Get, Refusal } from '#consensus/ledger';
+import {
+  membersAt,
+  readRuleChange,
+  rulesAt,
+  type DecodedTransaction,
+  type Get,
+  type Refusal,
+} from '#consensus/ledger';
 
 export interface RulesVersionGateInit {
   readonly get: Get;

@@ -1,8 +1,6 @@
 import { equalBytes } from '#crypto';
-import { StoredStates } from '#consensus/ledger';
-import type { LedgerState, StateChange } from '#consensus/ledger';
-import { StorageError } from '#storage';
-import type { LedgerStore, StatePages, StateRow } from '#storage';
+import { StoredStates, type LedgerState, type StateChange } from '#consensus/ledger';
+import { StorageError, type LedgerStore, type StatePages, type StateRow } from '#storage';
 import type { Logger } from '../runtime/logger.ts';
 
 /** A state of so many bytes lies in memory as a whole, and takes eight times as much there. */

@@ -1,6 +1,5 @@
 import { decodeBlock, encodeHeader } from '#consensus';
-import { readEpoch, readSchedule, validatorsOfEpoch } from '#consensus/ledger';
-import type { Get, SetChange } from '#consensus/ledger';
+import { readEpoch, readSchedule, validatorsOfEpoch, type Get, type SetChange } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 
 /**

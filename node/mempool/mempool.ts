@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
-import { decodeTransaction, isPriority } from '#consensus/ledger';
-import type { DecodedTransaction, Refusal } from '#consensus/ledger';
+import { decodeTransaction, isPriority, type DecodedTransaction, type Refusal } from '#consensus/ledger';
 
 export const MEMPOOL_TRANSACTIONS_MAX = 4096;
 export const MEMPOOL_BYTES_MAX = 32 * 1024 * 1024;

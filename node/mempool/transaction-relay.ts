@@ -1,7 +1,6 @@
 import { toHex } from '#crypto';
 import type { LedgerStore, SubmissionLog } from '#storage';
-import { TransactionForwarder } from './transaction-forwarder.ts';
-import type { TransactionForwarderInit } from './transaction-forwarder.ts';
+import { TransactionForwarder, type TransactionForwarderInit } from './transaction-forwarder.ts';
 import type { MempoolAdmission } from './mempool.ts';
 import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
 

@@ -1,7 +1,6 @@
 import type { BlockBroker, BlockRetrievalOptions } from '@helia/interface';
 import { CID } from 'multiformats/cid';
-import { BLOCK_BYTES_MAX } from '#storage';
-import type { DurableBlockstore } from '#storage';
+import { BLOCK_BYTES_MAX, type DurableBlockstore } from '#storage';
 import { holderOrder } from './member-routing.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';

@@ -5,12 +5,10 @@ import { DIRECT_PROTOCOL, FORWARD_PROTOCOL } from './direct-channel.ts';
 import { DirectMessaging } from './direct-messaging.ts';
 import { MemberGossip } from './gossip.ts';
 import { HeliaBlocks } from './helia-blocks.ts';
-import { createLibp2pHost, privateKeyFromSeed } from './libp2p-host.ts';
-import type { Libp2pHost } from './libp2p-host.ts';
+import { createLibp2pHost, privateKeyFromSeed, type Libp2pHost } from './libp2p-host.ts';
 import { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
-import { NETWORK_LIMITS } from './network-limits.ts';
-import type { NetworkLimits } from './network-limits.ts';
+import { NETWORK_LIMITS, type NetworkLimits } from './network-limits.ts';
 import type {
   HandleOptions,
   Network,

@@ -2,8 +2,7 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import { equalBytes } from '#crypto';
 import { DirectChannel } from './direct-channel.ts';
 import { FrameStream } from './frame-stream.ts';
-import type { KnownMember, Membership } from './membership.ts';
-import { nodeIdHex } from './membership.ts';
+import { nodeIdHex, type KnownMember, type Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type {

@@ -1,5 +1,4 @@
-import { TopicValidatorResult } from '@chainsafe/libp2p-gossipsub';
-import type { GossipSub, Message } from '@chainsafe/libp2p-gossipsub';
+import { TopicValidatorResult, type GossipSub, type Message } from '@chainsafe/libp2p-gossipsub';
 import type { PeerId } from '@libp2p/interface';
 import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';

@@ -3,31 +3,45 @@ export { BLOCK_PROTOCOL } from './block-exchange.ts';
 export { createNetwork } from './create-network.ts';
 export { DIRECT_PROTOCOL } from './direct-channel.ts';
 export { peerIdFromSeed } from './libp2p-host.ts';
-export { NETWORK_ERROR_CODES, NetworkError } from './network-error.ts';
-export type { NetworkErrorCode, NetworkFacts } from './network-error.ts';
-export { NETWORK_LIMITS } from './network-limits.ts';
-export type { NetworkLimits } from './network-limits.ts';
+export {
+  NETWORK_ERROR_CODES,
+  NetworkError,
+  type NetworkErrorCode,
+  type NetworkFacts,
+} from './network-error.ts';
+export { NETWORK_LIMITS, type NetworkLimits } from './network-limits.ts';
 export type {
   DirectBacklog,
   DirectHandler,
   GossipValidator,
   GossipVerdict,
   HandleOptions,
-  NetworkMember,
   Network,
   NetworkBlocks,
   NetworkDirect,
   NetworkGossip,
   NetworkInit,
   NetworkLogger,
+  NetworkMember,
   NodeId,
   ProtocolId,
   RequestHandler,
   RequestOptions,
 } from './network.ts';
-export { bodyBlocks, BODY_LINKS_MAX, summarizeRecordHeader, walkRecords } from '../replication/record-dag.ts';
-export type { RecordHeaderParser, RecordDag } from '../replication/record-dag.ts';
+export {
+  BODY_LINKS_MAX,
+  bodyBlocks,
+  summarizeRecordHeader,
+  walkRecords,
+  type RecordDag,
+  type RecordHeaderParser,
+} from '../replication/record-dag.ts';
 export { RECEIPT_HEADERS_MAX, REPLICA_PROTOCOL } from '../replication/replica-messages.ts';
-export { createReplication, receiptsNeeded, replicaCount } from '../replication/replication.ts';
+export {
+  createReplication,
+  receiptsNeeded,
+  replicaCount,
+  type Replication,
+  type ReplicationInit,
+} from '../replication/replication.ts';
 export type { ReplicaReceipt } from '../replication/receipt-collection.ts';
-export type { Replication, ReplicationInit } from '../replication/replication.ts';

@@ -1,15 +1,12 @@
 import { createHash } from 'node:crypto';
-import { gossipsub } from '@chainsafe/libp2p-gossipsub';
-import type { GossipSub } from '@chainsafe/libp2p-gossipsub';
+import { gossipsub, type GossipSub } from '@chainsafe/libp2p-gossipsub';
 import { noise } from '@chainsafe/libp2p-noise';
-import { withLibp2pLight } from '@helia/libp2p';
-import type { HeliaWithLibp2p } from '@helia/libp2p';
+import { withLibp2pLight, type HeliaWithLibp2p } from '@helia/libp2p';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import { identify } from '@libp2p/identify';
 import type { PrivateKey, ServiceMap } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
-import { ping } from '@libp2p/ping';
-import type { Ping } from '@libp2p/ping';
+import { ping, type Ping } from '@libp2p/ping';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { MemoryDatastore } from 'datastore-core';
@@ -20,7 +17,7 @@ import { memberRouting } from './member-routing.ts';
 import type { Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import { noiseCrypto } from './noise-cipher.ts';
-import { withCorkedWrites, withBatchedWindowUpdates } from './libp2p-patches.ts';
+import { withBatchedWindowUpdates, withCorkedWrites } from './libp2p-patches.ts';
 
 const MIB = 1 << 20;
 const GOSSIP_ID_BYTES = 20;

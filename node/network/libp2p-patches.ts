@@ -1,8 +1,15 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface';
 import type { yamux } from '@libp2p/yamux';
 import { corkUntilNextTick } from './raw-socket.ts';
-import { ESTABLISHED, enableFastReceive, enableFastSend } from './fast-path.ts';
-import type { NoiseLink, TcpLink, YamuxMuxer, YamuxStream } from './fast-path.ts';
+import {
+  enableFastReceive,
+  enableFastSend,
+  ESTABLISHED,
+  type NoiseLink,
+  type TcpLink,
+  type YamuxMuxer,
+  type YamuxStream,
+} from './fast-path.ts';
 
 type YamuxFactory = ReturnType<typeof yamux>;
 

@@ -1,8 +1,13 @@
-import { contentRoutingSymbol, NotFoundError, peerRoutingSymbol } from '@libp2p/interface';
-import type { ContentRouting, PeerInfo, PeerRouting } from '@libp2p/interface';
+import {
+  contentRoutingSymbol,
+  NotFoundError,
+  peerRoutingSymbol,
+  type ContentRouting,
+  type PeerInfo,
+  type PeerRouting,
+} from '@libp2p/interface';
 import { placement } from '#storage';
-import type { KnownMember, Membership } from './membership.ts';
-import { nodeIdHex } from './membership.ts';
+import { nodeIdHex, type KnownMember, type Membership } from './membership.ts';
 
 /**
  * libp2p's routing, answered from the member list: no DHT and no discovery. Without a content router Helia refuses

@@ -1,6 +1,13 @@
 import { equalBytes, toHex } from '#crypto';
-import { epochAt, membersAt, readInstitution, readSchedule, readsOf } from '#consensus/ledger';
-import type { Epoch, InstitutionEntry } from '#consensus/ledger';
+import {
+  epochAt,
+  membersAt,
+  readInstitution,
+  readSchedule,
+  readsOf,
+  type Epoch,
+  type InstitutionEntry,
+} from '#consensus/ledger';
 import type { LedgerApplication } from '#node/runtime';
 import type { NodeContext } from '../startup/node-context.ts';
 

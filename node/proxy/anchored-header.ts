@@ -1,7 +1,14 @@
-import { decodeRecordHeader, equalBytes, matchesLink, toHex, verifyRecordHeader } from '#crypto';
-import type { Backend, CID, RecordHeader } from '#crypto';
-import { readPerson, readRecord, readSignKeysAt } from '#consensus/ledger';
-import type { LedgerState } from '#consensus/ledger';
+import {
+  decodeRecordHeader,
+  equalBytes,
+  matchesLink,
+  toHex,
+  verifyRecordHeader,
+  type Backend,
+  type CID,
+  type RecordHeader,
+} from '#crypto';
+import { readPerson, readRecord, readSignKeysAt, type LedgerState } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
 
 export interface HeaderSource {

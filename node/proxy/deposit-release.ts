@@ -1,15 +1,14 @@
-import { DOMAIN, sealRelease, signTagged, toHex } from '#crypto';
-import type { NodeKeys, ReleaseCapsule } from '#crypto';
+import { DOMAIN, sealRelease, signTagged, toHex, type NodeKeys, type ReleaseCapsule } from '#crypto';
 import { readEmergency, readRecoverySharing } from '#consensus/ledger';
-import { encodeReleaseAnswer } from '#client/sdk';
-import type { ReleaseItem, ReleaseRequest } from '#client/sdk';
-import { loadAnchoredHeader } from './anchored-header.ts';
-import type { HeaderSource, VerifiedHeaderCache } from './anchored-header.ts';
-import { waitForFreshView } from './ledger-freshness.ts';
-import type { CommittedView } from './ledger-freshness.ts';
+import { encodeReleaseAnswer, type ReleaseItem, type ReleaseRequest } from '#client/sdk';
+import { loadAnchoredHeader, type HeaderSource, type VerifiedHeaderCache } from './anchored-header.ts';
+import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
-import { authorizeEmergencyRelease, authorizeRecoveryRelease } from './release-authorization.ts';
-import type { ReleaseAuthorization } from './release-authorization.ts';
+import {
+  authorizeEmergencyRelease,
+  authorizeRecoveryRelease,
+  type ReleaseAuthorization,
+} from './release-authorization.ts';
 import { ShareStore } from './share-store.ts';
 
 export type DepositReleaserInit = CommittedView &

@@ -1,21 +1,27 @@
-import { convert, CryptoError, decode, DOMAIN, encode, equalBytes, signTagged, toHex } from '#crypto';
-import type { NodeKeys } from '#crypto';
-import { isServed, readAccess, readGrant, readPerson } from '#consensus/ledger';
-import type { Access, Grant } from '#consensus/ledger';
+import {
+  convert,
+  CryptoError,
+  decode,
+  DOMAIN,
+  encode,
+  equalBytes,
+  signTagged,
+  toHex,
+  type NodeKeys,
+} from '#crypto';
+import { isServed, readAccess, readGrant, readPerson, type Access, type Grant } from '#consensus/ledger';
 import {
   decodeReleaseRequest,
   encodeProxyAnswer,
   encodeReleaseRequest,
   RELEASE_REQUEST_BYTES_MAX,
+  type ProxyAnswerItem,
+  type ReleaseRequest,
 } from '#client/sdk';
-import type { ProxyAnswerItem, ReleaseRequest } from '#client/sdk';
-import { loadAnchoredHeader, VerifiedHeaderCache } from './anchored-header.ts';
-import type { HeaderSource } from './anchored-header.ts';
-import { waitForFreshView } from './ledger-freshness.ts';
-import type { CommittedView } from './ledger-freshness.ts';
+import { loadAnchoredHeader, VerifiedHeaderCache, type HeaderSource } from './anchored-header.ts';
+import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
-import { RefusalLog } from './refusal-log.ts';
-import type { RecordedRefusal, RefusalStore } from './refusal-log.ts';
+import { RefusalLog, type RecordedRefusal, type RefusalStore } from './refusal-log.ts';
 import { DepositReleaser } from './deposit-release.ts';
 import { ShareStore } from './share-store.ts';
 

@@ -11,8 +11,7 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import { PROXY_REFUSAL_CODES } from './proxy-refusal.ts';
-import type { ProxyRefusalCode } from './proxy-refusal.ts';
+import { PROXY_REFUSAL_CODES, type ProxyRefusalCode } from './proxy-refusal.ts';
 
 /** What this node did not convert or release, and why. Pseudonyms only. */
 export interface RecordedRefusal {

@@ -6,8 +6,9 @@ import {
   readRecoverable,
   readReleasable,
   readSharing,
+  type Emergency,
+  type EmergencySharing,
 } from '#consensus/ledger';
-import type { Emergency, EmergencySharing } from '#consensus/ledger';
 import { equalBytes, personIdOf } from '#crypto';
 import { ProxyRefusal } from './proxy-refusal.ts';
 

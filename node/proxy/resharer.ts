@@ -1,9 +1,19 @@
-import { CryptoError, dealSubShares, equalBytes, linkOf, openSubShares, toHex } from '#crypto';
-import type { Backend, CID, HeldPart, NodeKeys } from '#crypto';
 import {
+  CryptoError,
+  dealSubShares,
+  equalBytes,
+  linkOf,
+  openSubShares,
+  toHex,
+  type Backend,
+  type CID,
+  type HeldPart,
+  type NodeKeys,
+} from '#crypto';
+import {
+  commitmentsOf,
   CONSORTIUM,
   epochAt,
-  commitmentsOf,
   holdersAmong,
   isReshareDue,
   isReshareWindowOver,
@@ -16,14 +26,20 @@ import {
   readItem,
   readNonce,
   readReshared,
-  readsOf,
   readResharing,
+  readsOf,
   reshareThreshold,
   RULES,
   rulesAt,
   signTransaction,
+  type Bodies,
+  type Epoch,
+  type Genesis,
+  type Held,
+  type LedgerState,
+  type Resharing,
+  type Transaction,
 } from '#consensus/ledger';
-import type { Bodies, Epoch, Genesis, Held, LedgerState, Resharing, Transaction } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { selectDeals } from './deal-selection.ts';
 import { ShareStore } from './share-store.ts';

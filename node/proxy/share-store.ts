@@ -1,7 +1,24 @@
-import { CryptoError, joinDealtShares, openPart, openShares, openSubShares, toHex } from '#crypto';
-import type { Backend, CID, HeldPart, NodeKeys } from '#crypto';
-import { commitmentsOf, isGrant, lockOf, readInstitution, readSignKeysAt } from '#consensus/ledger';
-import type { Held, LedgerState } from '#consensus/ledger';
+import {
+  CryptoError,
+  joinDealtShares,
+  openPart,
+  openShares,
+  openSubShares,
+  toHex,
+  type Backend,
+  type CID,
+  type HeldPart,
+  type NodeKeys,
+} from '#crypto';
+import {
+  commitmentsOf,
+  isGrant,
+  lockOf,
+  readInstitution,
+  readSignKeysAt,
+  type Held,
+  type LedgerState,
+} from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
 
 /** Grants and deposits whose opened shares stay in memory; the boxes themselves lie sealed in the block store. */

@@ -1,9 +1,7 @@
-import { concatBytes, parseLink, utf8 } from '#crypto';
-import type { CID } from '#crypto';
+import { concatBytes, parseLink, utf8, type CID } from '#crypto';
 import type { LedgerStore } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
-import { errorCode } from '../runtime/logger.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
 
 const ROW_NAMESPACE = 'wanted-attachments';
 const NONE = new Uint8Array(0);

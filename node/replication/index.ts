@@ -1,12 +1,11 @@
 /** #node/copies: that every record keeps its number of copies, whatever happens to disks and institutions. */
 export {
-  REPAIR_RESPONSE_BYTES_MAX,
+  encodeRepairMessage,
   REPAIR_PROTOCOL,
   REPAIR_REQUEST_BYTES_MAX,
-  encodeRepairMessage,
+  REPAIR_RESPONSE_BYTES_MAX,
 } from './repair-messages.ts';
-export { ReplicaRepair, HOLDER_TIMEOUT_MS } from './replica-repair.ts';
-export type { ReplicaRepairInit } from './replica-repair.ts';
+export { HOLDER_TIMEOUT_MS, ReplicaRepair, type ReplicaRepairInit } from './replica-repair.ts';
 export { REPAIR_BYTES_PER_SECOND } from './repair-jobs.ts';
 export { createSelfSealer } from '../backup/self-sealed-box.ts';
 export { RecordNumbering } from './record-numbering.ts';

@@ -1,9 +1,7 @@
-import { toHex, uint32 } from '#crypto';
-import type { CID } from '#crypto';
+import { toHex, uint32, type CID } from '#crypto';
 import { NetworkError } from '#node/network';
 import type { LedgerStore } from '#storage';
-import { decodeInventorySection, decodeInventorySummary } from './repair-messages.ts';
-import type { RepairRequest } from './repair-messages.ts';
+import { decodeInventorySection, decodeInventorySummary, type RepairRequest } from './repair-messages.ts';
 import { PeerInventory } from './peer-inventory.ts';
 import type { RetainedRecord } from './record-numbering.ts';
 

@@ -1,6 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { concatBytes, equalBytes, uint32, utf8 } from '#crypto';
-import type { CID } from '#crypto';
+import { concatBytes, equalBytes, uint32, utf8, type CID } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
 import type { RecordNumbering } from './record-numbering.ts';
 import { RecordBitmap, sectionCount } from './record-bitmap.ts';

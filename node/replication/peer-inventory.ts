@@ -1,6 +1,5 @@
 import { maskBefore, RecordBitmap, SECTION_RECORDS } from './record-bitmap.ts';
-import { SECTION_DIGEST_BYTES } from './repair-messages.ts';
-import type { InventorySummary } from './repair-messages.ts';
+import { SECTION_DIGEST_BYTES, type InventorySummary } from './repair-messages.ts';
 
 /** Proofs that are remembered, and how many of them may fail before nothing of a member counts. */
 const PROOFS_KEPT = 16;

@@ -1,5 +1,13 @@
-import { CryptoError, decode, decodeRecordHeader, equalBytes, expectLink, expectList, isLink } from '#crypto';
-import type { CID } from '#crypto';
+import {
+  CryptoError,
+  decode,
+  decodeRecordHeader,
+  equalBytes,
+  expectLink,
+  expectList,
+  isLink,
+  type CID,
+} from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
 import { NetworkError } from '../network/network-error.ts';
 

@@ -1,8 +1,13 @@
-import { concatBytes, equalBytes, uint32, utf8 } from '#crypto';
-import { anchoredIn, readPerson, readRecord, readsOf } from '#consensus/ledger';
-import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
-import type { CID } from '#crypto';
-import { startTimeSlice, decodeBlockCached } from '#node/runtime';
+import { concatBytes, equalBytes, uint32, utf8, type CID } from '#crypto';
+import {
+  anchoredIn,
+  readPerson,
+  readRecord,
+  readsOf,
+  type DecodedTransaction,
+  type LedgerState,
+} from '#consensus/ledger';
+import { decodeBlockCached, startTimeSlice } from '#node/runtime';
 import type { LedgerStore, PrivateRow } from '#storage';
 
 /** number -> record id. */

@@ -1,5 +1,4 @@
-import { toHex } from '#crypto';
-import type { CID } from '#crypto';
+import { toHex, type CID } from '#crypto';
 import type { Clock } from '#node/runtime';
 import { placement } from '#storage';
 import type { UnderReplicatedRecord } from './replica-census.ts';

@@ -1,5 +1,13 @@
-import { decode, encode, expectBytes, expectBytesUpTo, expectInteger, expectLink, expectMap } from '#crypto';
-import type { CID } from '#crypto';
+import {
+  decode,
+  encode,
+  expectBytes,
+  expectBytesUpTo,
+  expectInteger,
+  expectLink,
+  expectMap,
+  type CID,
+} from '#crypto';
 import { NetworkError } from '#node/network';
 import { SECTION_RECORDS } from './record-bitmap.ts';
 

@@ -1,12 +1,14 @@
 import { setImmediate } from 'node:timers/promises';
-import { equalBytes } from '#crypto';
-import type { CID } from '#crypto';
+import { equalBytes, type CID } from '#crypto';
 import type { DurableBlockstore } from '#storage';
 import { NetworkError } from '../network/network-error.ts';
-import { walkRecords } from './record-dag.ts';
-import type { RecordDag, RecordHeaderParser } from './record-dag.ts';
-import { decodeReplicaRequest, encodeReplicaResponse, REPLICA_LINKS_MAX } from './replica-messages.ts';
-import type { ReplicaResponse } from './replica-messages.ts';
+import { walkRecords, type RecordDag, type RecordHeaderParser } from './record-dag.ts';
+import {
+  decodeReplicaRequest,
+  encodeReplicaResponse,
+  REPLICA_LINKS_MAX,
+  type ReplicaResponse,
+} from './replica-messages.ts';
 
 /** Blocks that are looked at before others have their turn: the system has most in memory, so nothing else waits between two. */
 const BLOCKS_AT_ONCE = 16;

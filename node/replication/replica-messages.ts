@@ -1,5 +1,13 @@
-import { decode, encode, expectBytes, expectBytesUpTo, expectLink, expectList, expectMap } from '#crypto';
-import type { CID } from '#crypto';
+import {
+  decode,
+  encode,
+  expectBytes,
+  expectBytesUpTo,
+  expectLink,
+  expectList,
+  expectMap,
+  type CID,
+} from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
 import { NetworkError } from '../network/network-error.ts';
 

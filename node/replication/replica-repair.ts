@@ -1,23 +1,19 @@
 import { randomBytes, randomInt } from 'node:crypto';
-import { DOMAIN, equalBytes, hash, toHex } from '#crypto';
-import type { CID } from '#crypto';
+import { DOMAIN, equalBytes, hash, toHex, type CID } from '#crypto';
 import type { CopyStatus } from '#client/sdk';
 import { NetworkError, replicaCount } from '#node/network';
-import { startTimeSlice, errorCode, createTimeSlicer } from '#node/runtime';
-import type { Clock, Logger } from '#node/runtime';
+import { createTimeSlicer, errorCode, startTimeSlice, type Clock, type Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
 import { ReplicaCensus } from './replica-census.ts';
 import {
-  decodeRepairRequest,
   decodePossessionProof,
+  decodeRepairRequest,
   encodeRepairMessage,
   SECTION_DIGEST_BYTES,
 } from './repair-messages.ts';
-import { BandwidthLimiter, planRepairJobs } from './repair-jobs.ts';
-import type { RepairJob } from './repair-jobs.ts';
+import { BandwidthLimiter, planRepairJobs, type RepairJob } from './repair-jobs.ts';
 import type { PeerInventory } from './peer-inventory.ts';
-import { InventoryPoller } from './inventory-poller.ts';
-import type { InventoryPollerInit } from './inventory-poller.ts';
+import { InventoryPoller, type InventoryPollerInit } from './inventory-poller.ts';
 import { LocalInventory } from './local-inventory.ts';
 import type { RecordNumbering } from './record-numbering.ts';
 import { SECTION_RECORDS, sectionCount } from './record-bitmap.ts';

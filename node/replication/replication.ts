@@ -3,24 +3,23 @@ import { placement } from '#storage';
 import { abortCause } from '../network/frame-stream.ts';
 import { NetworkError } from '../network/network-error.ts';
 import type { Network, NetworkLogger, NodeId } from '../network/network.ts';
-import { walkRecords } from './record-dag.ts';
-import type { RecordDag } from './record-dag.ts';
-import { ReplicaHolder } from './replica-holder.ts';
-import type { ReplicaHolderInit } from './replica-holder.ts';
+import { walkRecords, type RecordDag } from './record-dag.ts';
+import { ReplicaHolder, type ReplicaHolderInit } from './replica-holder.ts';
 import {
   decodeReplicaResponse,
   encodeReplicaRequest,
   RECEIPT_HEADERS_MAX,
-  REPLICA_RESPONSE_BYTES_MAX,
   REPLICA_LINKS_MAX,
   REPLICA_PROTOCOL,
   REPLICA_REQUEST_BYTES_MAX,
+  REPLICA_RESPONSE_BYTES_MAX,
   REPLICA_STORE_BLOCKS_MAX,
   REPLICA_STORE_BYTES_MAX,
+  type ReplicaBlock,
+  type ReplicaRequest,
+  type ReplicaResponse,
 } from './replica-messages.ts';
-import type { ReplicaResponse, ReplicaBlock, ReplicaRequest } from './replica-messages.ts';
-import { collectReplicaReceipts, STRAGGLER_MS } from './receipt-collection.ts';
-import type { ReplicaReceipt } from './receipt-collection.ts';
+import { collectReplicaReceipts, STRAGGLER_MS, type ReplicaReceipt } from './receipt-collection.ts';
 
 /** Copies of a record in a net of `nodes` members: three, or f+1 where that is more, but never more than there are. */
 export function replicaCount(nodes: number): number {

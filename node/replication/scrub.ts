@@ -1,7 +1,5 @@
-import { concatBytes, uint32, utf8 } from '#crypto';
-import type { CID } from '#crypto';
-import { errorCode } from '#node/runtime';
-import type { Clock, Logger } from '#node/runtime';
+import { concatBytes, uint32, utf8, type CID } from '#crypto';
+import { errorCode, type Clock, type Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
 
 /** What is read at most, in bytes a second, so that people do not feel it. */

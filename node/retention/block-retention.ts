@@ -1,17 +1,11 @@
 import { CID, concatBytes, toHex, uint64, utf8 } from '#crypto';
-import { readPerson, readsOf } from '#consensus/ledger';
-import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
+import { readPerson, readsOf, type DecodedTransaction, type LedgerState } from '#consensus/ledger';
 import type { PrivateRow } from '#storage';
-import { REFERENCE_KIND } from './block-references.ts';
-import type { BlockReferences } from './block-references.ts';
-import { startTimeSlice, yieldToEventLoop, createTimeSlicer } from '../runtime/clock.ts';
-import type { Clock } from '../runtime/clock.ts';
-import { errorCode } from '../runtime/logger.ts';
-import type { Logger } from '../runtime/logger.ts';
-import { decodeBlockCached } from '../ledger/block-cache.ts';
-import type { ChainReaderStore } from '../ledger/block-cache.ts';
-import { listResharingDeals, retentionEffects } from './retention-rules.ts';
-import type { RetentionEffect } from './retention-rules.ts';
+import { REFERENCE_KIND, type BlockReferences } from './block-references.ts';
+import { createTimeSlicer, startTimeSlice, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+import { decodeBlockCached, type ChainReaderStore } from '../ledger/block-cache.ts';
+import { listResharingDeals, retentionEffects, type RetentionEffect } from './retention-rules.ts';
 
 /** The height up to which the chain was gone through. */
 const PROGRESS = 'retention-progress';

@@ -1,10 +1,8 @@
-import { concatBytes, equalBytes, linkOfDigest, toHex, uint32, uint64 } from '#crypto';
-import type { CID } from '#crypto';
+import { concatBytes, equalBytes, linkOfDigest, toHex, uint32, uint64, type CID } from '#crypto';
 import type { LedgerStore, PrivateRow } from '#storage';
 import type { BlockReferences } from './block-references.ts';
 import type { Clock } from '../runtime/clock.ts';
-import { errorCode } from '../runtime/logger.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
 
 /** digest -> person | u64 time | u32 bytes: stored, and named by no committed transaction yet. */
 const UNFINISHED = 'unfinished-blocks';

@@ -1,5 +1,4 @@
-import { grantIdOf, sharingIdOf } from '#crypto';
-import type { CID } from '#crypto';
+import { grantIdOf, sharingIdOf, type CID } from '#crypto';
 import {
   anchoredIn,
   attachmentsOf,
@@ -12,8 +11,10 @@ import {
   readHeld,
   readItem,
   readRecord,
+  type Held,
+  type LedgerState,
+  type Transaction,
 } from '#consensus/ledger';
-import type { Held, LedgerState, Transaction } from '#consensus/ledger';
 
 /** What a committed transaction does to the blocks that nodes keep. Ids are 32 bytes. */
 export type RetentionEffect =

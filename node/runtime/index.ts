@@ -1,39 +1,37 @@
 /** #node/runtime: effects to the world: clock, log, mempool, ledger on disk, consensus driver. */
-export { recordBackup, readBackupLog } from '../backup/backup-log.ts';
-export type { BackupLogEntry } from '../backup/backup-log.ts';
+export { readBackupLog, recordBackup, type BackupLogEntry } from '../backup/backup-log.ts';
 export { AttachmentFetcher } from '../replication/attachment-fetcher.ts';
 export { BlockReferences } from '../retention/block-references.ts';
 export { BlockRetention } from '../retention/block-retention.ts';
 export {
   serveStateDiffs,
-  STATE_DIFF_RESPONSE_BYTES_MAX,
   STATE_DIFF_REQUEST_BYTES_MAX,
+  STATE_DIFF_RESPONSE_BYTES_MAX,
   StateDiffSync,
 } from '../sync/state-diff-sync.ts';
-export { startTimeSlice, createTimeSlicer, systemClock } from './clock.ts';
-export type { Clock } from './clock.ts';
+export { createTimeSlicer, startTimeSlice, systemClock, type Clock } from './clock.ts';
 export { createConsensusDriver } from '../consensus/driver.ts';
 export { CLOCK_OFFSET_MS_MAX } from '../consensus/head-statements.ts';
 export type { ConsensusDriver, ConsensusPorts } from '../consensus/ports.ts';
 export { PEER_MESSAGE_BYTES_MAX } from '../consensus/messages.ts';
-export { DirectoryLists } from '../indexes/directory-lists.ts';
-export type { DirectoryVersion } from '../indexes/directory-lists.ts';
+export { DirectoryLists, type DirectoryVersion } from '../indexes/directory-lists.ts';
 export type { Fork } from '../evidence/fork-detector.ts';
 export { SnapshotSync } from '../sync/snapshot-sync.ts';
-export { LedgerApplication } from '../ledger/ledger-application.ts';
-export type { CommittedBlock } from '../ledger/ledger-application.ts';
-export { createLogger, errorCode, LOG_LEVELS } from './logger.ts';
-export type { Logger, LogLevel } from './logger.ts';
-export { Mempool } from '../mempool/mempool.ts';
-export type { MempoolAdmission, MempoolLedger, TransactionOutcome } from '../mempool/mempool.ts';
-export { decodeBlockCached, withBlockSource } from '../ledger/block-cache.ts';
-export type { ChainReaderStore } from '../ledger/block-cache.ts';
+export { LedgerApplication, type CommittedBlock } from '../ledger/ledger-application.ts';
+export { createLogger, errorCode, LOG_LEVELS, type Logger, type LogLevel } from './logger.ts';
 export {
-  serveBackfill,
+  Mempool,
+  type MempoolAdmission,
+  type MempoolLedger,
+  type TransactionOutcome,
+} from '../mempool/mempool.ts';
+export { decodeBlockCached, withBlockSource, type ChainReaderStore } from '../ledger/block-cache.ts';
+export {
+  Backfill,
   BACKFILL_PROTOCOL,
   BACKFILL_REQUEST_BYTES_MAX,
-  Backfill,
   readBackfillProgress,
+  serveBackfill,
 } from '../sync/backfill.ts';
 export { RecordLog } from '../indexes/record-log.ts';
 export { RestartableDriver } from '../consensus/restartable-driver.ts';
@@ -45,13 +43,12 @@ export { ServingGate } from '../retention/serving-gate.ts';
 export { readValidatorSetChanges } from '../ledger/validator-set-changes.ts';
 export { BatchLinger } from '../mempool/batch-linger.ts';
 export { withTimeSlicedValidation } from '../ledger/time-sliced-validation.ts';
-export { START_REFUSED_CODES, StartRefused } from './start-refused.ts';
-export type { StartRefusedCode } from './start-refused.ts';
+export { START_REFUSED_CODES, StartRefused, type StartRefusedCode } from './start-refused.ts';
 export { StateStore } from '../ledger/state-store.ts';
 export {
-  SNAPSHOT_RESPONSE_BYTES_MAX,
   SNAPSHOT_PROTOCOL,
   SNAPSHOT_REQUEST_BYTES_MAX,
+  SNAPSHOT_RESPONSE_BYTES_MAX,
   SnapshotServer,
 } from '../sync/snapshot-server.ts';
 export { TransactionRelay, TRANSACTIONS_TOPIC } from '../mempool/transaction-relay.ts';

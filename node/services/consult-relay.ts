@@ -1,10 +1,14 @@
 import { CryptoError, decode, encode, equalBytes, expectBytes, expectMap, toHex } from '#crypto';
-import { readGrant, readPerson } from '#consensus/ledger';
-import type { Get, Grant, LedgerEvent, Person } from '#consensus/ledger';
-import { ADVICE_BOX_BYTES_MAX } from '#client/sdk';
-import type { ConsultThread } from '#client/sdk';
-import { ConsultStore } from './consult-store.ts';
-import type { ConsultRows, StoredConsultNote } from './consult-store.ts';
+import {
+  readGrant,
+  readPerson,
+  type Get,
+  type Grant,
+  type LedgerEvent,
+  type Person,
+} from '#consensus/ledger';
+import { ADVICE_BOX_BYTES_MAX, type ConsultThread } from '#client/sdk';
+import { ConsultStore, type ConsultRows, type StoredConsultNote } from './consult-store.ts';
 import type { HardeningInit } from './passphrase-hardening.ts';
 import { HourlyRateLimit } from './hourly-rate-limit.ts';
 import { ServiceError } from './service-types.ts';

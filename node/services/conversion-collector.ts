@@ -1,10 +1,16 @@
 import { equalBytes } from '#crypto';
-import { readAccess, readEmergency, readGrant, readRecoverySharing, readSharing } from '#consensus/ledger';
-import type { EmergencySharing, LedgerState } from '#consensus/ledger';
+import {
+  readAccess,
+  readEmergency,
+  readGrant,
+  readRecoverySharing,
+  readSharing,
+  type EmergencySharing,
+  type LedgerState,
+} from '#consensus/ledger';
 import type { ReleaseRequest } from '#client/sdk';
-import { decodeProxyReply, ReencryptionProxy, PROXY_PROTOCOL, PROXY_RESPONSE_BYTES_MAX } from '#node/proxy';
-import { ServiceError } from './service-types.ts';
-import type { CollectedConversions } from './service-types.ts';
+import { decodeProxyReply, PROXY_PROTOCOL, PROXY_RESPONSE_BYTES_MAX, ReencryptionProxy } from '#node/proxy';
+import { ServiceError, type CollectedConversions } from './service-types.ts';
 
 /** Once a threshold has answered, the others have this long to add theirs, so that a liar can be replaced. */
 const STRAGGLERS_MS = 250;

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { equalBytes, linkOfDigest, toHex } from '#crypto';
-import type { CID } from '#crypto';
+import { equalBytes, linkOfDigest, toHex, type CID } from '#crypto';
 import {
   attachmentsOf,
   CONSORTIUM,
@@ -10,40 +9,38 @@ import {
   readPerson,
   readProposal,
   readsOf,
+  type DecodedTransaction,
+  type Refusal,
 } from '#consensus/ledger';
-import type { DecodedTransaction, Refusal } from '#consensus/ledger';
-import { LOG_BYTES_MAX, rosterKeys } from '#client/sdk';
-import type { LaneRange, NodeStatus } from '#client/sdk';
+import { LOG_BYTES_MAX, rosterKeys, type LaneRange, type NodeStatus } from '#client/sdk';
 import type { Network } from '#node/network';
-import { TagIndex } from '#node/runtime';
-import type {
-  BlockRetention,
-  LedgerApplication,
-  Backfill,
-  RecordLog,
-  TransactionRelay,
-  PendingUploads,
+import {
+  TagIndex,
+  type Backfill,
+  type BlockRetention,
+  type LedgerApplication,
+  type PendingUploads,
+  type RecordLog,
+  type TransactionRelay,
 } from '#node/runtime';
-import { StorageError } from '#storage';
-import type { DiskSpace, LedgerStore } from '#storage';
+import { StorageError, type DiskSpace, type LedgerStore } from '#storage';
 import { notificationTargets } from './notification-targets.ts';
-import { collectConversions, collectReleases } from './conversion-collector.ts';
-import type { ConversionCollectorInit } from './conversion-collector.ts';
+import { collectConversions, collectReleases, type ConversionCollectorInit } from './conversion-collector.ts';
 import type { DirectoryService } from './directory-service.ts';
 import { collectHardenings } from './passphrase-hardening.ts';
 import { collectIdentities } from './identity-collector.ts';
 import type { IdentityOracle } from './identity-oracle.ts';
 import { ViewerPresence } from './viewer-presence.ts';
 import { RecoveredAccounts } from '../indexes/recovered-accounts.ts';
-import { ServiceError } from './service-types.ts';
-import type {
-  LedgerAccount,
-  IdentityKeyStatement,
-  NodeServices,
-  RecordedBackup,
-  ServiceEvent,
-  PeerBackupSource,
-  StorageReceipt,
+import {
+  ServiceError,
+  type IdentityKeyStatement,
+  type LedgerAccount,
+  type NodeServices,
+  type PeerBackupSource,
+  type RecordedBackup,
+  type ServiceEvent,
+  type StorageReceipt,
 } from './service-types.ts';
 
 export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request' | 'state'> {

@@ -1,11 +1,17 @@
-import { decode, DOMAIN, encode, equalBytes, signTagged, verifyTagged } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
-import { quorum } from '#consensus';
-import type { ValidatorSet } from '#consensus';
+import {
+  decode,
+  DOMAIN,
+  encode,
+  equalBytes,
+  signTagged,
+  verifyTagged,
+  type Backend,
+  type NodeKeys,
+} from '#crypto';
+import { quorum, type ValidatorSet } from '#consensus';
 import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#client/sdk';
 import type { Clock, DirectoryLists, DirectoryVersion } from '#node/runtime';
-import { ServiceError } from './service-types.ts';
-import type { DirectoryResult, DirectoryQuery } from './service-types.ts';
+import { ServiceError, type DirectoryQuery, type DirectoryResult } from './service-types.ts';
 
 export const DIRECTORY_PROTOCOL = '/phr/directory/1.0.0';
 export const DIRECTORY_MESSAGE_BYTES_MAX = 128;

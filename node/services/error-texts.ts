@@ -1,5 +1,4 @@
-import { SERVICE_ERROR_CODES } from './service-types.ts';
-import type { ServiceErrorCode } from './service-types.ts';
+import { SERVICE_ERROR_CODES, type ServiceErrorCode } from './service-types.ts';
 
 /** Refusals of the HTTP layer itself, before or beside a service. */
 export const HTTP_ERROR_CODES = [

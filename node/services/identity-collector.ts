@@ -1,8 +1,6 @@
-import { DOMAIN, equalBytes, signTagged } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
+import { DOMAIN, equalBytes, signTagged, type Backend, type NodeKeys } from '#crypto';
 import type { IdentityKeys } from '#crypto/identity';
-import { identityKeyBytes, readPerson } from '#consensus/ledger';
-import type { Get, LedgerState } from '#consensus/ledger';
+import { identityKeyBytes, readPerson, type Get, type LedgerState } from '#consensus/ledger';
 import {
   decodeIdentityReply,
   IDENTITY_MESSAGE_BYTES_MAX,
@@ -10,10 +8,9 @@ import {
   IdentityOracle,
   isApplicantAt,
   maySearchPatientsAt,
+  type IdentityQuery,
 } from './identity-oracle.ts';
-import type { IdentityQuery } from './identity-oracle.ts';
-import { ServiceError } from './service-types.ts';
-import type { IdentityAnswers, IdentityKeyStatement } from './service-types.ts';
+import { ServiceError, type IdentityAnswers, type IdentityKeyStatement } from './service-types.ts';
 
 const IDENTITY_TIMEOUT_MS = 10_000;
 

@@ -1,9 +1,6 @@
-import { concatBytes, CryptoError, decode, encode, equalBytes, toHex, uint32 } from '#crypto';
-import type { Backend } from '#crypto';
-import { evaluateIdentities } from '#crypto/identity';
-import type { IdentityEvaluation, IdentityKeys } from '#crypto/identity';
-import { readMove, readPerson } from '#consensus/ledger';
-import type { Get, LedgerState } from '#consensus/ledger';
+import { concatBytes, CryptoError, decode, encode, equalBytes, toHex, uint32, type Backend } from '#crypto';
+import { evaluateIdentities, type IdentityEvaluation, type IdentityKeys } from '#crypto/identity';
+import { readMove, readPerson, type Get, type LedgerState } from '#consensus/ledger';
 import { HourlyRateLimit } from './hourly-rate-limit.ts';
 
 export const IDENTITY_PROTOCOL = '/phr/identity/1.0.0';

@@ -6,8 +6,9 @@ import {
   readGuardians,
   readPerson,
   readRecoveryDispute,
+  type DecodedTransaction,
+  type Get,
 } from '#consensus/ledger';
-import type { DecodedTransaction, Get } from '#consensus/ledger';
 
 /**
  * What a committed transaction is to people, as far as the ledger says it: an emergency access, something that waits for

@@ -10,10 +10,10 @@ import {
   signTagged,
   toHex,
   utf8,
+  type Backend,
+  type NodeKeys,
 } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
-import { evaluateIdentities } from '#crypto/identity';
-import type { IdentityKeys } from '#crypto/identity';
+import { evaluateIdentities, type IdentityKeys } from '#crypto/identity';
 import { HourlyRateLimit } from './hourly-rate-limit.ts';
 import type { HardeningAnswer } from './service-types.ts';
 

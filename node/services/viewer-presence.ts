@@ -1,5 +1,4 @@
-import { stateKeys } from '#consensus/ledger';
-import type { LedgerEvent } from '#consensus/ledger';
+import { stateKeys, type LedgerEvent } from '#consensus/ledger';
 
 /** So long after a look the next readings are wanted soon: a page that stays open looks again and again. */
 const PRESENCE_TTL_MS = 10 * 60_000;

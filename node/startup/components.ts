@@ -1,47 +1,54 @@
 import { join } from 'node:path';
-import { DOMAIN, signTagged, verifyTagged } from '#crypto';
-import type { CID } from '#crypto';
+import { DOMAIN, signTagged, verifyTagged, type CID } from '#crypto';
 import { decodeBlock, quorum } from '#consensus';
 import { hashTransaction, storedHashOf } from '#consensus/ledger';
-import type { ReplicaRepair, PeerBackup, Scrub } from '#node/replication';
-import { createNetwork, createReplication, summarizeRecordHeader } from '#node/network';
-import type { Network, RecordDag, Replication } from '#node/network';
+import type { PeerBackup, ReplicaRepair, Scrub } from '#node/replication';
+import {
+  createNetwork,
+  createReplication,
+  summarizeRecordHeader,
+  type Network,
+  type RecordDag,
+  type Replication,
+} from '#node/network';
 import { ReencryptionProxy, Resharer } from '#node/proxy';
 import {
   AttachmentFetcher,
   BlockReferences,
   createConsensusDriver,
-  withTimeSlicedValidation,
-  errorCode,
   createTimeSlicer,
+  errorCode,
   LedgerApplication,
+  PendingUploads,
   RestartableDriver,
   ServingGate,
   TRANSACTIONS_TOPIC,
-  PendingUploads,
   withBlockSource,
+  withTimeSlicedValidation,
+  type BlockRetention,
+  type Clock,
+  type ConsensusDriver,
+  type ConsensusPorts,
+  type DirectoryLists,
+  type RecordLog,
+  type TransactionRelay,
 } from '#node/runtime';
-import type {
-  BlockRetention,
-  Clock,
-  ConsensusDriver,
-  ConsensusPorts,
-  DirectoryLists,
-  RecordLog,
-  TransactionRelay,
-} from '#node/runtime';
-import { PassphraseHardener, IdentityOracle } from '#node/services';
-import type { DirectoryService } from '#node/services';
-import { DiskSpace, openBlockstore, openJournal, openLedgerStore } from '#storage';
-import type { DurableBlockstore, LedgerStore } from '#storage';
+import { IdentityOracle, PassphraseHardener, type DirectoryService } from '#node/services';
+import {
+  DiskSpace,
+  openBlockstore,
+  openJournal,
+  openLedgerStore,
+  type DurableBlockstore,
+  type LedgerStore,
+} from '#storage';
 import { EVIDENCE_TOPIC, EvidenceRelay } from '../evidence/evidence-relay.ts';
 import type { NodeContext } from './node-context.ts';
-import { openReplicaRepair, openRetention, openMaintenance } from './replication-components.ts';
-import { openSync } from './sync-components.ts';
-import type { SyncComponents } from './sync-components.ts';
+import { openMaintenance, openReplicaRepair, openRetention } from './replication-components.ts';
+import { openSync, type SyncComponents } from './sync-components.ts';
 import { openIndexes } from './index-components.ts';
 import { openBatchLinger, openTransactionRelay } from './mempool-components.ts';
-import { PeerRoster, findById } from '../network/roster.ts';
+import { findById, PeerRoster } from '../network/roster.ts';
 import { VersionExchange } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
 

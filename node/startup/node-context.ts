@@ -1,14 +1,9 @@
-import { deriveNodeKeys, equalBytes } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
+import { deriveNodeKeys, equalBytes, type Backend, type NodeKeys } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
-import { deriveIdentityKeys } from '#crypto/identity';
-import type { IdentityKeys } from '#crypto/identity';
-import { chainIdOf, decodeGenesis, nodesOf } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
-import { consumeUnusedKeyMarker } from '#node/config';
-import type { Config } from '#node/config';
-import { StartRefused, systemClock } from '#node/runtime';
-import type { Clock, Logger } from '#node/runtime';
+import { deriveIdentityKeys, type IdentityKeys } from '#crypto/identity';
+import { chainIdOf, decodeGenesis, nodesOf, type Genesis } from '#consensus/ledger';
+import { consumeUnusedKeyMarker, type Config } from '#node/config';
+import { StartRefused, systemClock, type Clock, type Logger } from '#node/runtime';
 import { withSignatureCache } from '../consensus/signature-cache.ts';
 
 export interface NodeInit {

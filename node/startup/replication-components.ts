@@ -1,28 +1,26 @@
-import { decodeRecordHeader } from '#crypto';
-import type { CID } from '#crypto';
+import { decodeRecordHeader, type CID } from '#crypto';
 import { quorum } from '#consensus';
 import {
-  REPAIR_RESPONSE_BYTES_MAX,
-  REPAIR_PROTOCOL,
-  REPAIR_REQUEST_BYTES_MAX,
-  ReplicaRepair,
-  encodeRepairMessage,
   encodePeerBackupMessage,
-  RecordNumbering,
-  PeerBackup,
+  encodeRepairMessage,
   PEER_BACKUP_MESSAGE_BYTES_MAX,
   PEER_BACKUP_PROTOCOL,
+  PeerBackup,
+  RecordNumbering,
+  REPAIR_PROTOCOL,
+  REPAIR_REQUEST_BYTES_MAX,
+  REPAIR_RESPONSE_BYTES_MAX,
+  ReplicaRepair,
   Scrub,
 } from '#node/replication';
-import { bodyBlocks } from '#node/network';
-import type { Network, Replication } from '#node/network';
-import { BlockRetention } from '#node/runtime';
-import type {
-  AttachmentFetcher,
-  BlockReferences,
-  ChainReaderStore,
-  LedgerApplication,
-  ServingGate,
+import { bodyBlocks, type Network, type Replication } from '#node/network';
+import {
+  BlockRetention,
+  type AttachmentFetcher,
+  type BlockReferences,
+  type ChainReaderStore,
+  type LedgerApplication,
+  type ServingGate,
 } from '#node/runtime';
 import type { DiskSpace, DurableBlockstore } from '#storage';
 import type { NodeContext } from './node-context.ts';

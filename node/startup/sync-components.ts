@@ -1,23 +1,25 @@
 import { faultBound } from '#consensus';
 import type { Network, ProtocolId } from '#node/network';
 import {
-  serveStateDiffs,
-  serveBackfill,
-  STATE_DIFF_RESPONSE_BYTES_MAX,
-  STATE_DIFF_REQUEST_BYTES_MAX,
-  StateDiffSync,
-  SnapshotSync,
+  Backfill,
   BACKFILL_PROTOCOL,
   BACKFILL_REQUEST_BYTES_MAX,
-  Backfill,
   LagDetector,
-  SNAPSHOT_RESPONSE_BYTES_MAX,
+  PEER_MESSAGE_BYTES_MAX,
+  serveBackfill,
+  serveStateDiffs,
   SNAPSHOT_PROTOCOL,
   SNAPSHOT_REQUEST_BYTES_MAX,
+  SNAPSHOT_RESPONSE_BYTES_MAX,
   SnapshotServer,
-  PEER_MESSAGE_BYTES_MAX,
+  SnapshotSync,
+  STATE_DIFF_REQUEST_BYTES_MAX,
+  STATE_DIFF_RESPONSE_BYTES_MAX,
+  StateDiffSync,
+  type LedgerApplication,
+  type RestartableDriver,
+  type ServingGate,
 } from '#node/runtime';
-import type { LedgerApplication, RestartableDriver, ServingGate } from '#node/runtime';
 import type { DiskSpace, LedgerStore } from '#storage';
 import type { NodeContext } from './node-context.ts';
 import type { PeerRoster } from '../network/roster.ts';

@@ -1,23 +1,26 @@
-import { concatBytes, decode, encode, equalBytes, toHex, uint64, utf8 } from '#crypto';
-import type { Backend } from '#crypto';
-import { asInteger, bodyMatchesHeader, ConsensusError, decodeBlock, encodeHeader } from '#consensus';
-import { hashHeader, HEIGHT_MAX } from '#consensus';
-import type { Block } from '#consensus';
-import { hashTransaction, ValidatorHistory } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { concatBytes, decode, encode, equalBytes, toHex, uint64, utf8, type Backend } from '#crypto';
+import {
+  asInteger,
+  bodyMatchesHeader,
+  ConsensusError,
+  decodeBlock,
+  encodeHeader,
+  hashHeader,
+  HEIGHT_MAX,
+  type Block,
+} from '#consensus';
+import { hashTransaction, ValidatorHistory, type Genesis } from '#consensus/ledger';
 import type { LedgerStore, PrivateRow, StoredBlock } from '#storage';
-import { createTimeSlicer } from '../runtime/clock.ts';
-import type { Clock } from '../runtime/clock.ts';
+import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
 import {
   decodePeerMessage,
   encodePeerMessage,
   RANGE_BLOCKS_MAX,
   RANGE_BYTES_MAX,
+  type CertifiedBytes,
 } from '../consensus/messages.ts';
-import type { CertifiedBytes } from '../consensus/messages.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
-import { errorCode } from '../runtime/logger.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
 
 export const BACKFILL_PROTOCOL = '/phr/past/1.0.0';
 export const BACKFILL_REQUEST_BYTES_MAX = 16;

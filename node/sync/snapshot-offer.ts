@@ -1,9 +1,15 @@
-import { decode, equalBytes } from '#crypto';
-import type { Backend } from '#crypto';
-import { asArray, asBytes, BLOCK_BYTES_MAX, bodyMatchesHeader, CERTIFICATE_BYTES_MAX } from '#consensus';
-import { ConsensusError, decodeBlock, encodeHeader } from '#consensus';
-import { piecesOf, ValidatorHistory } from '#consensus/ledger';
-import type { Genesis, Piece, SetChange } from '#consensus/ledger';
+import { decode, equalBytes, type Backend } from '#crypto';
+import {
+  asArray,
+  asBytes,
+  BLOCK_BYTES_MAX,
+  bodyMatchesHeader,
+  CERTIFICATE_BYTES_MAX,
+  ConsensusError,
+  decodeBlock,
+  encodeHeader,
+} from '#consensus';
+import { piecesOf, ValidatorHistory, type Genesis, type Piece, type SetChange } from '#consensus/ledger';
 import { parseSetChanges } from '#client/sdk';
 import type { StoredBlock } from '#storage';
 import { SNAPSHOT_CHUNKS_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';

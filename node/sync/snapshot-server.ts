@@ -1,7 +1,6 @@
 import { decode, encode } from '#crypto';
 import { asArray, asInteger } from '#consensus';
-import { outlineOf } from '#consensus/ledger';
-import type { LedgerState, Outline, SetChange } from '#consensus/ledger';
+import { outlineOf, type LedgerState, type Outline, type SetChange } from '#consensus/ledger';
 import { setChangesField } from '#client/sdk';
 import type { Clock } from '../runtime/clock.ts';
 

@@ -1,17 +1,19 @@
-import { compareBytes, decode, encode, equalBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { compareBytes, decode, encode, equalBytes, toHex, type Backend } from '#crypto';
 import { bodyMatchesHeader, ConsensusError, decodeBlock, decodeHeader, encodeHeader } from '#consensus';
-import { restoreState, rulesAt } from '#consensus/ledger';
-import type { Genesis, LedgerState, Piece, StateChange } from '#consensus/ledger';
+import {
+  restoreState,
+  rulesAt,
+  type Genesis,
+  type LedgerState,
+  type Piece,
+  type StateChange,
+} from '#consensus/ledger';
 import type { LedgerStore, StoredBlock } from '#storage';
 import { decodeStateRows } from './state-diff-sync.ts';
-import { yieldToEventLoop } from '../runtime/clock.ts';
-import type { Clock } from '../runtime/clock.ts';
+import { yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
-import { errorCode } from '../runtime/logger.ts';
-import type { Logger } from '../runtime/logger.ts';
-import { verifySnapshotOffer } from './snapshot-offer.ts';
-import type { SnapshotOffer } from './snapshot-offer.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+import { verifySnapshotOffer, type SnapshotOffer } from './snapshot-offer.ts';
 import { backfillStartRow } from './backfill.ts';
 import { readValidatorSetChanges } from '../ledger/validator-set-changes.ts';
 import { StateStore } from '../ledger/state-store.ts';

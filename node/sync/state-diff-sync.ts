@@ -1,14 +1,11 @@
 import { compareBytes, decode, encode, toHex } from '#crypto';
-import { asArray, asBytes, asHash, asInteger, ConsensusError } from '#consensus';
-import type { Block } from '#consensus';
+import { asArray, asBytes, asHash, asInteger, ConsensusError, type Block } from '#consensus';
 import { isWithin } from '#consensus/pbft';
-import { HEIGHT_MAX, STATE_VALUE_BYTES_MAX } from '#consensus/ledger';
-import type { StateChange } from '#consensus/ledger';
+import { HEIGHT_MAX, STATE_VALUE_BYTES_MAX, type StateChange } from '#consensus/ledger';
 import type { LedgerStore } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
-import { errorCode } from '../runtime/logger.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
 
 /** Closer to the head a node executes every block, as those did who certified it. */
 export const STATE_DIFF_LAG_MIN = 16;

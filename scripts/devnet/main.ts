@@ -1,7 +1,6 @@
 import { DEVNET_COMMANDS } from './commands/index.ts';
 import { DevnetError } from './devnet-error.ts';
-import { runCommandLine } from './node-cli.ts';
-import type { CliIo, CommandLine } from './node-cli.ts';
+import { runCommandLine, type CliIo, type CommandLine } from './node-cli.ts';
 import { DEVNET_COMMAND } from './entry-points.ts';
 
 const stop = new AbortController();

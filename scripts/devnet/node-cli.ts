@@ -3,11 +3,15 @@ export {
   describeNetworkCondition,
   DEVNET_NAME_PREFIX,
   EXIT,
+  fetchNodeStatus,
   flagOption,
   numberOption,
-  fetchNodeStatus,
   runCommandLine,
   textOption,
   UsageError,
+  type CliIo,
+  type Command,
+  type CommandLine,
+  type ExitCode,
+  type OptionValues,
 } from '#cli';
-export type { CliIo, Command, CommandLine, ExitCode, OptionValues } from '#cli';

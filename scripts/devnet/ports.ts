@@ -1,7 +1,5 @@
-import { createServer } from 'node:net';
-import type { Server } from 'node:net';
-import { BASE_PORT_DEFAULT, PORTS_PER_NODE, planDevnet, plannedPorts } from './plan.ts';
-import type { DevnetPlan } from './plan.ts';
+import { createServer, type Server } from 'node:net';
+import { BASE_PORT_DEFAULT, planDevnet, plannedPorts, PORTS_PER_NODE, type DevnetPlan } from './plan.ts';
 import { pidListeningOn } from './processes/process-table.ts';
 import { DevnetError } from './devnet-error.ts';
 

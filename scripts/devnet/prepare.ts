@@ -1,11 +1,24 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DOMAIN, derivePersonKeys, deriveNodeKeys, hash, nobleBackend, uint64, utf8 } from '#crypto';
-import type { Backend } from '#crypto';
-import { decodeGenesis, defaultParameters, encodeGenesis, RULES_KNOWN } from '#consensus/ledger';
-import type { Genesis, Institution } from '#consensus/ledger';
-import { createNodeKeyFile } from '#node/config';
-import type { ConfigInput } from '#node/config';
+import {
+  deriveNodeKeys,
+  derivePersonKeys,
+  DOMAIN,
+  hash,
+  nobleBackend,
+  uint64,
+  utf8,
+  type Backend,
+} from '#crypto';
+import {
+  decodeGenesis,
+  defaultParameters,
+  encodeGenesis,
+  RULES_KNOWN,
+  type Genesis,
+  type Institution,
+} from '#consensus/ledger';
+import { createNodeKeyFile, type ConfigInput } from '#node/config';
 import { DevnetError } from './devnet-error.ts';
 import { DEVNET_NAME_PREFIX } from './node-cli.ts';
 import { nodeFiles } from './processes/spawn.ts';

@@ -1,5 +1,4 @@
-import { DOMAIN, derivePersonKeys, hash, toHex, utf8 } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
+import { derivePersonKeys, DOMAIN, hash, toHex, utf8, type Backend, type PersonKeys } from '#crypto';
 
 /**
  * Keys of a development network. They are computed from a seed that everybody may know: DEV ONLY. A node without

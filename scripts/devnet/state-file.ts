@@ -11,12 +11,9 @@ import {
 import { join } from 'node:path';
 import { z } from 'zod';
 import { DevnetError } from './devnet-error.ts';
-import { planDevnet } from './plan.ts';
-import type { DevnetPlan } from './plan.ts';
-import { SCENARIOS } from './scenario/scenario-names.ts';
-import type { Scenario } from './scenario/scenario-names.ts';
-import { processState } from './processes/process-table.ts';
-import type { ProcessId } from './processes/process-table.ts';
+import { planDevnet, type DevnetPlan } from './plan.ts';
+import { SCENARIOS, type Scenario } from './scenario/scenario-names.ts';
+import { processState, type ProcessId } from './processes/process-table.ts';
 
 export const STATE_FILE = 'devnet.json';
 const FORMAT = 'phr-mesh/devnet/1';

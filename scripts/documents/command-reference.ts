@@ -1,4 +1,4 @@
-import { RETRY_HELP, PERSON_HELP, PERSON_USAGE, phrCommandLine } from '#cli';
+import { PERSON_HELP, PERSON_USAGE, phrCommandLine, RETRY_HELP } from '#cli';
 
 /** What most commands say of an option that they all have. */
 const JSON_HELP = /^ +--json +(?:the|its|one) .*(?:as|of) (?:one line of )?JSON.*$/m;

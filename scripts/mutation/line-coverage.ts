@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { importAfresh, installHooks, keepGeneration } from './module-hooks.ts';
-import { readSource, sourceFiles, ROOT, stripTypes, testFiles } from './sources.ts';
+import { readSource, ROOT, sourceFiles, stripTypes, testFiles } from './sources.ts';
 import { loadTestFile, NOT_MEASURED, runTest } from './run-test.ts';
 
 interface Block {

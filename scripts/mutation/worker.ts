@@ -6,15 +6,15 @@ import { measureBaseline, type FileBaseline } from './baseline.ts';
 import { Judge } from './judge.ts';
 import { installHooks } from './module-hooks.ts';
 import {
-  inputsFingerprint,
   importersOf,
+  inputsFingerprint,
   instrumentPackage,
   sourceFiles,
   testFiles,
   testInputFiles,
 } from './sources.ts';
 import { seedRandomness } from './run-test.ts';
-import { VERDICTS_FOLDER, Verdicts } from './verdicts.ts';
+import { Verdicts, VERDICTS_FOLDER } from './verdicts.ts';
 
 /** Modules are never given back, so a worker that has grown to this is followed by a fresh one. */
 const RESIDENT_BYTES_MAX = 1.5 * 2 ** 30;

@@ -30,7 +30,7 @@ import {
 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { benchBody } from './crypto/body.ts';
-import { medians, formatMillis, printTable, formatRatio, type Operations } from './crypto/measure.ts';
+import { formatMillis, formatRatio, medians, printTable, type Operations } from './crypto/measure.ts';
 import { withReferenceLibraries } from './crypto/reference-libraries.ts';
 import { benchSearch } from './crypto/search.ts';
 

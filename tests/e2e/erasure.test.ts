@@ -2,13 +2,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CID, decodeRecordHeader, matchesLink, toHex, utf8 } from '#crypto';
-import { ClientError, emptyProfile } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
-import { generateCanaries, encodedNeedles } from '../../scripts/devnet/canary/needles.ts';
-import type { Needle } from '../../scripts/devnet/canary/needles.ts';
+import { ClientError, emptyProfile, type PhrClient } from '#client/sdk';
+import { encodedNeedles, generateCanaries, type Needle } from '../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory } from '../../scripts/devnet/canary/scan-files.ts';
-import { FourNodes, NODE_NAMES, pollUntilDefined } from './support/four-nodes.ts';
-import type { NodeName } from './support/four-nodes.ts';
+import { FourNodes, NODE_NAMES, pollUntilDefined, type NodeName } from './support/four-nodes.ts';
 
 const SLICE_BYTES = 40;
 const canaries = generateCanaries('er');

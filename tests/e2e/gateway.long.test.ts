@@ -1,6 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Aedes } from 'aedes';
@@ -11,7 +10,7 @@ import { runGatewayLoad, simulateSource } from '#client/gateway';
 import { signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { readBack } from '../unit/gateway/gateway-fixture.ts';
-import { GatewayDevnet, DEVNET_GATEWAY_PASSPHRASE } from './support/gateway-devnet.ts';
+import { DEVNET_GATEWAY_PASSPHRASE, GatewayDevnet } from './support/gateway-devnet.ts';
 import { runExample } from './support/run-example.ts';
 import { until } from '../until.ts';
 

@@ -1,5 +1,4 @@
-import { execFile } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, type ChildProcess } from 'node:child_process';
 import {
   copyFileSync,
   existsSync,
@@ -23,10 +22,10 @@ import { installPackage } from './support/installed-package.ts';
 import { NetworkNamespaces } from './support/network-namespaces.ts';
 import {
   applyAsPatient,
-  navigateAndWait,
-  waitForApproval,
   JOURNEY_PASSPHRASE,
+  navigateAndWait,
   press,
+  waitForApproval,
 } from './dashboard/support/journey-steps.ts';
 import { uiText } from './dashboard/support/ui-text.ts';
 

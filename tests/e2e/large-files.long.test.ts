@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { createCipheriv, createHash } from 'node:crypto';
 import { createReadStream, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -11,14 +10,13 @@ import { wrapRoot } from '#crypto';
 import { readNextSequence, stateKeys } from '#consensus/ledger';
 import { FILE_PART_BYTES } from '#client/sdk';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
-import { stopNodes, signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { signalNode, startDevnetNode, stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
-import { admitPatients } from './support/transaction-sender.ts';
-import type { TransactionSender } from './support/transaction-sender.ts';
+import { admitPatients, type TransactionSender } from './support/transaction-sender.ts';
 
 /** A file of PHR_FILE_MB megabytes; 500 takes some minutes on two cores. */
 const SIZE = Number(process.env['PHR_FILE_MB'] ?? 128) * 1_000_000;

@@ -2,15 +2,25 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { derivePersonKeys, nobleBackend, toHex } from '#crypto';
-import type { CID, PersonKeys } from '#crypto';
-import { readRecoverySharing, readSharing, stateKeys } from '#consensus/ledger';
-import type { EmergencySharing, Grant } from '#consensus/ledger';
-import { createClient, ClientError, verifyAudit, verifyEmergencyReceipt, verifyReceipt } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { derivePersonKeys, nobleBackend, toHex, type CID, type PersonKeys } from '#crypto';
+import {
+  readRecoverySharing,
+  readSharing,
+  stateKeys,
+  type EmergencySharing,
+  type Grant,
+} from '#consensus/ledger';
+import {
+  ClientError,
+  createClient,
+  verifyAudit,
+  verifyEmergencyReceipt,
+  verifyReceipt,
+  type PhrClient,
+} from '#client/sdk';
 import { addNode, voteUntilDecided } from '../../scripts/devnet/commands/add-node.ts';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
-import { stopNodes, signalNode, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { signalNode, startDevnetNode, stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
@@ -18,8 +28,7 @@ import { inspectNodes } from '../../scripts/devnet/processes/readiness.ts';
 import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState } from '../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
-import { openRaceFixture, heartRateRecords } from './support/revocation-race-fixture.ts';
-import type { RaceFixture } from './support/revocation-race-fixture.ts';
+import { heartRateRecords, openRaceFixture, type RaceFixture } from './support/revocation-race-fixture.ts';
 
 /** Real processes: a fifth institution joins a running network, a first one leaves, and work goes on. */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-members-'));

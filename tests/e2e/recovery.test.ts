@@ -2,10 +2,8 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { signKeyChange } from '#consensus/ledger';
-import { ClientError, keysUnderId, ledgerRefusalOf } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
-import { FourNodes } from './support/four-nodes.ts';
-import type { NodeName } from './support/four-nodes.ts';
+import { ClientError, keysUnderId, ledgerRefusalOf, type PhrClient } from '#client/sdk';
+import { FourNodes, type NodeName } from './support/four-nodes.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const PASSPHRASE = 'the boat that we never sold';

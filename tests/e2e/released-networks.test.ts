@@ -5,8 +5,8 @@ import {
   expectFirstProgramOutput,
   expectPatientCanWrite,
   ReleasedNetwork,
-  runNodeProgram,
   releasedStatusOutput,
+  runNodeProgram,
   unpackFirstPhr,
 } from './support/released-network.ts';
 

@@ -3,16 +3,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nobleBackend, toHex } from '#crypto';
-import { ClientError, ledgerRefusalOf, verifyAudit, verifyReceipt } from '#client/sdk';
-import type { Hit, Submitted } from '#client/sdk';
-import { stopNodes, signalNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import {
+  ClientError,
+  ledgerRefusalOf,
+  verifyAudit,
+  verifyReceipt,
+  type Hit,
+  type Submitted,
+} from '#client/sdk';
+import { signalNode, stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { readDevnetState } from '../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
-import { openRaceFixture, ApiRefusedError } from './support/revocation-race-fixture.ts';
-import type { RaceFixture } from './support/revocation-race-fixture.ts';
+import { ApiRefusedError, openRaceFixture, type RaceFixture } from './support/revocation-race-fixture.ts';
 
 const READS = 200;
 /** Transactions of one sender that a node holds back are bounded by 64. */

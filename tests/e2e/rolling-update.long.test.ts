@@ -1,7 +1,7 @@
 /** A network of release 0.1.0 keeps working while its nodes are updated one at a time. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
-import { STOP_GRACE_MS, startDevnetNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { startDevnetNode, STOP_GRACE_MS } from '../../scripts/devnet/processes/lifecycle.ts';
 import { terminateProcesses } from '../../scripts/devnet/processes/process-table.ts';
 import { inspectNodes, waitReady } from '../../scripts/devnet/processes/readiness.ts';
 import { seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';

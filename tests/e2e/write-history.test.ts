@@ -2,14 +2,20 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { decodeRecordHeader, nobleBackend as backend, recordIdOf, sha256, toHex, utf8 } from '#crypto';
-import type { CID, PersonKeys } from '#crypto';
-import { ClientError, isLedgerRefusal } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import {
+  decodeRecordHeader,
+  nobleBackend as backend,
+  recordIdOf,
+  sha256,
+  toHex,
+  utf8,
+  type CID,
+  type PersonKeys,
+} from '#crypto';
+import { ClientError, isLedgerRefusal, type PhrClient } from '#client/sdk';
 import { createBackup } from '../../cli/commands/backup/create.ts';
 import { restoreBackup } from '../../cli/commands/backup/verify-and-restore.ts';
-import { FourNodes, NODE_NAMES, LONG_RETRY, pollUntilDefined } from './support/four-nodes.ts';
-import type { NodeName } from './support/four-nodes.ts';
+import { FourNodes, LONG_RETRY, NODE_NAMES, pollUntilDefined, type NodeName } from './support/four-nodes.ts';
 import { HistoryChecker } from './support/history-checker.ts';
 import { NetworkPartition } from './support/network-partition.ts';
 

@@ -1,6 +1,5 @@
 import type { AsvsRow } from '../../scripts/documents/asvs-tables.ts';
-import { claimProblems } from './document-checks.ts';
-import type { RepositoryFiles } from './document-checks.ts';
+import { claimProblems, type RepositoryFiles } from './document-checks.ts';
 
 export const ASVS_STATUSES = ['met', 'partly', 'not met', 'not applicable'] as const;
 

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { readAsvsRows } from '../../scripts/documents/asvs-tables.ts';
-import type { AsvsRow } from '../../scripts/documents/asvs-tables.ts';
-import { asvsProblems, ASVS_REQUIREMENTS } from './asvs-checks.ts';
+import { readAsvsRows, type AsvsRow } from '../../scripts/documents/asvs-tables.ts';
+import { ASVS_REQUIREMENTS, asvsProblems } from './asvs-checks.ts';
 import { CHECKOUT_FILES } from './document-checks.ts';
 
 describe('tests/asvs.json', () => {

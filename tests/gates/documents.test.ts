@@ -3,11 +3,11 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { GENERATED_DOCUMENTS, withGeneratedSections } from '../../scripts/documents/generated-sections.ts';
 import {
-  claimProblems,
   CHECKOUT_FILES,
+  claimProblems,
+  markdownTableRows,
   namedPaths,
   namedScripts,
-  markdownTableRows,
 } from './document-checks.ts';
 import { ROOT } from './planted-tree.ts';
 

@@ -4,7 +4,7 @@ import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { importViolations, parseImports, reachableModules } from './import-graph.ts';
-import { ROOT, plantedFiles } from './planted-tree.ts';
+import { plantedFiles, ROOT } from './planted-tree.ts';
 
 const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
 const BROWSER_ENTRIES = [

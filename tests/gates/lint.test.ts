@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { PlantedTree, ROOT, plantedFiles, runTool } from './planted-tree.ts';
+import { plantedFiles, PlantedTree, ROOT, runTool } from './planted-tree.ts';
 
 const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
 const LINES_MAX = 800;

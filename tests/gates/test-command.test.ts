@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findBrowser } from '../../scripts/browser.ts';
-import { futureTestDays, environmentForDate, parseDateArgument } from '../../scripts/test-dates.ts';
+import { environmentForDate, futureTestDays, parseDateArgument } from '../../scripts/test-dates.ts';
 import {
   addTallies,
-  summaryLine,
   EMPTY_TALLY,
   slowestFilesReport,
+  summaryLine,
   tallyFromReport,
 } from '../../scripts/test-report.ts';
 import { filesOfTier, parseTierArgument } from '../../scripts/test-tiers.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { PlantedTree, plantedFiles, runTool } from './planted-tree.ts';
+import { plantedFiles, PlantedTree, runTool } from './planted-tree.ts';
 
 const planted = await plantedFiles('types');
 

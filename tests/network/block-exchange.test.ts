@@ -1,8 +1,7 @@
 import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '#crypto';
-import type { CID } from '#crypto';
+import { toHex, type CID } from '#crypto';
 import { BLOCK_PROTOCOL } from '#node/network';
 import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
 

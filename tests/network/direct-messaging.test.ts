@@ -1,6 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Mesh, text, textOf, nextTimerTurn, until } from './mesh.ts';
+import { Mesh, nextTimerTurn, text, textOf, until } from './mesh.ts';
 
 const FRAMES_MAX = 50;
 const BYTES_MAX = 4 << 20;

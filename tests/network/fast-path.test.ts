@@ -3,12 +3,10 @@ import { noise } from '@chainsafe/libp2p-noise';
 import type { MessageStream, Stream } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
-import { createLibp2p } from 'libp2p';
-import type { Libp2p } from 'libp2p';
+import { createLibp2p, type Libp2p } from 'libp2p';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { onStreamData } from '../../node/network/fast-path.ts';
-import type { TcpLink } from '../../node/network/fast-path.ts';
-import { withCorkedWrites, withBatchedWindowUpdates } from '../../node/network/libp2p-patches.ts';
+import { onStreamData, type TcpLink } from '../../node/network/fast-path.ts';
+import { withBatchedWindowUpdates, withCorkedWrites } from '../../node/network/libp2p-patches.ts';
 import { fc } from '../seeded.ts';
 import { until } from './mesh.ts';
 

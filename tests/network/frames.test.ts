@@ -11,7 +11,7 @@ import { encodeFrames, FrameBuffer } from '../../node/network/frame-buffer.ts';
 import { FrameQueue } from '../../node/network/frame-queue.ts';
 import { FrameStream } from '../../node/network/frame-stream.ts';
 import { noiseCrypto } from '../../node/network/noise-cipher.ts';
-import { withCorkedWrites, withBatchedWindowUpdates } from '../../node/network/libp2p-patches.ts';
+import { withBatchedWindowUpdates, withCorkedWrites } from '../../node/network/libp2p-patches.ts';
 import { captureRejection, Mesh, text, until } from './mesh.ts';
 
 const never = new AbortController().signal;

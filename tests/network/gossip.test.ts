@@ -1,7 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { GossipVerdict } from '#node/network';
-import { captureRejection, Mesh, text, textOf, TOPIC, nextTimerTurn, until } from './mesh.ts';
+import { captureRejection, Mesh, nextTimerTurn, text, textOf, TOPIC, until } from './mesh.ts';
 
 interface Seen {
   readonly at: number;

@@ -2,22 +2,24 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gossipsub } from '@chainsafe/libp2p-gossipsub';
-import type { GossipSub } from '@chainsafe/libp2p-gossipsub';
+import { gossipsub, type GossipSub } from '@chainsafe/libp2p-gossipsub';
 import { noise } from '@chainsafe/libp2p-noise';
-import { identify } from '@libp2p/identify';
-import type { Identify } from '@libp2p/identify';
+import { identify, type Identify } from '@libp2p/identify';
 import type { Libp2p } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
-import { linkOf } from '#crypto';
-import type { CID } from '#crypto';
-import { createNetwork, peerIdFromSeed } from '#node/network';
-import type { NetworkMember, Network, NetworkInit, NetworkLogger } from '#node/network';
-import { openBlockstore } from '#storage';
-import type { DurableBlockstore } from '#storage';
+import { linkOf, type CID } from '#crypto';
+import {
+  createNetwork,
+  peerIdFromSeed,
+  type Network,
+  type NetworkInit,
+  type NetworkLogger,
+  type NetworkMember,
+} from '#node/network';
+import { openBlockstore, type DurableBlockstore } from '#storage';
 
 export const TOPIC = 'phr/test';
 

@@ -3,8 +3,7 @@ import { toHex } from '#crypto';
 import type { DirectMessaging } from '../../node/network/direct-messaging.ts';
 import type { KnownMember } from '../../node/network/membership.ts';
 import { NETWORK_LIMITS as limits } from '../../node/network/network-limits.ts';
-import { Reconnector } from '../../node/network/reconnector.ts';
-import type { ReconnectorInit } from '../../node/network/reconnector.ts';
+import { Reconnector, type ReconnectorInit } from '../../node/network/reconnector.ts';
 import { Mesh, recordingLogger, text } from './mesh.ts';
 
 afterEach(() => void vi.useRealTimers());

@@ -12,11 +12,18 @@ import {
   signTagged,
   toHex,
   verifyTagged,
+  type CID,
 } from '#crypto';
-import type { CID } from '#crypto';
 import { storedHashOf } from '#consensus/ledger';
-import { createReplication, receiptsNeeded, replicaCount, REPLICA_PROTOCOL } from '#node/network';
-import type { ReplicaReceipt, RecordHeaderParser, Replication } from '#node/network';
+import {
+  createReplication,
+  receiptsNeeded,
+  REPLICA_PROTOCOL,
+  replicaCount,
+  type RecordHeaderParser,
+  type ReplicaReceipt,
+  type Replication,
+} from '#node/network';
 import { placement } from '#storage';
 import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
 

@@ -2,12 +2,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { createNetwork, peerIdFromSeed } from '#node/network';
-import type { NetworkMember, Network, NetworkLimits } from '#node/network';
+import {
+  createNetwork,
+  peerIdFromSeed,
+  type Network,
+  type NetworkLimits,
+  type NetworkMember,
+} from '#node/network';
 import { openBlockstore } from '#storage';
-import { SimulatedLink } from './simulated-link.ts';
-import type { LinkQuality } from './simulated-link.ts';
-import { recordingLogger, text, textOf, nextTimerTurn, until } from './mesh.ts';
+import { SimulatedLink, type LinkQuality } from './simulated-link.ts';
+import { nextTimerTurn, recordingLogger, text, textOf, until } from './mesh.ts';
 
 const PROTOCOL = '/phr/test/1.0.0';
 let scratch = '';

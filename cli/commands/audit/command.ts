@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
-import { toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { toHex, type Backend } from '#crypto';
 import {
   AUDIT_FILE_BYTES_MAX,
   ClientError,
@@ -12,15 +11,20 @@ import {
   verifyTwoCertificates,
 } from '#client/sdk';
 import { compareAudit, exportAudit } from './export.ts';
-import { countAudit, openFileSource } from './render.ts';
-import type { AuditFile } from './render.ts';
+import { countAudit, openFileSource, type AuditFile } from './render.ts';
 import { saveAudit } from './save.ts';
-import { EXIT, flagOption, requiredOption, UsageError } from '../../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../../command.ts';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
 import { PERSON_OPTIONS } from '../../connect.ts';
-import { withProgress } from '../../terminal/progress.ts';
-import type { ProgressContext } from '../../terminal/progress.ts';
+import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 
 export const auditCommand: Command = {
   name: 'audit',

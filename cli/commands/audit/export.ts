@@ -1,12 +1,23 @@
 import { basename, resolve } from 'node:path';
 import { existsSync } from 'node:fs';
-import { AUDIT_FORMATS, countAudit, openFileSource, renderAudit } from './render.ts';
-import type { AuditFile, CountedAudit } from './render.ts';
-import { EXIT, numberOption, textOption, UsageError } from '../../command.ts';
-import type { CommandArgs, ExitCode } from '../../command.ts';
+import {
+  AUDIT_FORMATS,
+  countAudit,
+  openFileSource,
+  renderAudit,
+  type AuditFile,
+  type CountedAudit,
+} from './render.ts';
+import {
+  EXIT,
+  numberOption,
+  textOption,
+  UsageError,
+  type CommandArgs,
+  type ExitCode,
+} from '../../command.ts';
 import { writeFileAtomically } from '../export/run.ts';
-import { withProgress } from '../../terminal/progress.ts';
-import type { ProgressContext } from '../../terminal/progress.ts';
+import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 
 const HEIGHT_OPTION = { min: 0, max: 999_999_999 };
 const NEWLINE = 0x0a;

@@ -1,22 +1,21 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import { toHex, utf8 } from '#crypto';
-import type { Backend } from '#crypto';
-import { chainIdOf, decodeGenesis } from '#consensus/ledger';
-import type { Grant } from '#consensus/ledger';
+import { toHex, utf8, type Backend } from '#crypto';
+import { chainIdOf, decodeGenesis, type Grant } from '#consensus/ledger';
 import {
-  verifyAuditSegments,
+  auditLinesInRange,
   auditTable,
   ClientError,
-  resolveHeightRange,
-  auditLinesInRange,
   recordedBy,
+  resolveHeightRange,
+  verifyAuditSegments,
+  type AuditByteSource,
+  type AuditFileSegment,
+  type AuditFileSummary,
+  type HeightRange,
 } from '#client/sdk';
-import type { AuditFileSummary, AuditFileSegment, AuditByteSource, HeightRange } from '#client/sdk';
-import { auditEventsOf, bundleOf, consentOf, encodeResource } from '#client/clinical';
-import type { ExportEntry } from '#client/clinical';
-import { formatProgressLine } from '../../terminal/progress.ts';
-import type { ProgressContext } from '../../terminal/progress.ts';
+import { auditEventsOf, bundleOf, consentOf, encodeResource, type ExportEntry } from '#client/clinical';
+import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
 
 export const AUDIT_FORMATS = ['ndjson', 'csv', 'fhir'] as const;
 export type AuditFormat = (typeof AUDIT_FORMATS)[number];

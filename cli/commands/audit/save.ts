@@ -1,11 +1,9 @@
 import { existsSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { equalBytes } from '#crypto';
-import { verifyPartialAudit, ClientError } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { ClientError, verifyPartialAudit, type PhrClient } from '#client/sdk';
 import { openFileSource } from './render.ts';
-import { EXIT, requiredOption } from '../../command.ts';
-import type { CliIo, CommandArgs, ExitCode } from '../../command.ts';
+import { EXIT, requiredOption, type CliIo, type CommandArgs, type ExitCode } from '../../command.ts';
 import { partialFilePath, requireUnusedPath, writeFileAtomically } from '../export/run.ts';
 import { connectPerson } from '../../connect.ts';
 import { formatProgressLine, withProgress } from '../../terminal/progress.ts';

@@ -3,16 +3,27 @@ import { resolve } from 'node:path';
 import { decodeGenesis } from '#consensus/ledger';
 import { recordBackup } from '#node/runtime';
 import { lockDirectory } from '#storage';
-import { restoreBackup, verifyBackup } from './verify-and-restore.ts';
-import type { BackupVerification } from './verify-and-restore.ts';
-import { backupSize, createBackup, partialBackupPath, readBackupManifest } from './create.ts';
-import type { BackupManifest } from './create.ts';
-import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../../command.ts';
+import { restoreBackup, verifyBackup, type BackupVerification } from './verify-and-restore.ts';
+import {
+  backupSize,
+  createBackup,
+  partialBackupPath,
+  readBackupManifest,
+  type BackupManifest,
+} from './create.ts';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../../command.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { readNodeStartInputs } from '../start.ts';
-import { runSubcommand, subcommandNames } from '../../subcommands.ts';
-import type { Subcommands } from '../../subcommands.ts';
+import { runSubcommand, subcommandNames, type Subcommands } from '../../subcommands.ts';
 
 const backupOf = ({ values, io }: CommandArgs): string => resolve(io.cwd, requiredOption(values, 'backup'));
 

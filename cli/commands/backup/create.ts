@@ -3,23 +3,21 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { toHex } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
-import { chainIdOf } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { chainIdOf, type Genesis } from '#consensus/ledger';
 import {
   copyBlocks,
   copyDatabase,
   copyLedger,
-  hashFile,
   dropErased,
+  hashFile,
   isCopyComplete,
   readLedgerHead,
   syncDirectoryNow,
+  type CopyOptions,
 } from '#storage';
-import type { CopyOptions } from '#storage';
 import { dataLayout } from '#node/config';
 import { UsageError } from '../../command.ts';
-import { formatProgressLine } from '../../terminal/progress.ts';
-import type { ProgressContext } from '../../terminal/progress.ts';
+import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
 
 const FORMAT = 'phr-mesh-backup';
 const MANIFEST_FILE = 'backup.json';

@@ -1,11 +1,9 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { toHex, type Backend } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
-import { chainIdOf } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { chainIdOf, type Genesis } from '#consensus/ledger';
 import {
   copyBlocks,
   countBlocks,
@@ -13,13 +11,16 @@ import {
   lockDirectory,
   openLedgerStore,
   syncDirectoryNow,
+  type BlockCount,
 } from '#storage';
-import type { BlockCount } from '#storage';
-import { blockCopyOptions, BACKUP_BLOCKS_DIRECTORY, BACKUP_DATABASES } from './create.ts';
-import type { BackupManifest } from './create.ts';
+import {
+  BACKUP_BLOCKS_DIRECTORY,
+  BACKUP_DATABASES,
+  blockCopyOptions,
+  type BackupManifest,
+} from './create.ts';
 import { checkChain } from '../check/chain.ts';
-import { formatProgressLine } from '../../terminal/progress.ts';
-import type { ProgressContext } from '../../terminal/progress.ts';
+import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
 
 const RESTORE = 'restore-';
 /** As in a data directory. The ledger moves last: a node that has it has the rest. */

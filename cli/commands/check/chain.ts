@@ -1,8 +1,6 @@
 import { bodyMatchesHeader, decodeBlock, decodeCertificate, hashHeader, verifyCertificate } from '#consensus';
-import { ValidatorHistory } from '#consensus/ledger';
-import type { Genesis, LedgerState } from '#consensus/ledger';
-import { equalBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { ValidatorHistory, type Genesis, type LedgerState } from '#consensus/ledger';
+import { equalBytes, toHex, type Backend } from '#crypto';
 import {
   createTimeSlicer,
   readBackfillProgress,

@@ -1,9 +1,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { deriveNodeKeys, equalBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
-import { chainIdOf, decodeGenesis, verifyGenesis } from '#consensus/ledger';
-import type { Genesis, Institution } from '#consensus/ledger';
+import { deriveNodeKeys, equalBytes, toHex, type Backend } from '#crypto';
+import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis, type Institution } from '#consensus/ledger';
 import {
   checkDatabaseIntegrity,
   lockDirectory,
@@ -11,18 +9,16 @@ import {
   openLedgerStore,
   openStatePages,
   StorageError,
+  type LedgerStore,
+  type StoredBlock,
 } from '#storage';
-import type { LedgerStore, StoredBlock } from '#storage';
-import { dataLayout } from '#node/config';
-import type { Config } from '#node/config';
+import { dataLayout, type Config } from '#node/config';
 import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
 import { checkChain } from './chain.ts';
-import { EXIT, flagOption, requiredOption } from '../../command.ts';
-import type { Command, ExitCode } from '../../command.ts';
+import { EXIT, flagOption, requiredOption, type Command, type ExitCode } from '../../command.ts';
 import { diagnoseCertificate } from '../doctor/certificate.ts';
 import { DATA_LOSS_MESSAGES, lostBlocksMessage } from './data-loss-messages.ts';
-import { withProgress } from '../../terminal/progress.ts';
-import type { ProgressContext } from '../../terminal/progress.ts';
+import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 import { readNodeStartInputs } from '../start.ts';
 
 /** Of the sealed blocks: fewer can have been on their way when the node stopped. */

@@ -1,7 +1,6 @@
-import { readCertificate, certificateValidity } from '#node/services/tls-certificate.ts';
+import { certificateValidity, readCertificate } from '#node/services/tls-certificate.ts';
 import type { Config } from '#node/config';
-import { okDiagnostic, diagnosticFromError } from './diagnostic.ts';
-import type { Diagnostic } from './diagnostic.ts';
+import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import type { Backend } from '#crypto';
-import { EXIT, flagOption, requiredOption } from '../../command.ts';
-import type { Command, ExitCode } from '../../command.ts';
+import { EXIT, flagOption, requiredOption, type Command, type ExitCode } from '../../command.ts';
 import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
 import { diagnosePeers } from './peers.ts';

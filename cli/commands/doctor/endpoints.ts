@@ -1,14 +1,11 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { createServer } from 'node:net';
-import { API_PREFIX } from '#client/sdk';
-import type { NodeStatus } from '#client/sdk';
+import { API_PREFIX, type NodeStatus } from '#client/sdk';
 import { lockHolderPid } from '#storage';
-import { parseListenAddress } from '#node/config';
-import type { Config } from '#node/config';
-import { localApiUrl, fetchNodeStatus } from '../../fetch-status.ts';
-import { okDiagnostic } from './diagnostic.ts';
-import type { Diagnostic } from './diagnostic.ts';
+import { parseListenAddress, type Config } from '#node/config';
+import { fetchNodeStatus, localApiUrl } from '../../fetch-status.ts';
+import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 const RESPONSE_TIMEOUT_MS = 5_000;
 const RESPONSE_BYTES_MAX = 64 * 1024;

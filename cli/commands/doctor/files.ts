@@ -1,18 +1,13 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import { existsSync, readdirSync, statSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Backend } from '#crypto';
-import { chainIdOf, decodeGenesis, verifyGenesis } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
-import { deriveNodeKeys, toHex } from '#crypto';
+import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
+import { deriveNodeKeys, toHex, type Backend } from '#crypto';
 import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
-import { loadConfig, requireSameNetworkKind } from '#node/config';
-import type { Config } from '#node/config';
+import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
 import { checkNodeKey } from '../check/command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../../membership/genesis-file.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
-import { okDiagnostic, diagnosticFromError } from './diagnostic.ts';
-import type { Diagnostic } from './diagnostic.ts';
+import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** What the files of a node say; a part that cannot be read is left out. */
 interface FileDiagnostics {

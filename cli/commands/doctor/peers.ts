@@ -4,8 +4,7 @@ import { toHex } from '#crypto';
 import type { Genesis } from '#consensus/ledger';
 import type { NodeStatus } from '#client/sdk';
 import type { Config } from '#node/config';
-import { okDiagnostic } from './diagnostic.ts';
-import type { Diagnostic } from './diagnostic.ts';
+import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** For the name and the connection of one address, each. */
 const ADDRESS_TIMEOUT_MS = 3_000;

@@ -1,8 +1,7 @@
 import type { NodeStatus } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
 import { describeNetworkCondition, exitCodeForStatus } from '../status.ts';
-import { okDiagnostic } from './diagnostic.ts';
-import type { Diagnostic } from './diagnostic.ts';
+import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
 export async function diagnoseRunningNode(status: NodeStatus): Promise<Diagnostic[]> {

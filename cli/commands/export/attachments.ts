@@ -1,10 +1,7 @@
-import { openAttached } from '#client/sdk';
-import type { AttachedFiles } from '#client/sdk';
-import { bundleOf, INLINE_BYTES_MAX } from '#client/clinical';
-import type { ExportEntry, ExportFile } from '#client/clinical';
+import { openAttached, type AttachedFiles } from '#client/sdk';
+import { bundleOf, INLINE_BYTES_MAX, type ExportEntry, type ExportFile } from '#client/clinical';
 import { UsageError } from '../../command.ts';
-import { attachmentChunks } from './records.ts';
-import type { ExportedRecord } from './records.ts';
+import { attachmentChunks, type ExportedRecord } from './records.ts';
 import type { ExportRun } from './run.ts';
 import { TAR_END, tarHeader, tarPadding } from './tar.ts';
 

@@ -1,7 +1,6 @@
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { ndjsonOf, parseResource } from '#client/clinical';
-import type { ExportEntry } from '#client/clinical';
+import { ndjsonOf, parseResource, type ExportEntry } from '#client/clinical';
 
 interface OpenFile {
   readonly handle: number;

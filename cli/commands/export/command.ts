@@ -1,18 +1,32 @@
 import { resolve } from 'node:path';
 import { toHex } from '#crypto';
-import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../../command.ts';
-import { EXPORT_FORMATS, requireUnusedPath, runExport, writeFileAtomically } from './run.ts';
-import type { ExportFormat, ExportReport } from './run.ts';
+import {
+  EXIT,
+  flagOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../../command.ts';
+import {
+  EXPORT_FORMATS,
+  requireUnusedPath,
+  runExport,
+  writeFileAtomically,
+  type ExportFormat,
+  type ExportReport,
+} from './run.ts';
 import { ExportSpool, exportSpoolPath } from './spool.ts';
 import {
   connectPerson,
-  RETRY_HELP,
-  RETRY_OPTIONS,
-  retryTimeoutOption,
   PERSON_HELP,
   PERSON_OPTIONS,
   PERSON_USAGE,
+  RETRY_HELP,
+  RETRY_OPTIONS,
+  retryTimeoutOption,
 } from '../../connect.ts';
 import { createProgressDisplay } from '../../terminal/progress.ts';
 import { gapWarning, idOption, monthRangeOption } from '../../filter-options.ts';

@@ -1,11 +1,14 @@
 import { setImmediate } from 'node:timers/promises';
 import { toHex } from '#crypto';
-import { accountPatient } from '#client/sdk';
-import type { Hit } from '#client/sdk';
-import { encodeSummary, exportEntriesOf, parseResource, SummaryCollector } from '#client/clinical';
-import type { Resource } from '#client/clinical';
-import { spooledRecord } from './records.ts';
-import type { ExportedRecord } from './records.ts';
+import { accountPatient, type Hit } from '#client/sdk';
+import {
+  encodeSummary,
+  exportEntriesOf,
+  parseResource,
+  SummaryCollector,
+  type Resource,
+} from '#client/clinical';
+import { spooledRecord, type ExportedRecord } from './records.ts';
 import type { ExportRun } from './run.ts';
 
 const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;

@@ -20,16 +20,22 @@ import {
   exportForResearch,
   ndjsonOf,
   parseResource,
+  type ExportEntry,
+  type ResearchReport,
+  type Resource,
 } from '#client/clinical';
-import type { ExportEntry, ResearchReport, Resource } from '#client/clinical';
-import { listAttachedFiles, recordedBy } from '#client/sdk';
-import type { CallOptions, Hit, PhrClient, SearchGap } from '#client/sdk';
+import {
+  listAttachedFiles,
+  recordedBy,
+  type CallOptions,
+  type Hit,
+  type PhrClient,
+  type SearchGap,
+} from '#client/sdk';
 import { UsageError } from '../../command.ts';
 import { writeBulkFolder } from './bulk-data.ts';
-import { writeTarArchive, writeBundleWithAttachments } from './attachments.ts';
-import type { AttachmentCounts } from './attachments.ts';
-import { findRecordsToExport, openRecordsToExport } from './records.ts';
-import type { ExportedRecord } from './records.ts';
+import { writeBundleWithAttachments, writeTarArchive, type AttachmentCounts } from './attachments.ts';
+import { findRecordsToExport, openRecordsToExport, type ExportedRecord } from './records.ts';
 import type { ExportSpool } from './spool.ts';
 import { exportPatientSummary } from './patient-summary.ts';
 

@@ -1,9 +1,17 @@
 import { closeSync, openSync, rmSync } from 'node:fs';
 import { basename } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
-import type { StatementSync } from 'node:sqlite';
-import { concatBytes, DRAFT_BYTES_MAX, draftKeys, draftSlot, openDraft, sealDraft, toHex } from '#crypto';
-import type { DraftKeys, PersonKeys } from '#crypto';
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import {
+  concatBytes,
+  DRAFT_BYTES_MAX,
+  draftKeys,
+  draftSlot,
+  openDraft,
+  sealDraft,
+  toHex,
+  type DraftKeys,
+  type PersonKeys,
+} from '#crypto';
 import { UsageError } from '../../command.ts';
 
 /** https://www.sqlite.org/rescode.html#busy */

@@ -3,8 +3,16 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { FhirAccount } from '#client/fhir';
 import { nodeVersion } from '#node/version.ts';
-import { EXIT, numberOption, requiredOption, textOption, UsageError } from '../../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../../command.ts';
+import {
+  EXIT,
+  numberOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../../command.ts';
 import { readPassphrase } from '../../files/passphrase-file.ts';
 import { createPatientRegistration } from './patient-registration.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../../connect.ts';

@@ -1,11 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
-import { createClient, emptyVault } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { createClient, emptyVault, type PhrClient } from '#client/sdk';
 import type { PatientRegistration, RegisteredPatient } from '#client/fhir';
-import { requiredOption, textOption, UsageError } from '../../command.ts';
-import type { CommandArgs } from '../../command.ts';
+import { requiredOption, textOption, UsageError, type CommandArgs } from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
 import { connectPerson, parseNodeOrigin } from '../../connect.ts';
 import { writeNewPrivateFile } from '../../files/small-file.ts';

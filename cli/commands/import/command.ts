@@ -1,54 +1,68 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { fromHex, toHex } from '#crypto';
-import { isLabel, knownPatients, writeOwnerOnce } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { isLabel, knownPatients, writeOwnerOnce, type PhrClient } from '#client/sdk';
 import {
+  buildImportOverview,
   FilePeople,
   filePersonIds,
-  buildImportOverview,
-  REJECT_TEXTS,
   RecordsError,
-  StepSourceByDay,
+  REJECT_TEXTS,
   selectPeople,
+  StepSourceByDay,
+  type Checkpoint,
+  type FilePerson,
+  type ImportAnswers,
+  type ImportItem,
+  type RejectCode,
 } from '#client/clinical';
-import type { Checkpoint, FilePerson, ImportAnswers, ImportItem, RejectCode } from '#client/clinical';
-import { EXIT, flagOption, textOption, UsageError } from '../../command.ts';
-import type { Command, CommandArgs, ExitCode } from '../../command.ts';
 import {
-  IMPORT_OPTIONS_HELP,
+  EXIT,
+  flagOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../../command.ts';
+import {
   IMPORT_OPTIONS,
+  IMPORT_OPTIONS_HELP,
   IMPORT_OPTIONS_USAGE,
-  pickImportOptions,
   parseImportOptions,
+  pickImportOptions,
 } from './options.ts';
 import { promptForImport } from './prompts.ts';
-import { listImportInputs } from './input-files.ts';
-import type { ImportInputFile } from './input-files.ts';
+import { listImportInputs, type ImportInputFile } from './input-files.ts';
 import { ImportJournal, undoImport } from './undo-journal.ts';
 import {
   fileErrorAsSkipped,
-  formatSkippedItem,
-  printPreviewJson,
-  openImportFile,
   formatImportPreview,
   formatPersonOutcome,
+  formatSkippedItem,
+  openImportFile,
+  printPreviewJson,
+  type ImportFileOptions,
 } from './preview.ts';
-import type { ImportFileOptions } from './preview.ts';
 import { matchPeopleInFiles } from './patient-matching.ts';
-import { emptyImportReport, readImportCheckpoint, runImport } from './run.ts';
-import type { ImportProgress, ImportReport } from './run.ts';
+import {
+  emptyImportReport,
+  readImportCheckpoint,
+  runImport,
+  type ImportProgress,
+  type ImportReport,
+} from './run.ts';
 import {
   connectPerson,
-  RETRY_HELP,
-  RETRY_OPTIONS,
-  retryTimeoutOption,
   PERSON_HELP,
   PERSON_OPTIONS,
   PERSON_USAGE,
+  RETRY_HELP,
+  RETRY_OPTIONS,
+  retryTimeoutOption,
 } from '../../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
-import { wrapWidth, wrapLine } from '../../terminal/text.ts';
+import { wrapLine, wrapWidth } from '../../terminal/text.ts';
 
 const ARGUMENTS_MAX = 1_000;
 

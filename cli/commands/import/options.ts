@@ -1,15 +1,16 @@
 import {
   COLUMN_MEANINGS,
   DATE_ORDERS,
-  SPREADSHEET_EPOCHS,
   IMPORT_FORMATS,
   isColumnMeaning,
   knownUnit,
   resolveTimeZoneInput,
+  SPREADSHEET_EPOCHS,
+  type DateOrder,
+  type ImportAnswers,
+  type ImportFormat,
 } from '#client/clinical';
-import type { DateOrder, ImportAnswers, ImportFormat } from '#client/clinical';
-import { textOption, textListOption, UsageError } from '../../command.ts';
-import type { OptionValues } from '../../command.ts';
+import { textListOption, textOption, UsageError, type OptionValues } from '../../command.ts';
 
 /** Options by which a person says once what a file leaves open. */
 export const IMPORT_OPTIONS = {

@@ -1,8 +1,12 @@
-import { FilePeople, RecordsError } from '#client/clinical';
-import type { FilePerson, ImportFormat, Resource } from '#client/clinical';
+import {
+  FilePeople,
+  RecordsError,
+  type FilePerson,
+  type ImportFormat,
+  type Resource,
+} from '#client/clinical';
 import type { ImportInputFile } from './input-files.ts';
-import { openImportFile } from './preview.ts';
-import type { ImportFileOptions } from './preview.ts';
+import { openImportFile, type ImportFileOptions } from './preview.ts';
 
 /** What devices and apps write is about their owner, and names nobody. */
 const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);

@@ -1,26 +1,24 @@
 import { createReadStream } from 'node:fs';
 import {
-  openRecords,
   ImportOverviewBuilder,
-  subjectPatientId,
+  openRecords,
+  previewResource,
   RecordsError,
   rejectText,
-  previewResource,
+  subjectPatientId,
   unitName,
-} from '#client/clinical';
-import type {
-  FilePerson,
-  ImportAnswers,
-  ImportFormat,
-  ImportItem,
-  ImportOverview,
-  SkippedImportItem,
-  OpenedFile,
-  StepSourceByDay,
+  type FilePerson,
+  type ImportAnswers,
+  type ImportFormat,
+  type ImportItem,
+  type ImportOverview,
+  type OpenedFile,
+  type SkippedImportItem,
+  type StepSourceByDay,
 } from '#client/clinical';
 import { explainErrorCode } from '../../errors/guide.ts';
 import type { ImportInputFile } from './input-files.ts';
-import { wrapWidth, wrapLine } from '../../terminal/text.ts';
+import { wrapLine, wrapWidth } from '../../terminal/text.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const LISTED_MAX = 20;

@@ -1,18 +1,20 @@
 import {
+  buildImportOverview,
   COLUMN_MEANINGS,
-  SPREADSHEET_EPOCHS,
   filePersonIds,
   isColumnMeaning,
-  buildImportOverview,
-  selectPeople,
-  unitName,
   resolveTimeZoneInput,
+  selectPeople,
+  SPREADSHEET_EPOCHS,
+  unitName,
+  type DateOrder,
+  type FilePerson,
+  type ImportOverview,
+  type SkippedImportItem,
 } from '#client/clinical';
-import type { DateOrder, FilePerson, ImportOverview, SkippedImportItem } from '#client/clinical';
 import type { CliIo } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
-import { openImportFile, formatImportPreview, formatFilePerson } from './preview.ts';
-import type { ImportFileOptions } from './preview.ts';
+import { formatFilePerson, formatImportPreview, openImportFile, type ImportFileOptions } from './preview.ts';
 import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
 
 /**

@@ -1,19 +1,22 @@
-import { renameSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import {
   categoryOf,
   clinicalMonthOf,
   DATE_ORDERS,
-  SPREADSHEET_EPOCHS,
   IMPORT_FORMATS,
   KEYWORDS_MAX,
   keywordsOf,
   RecordsError,
   retractionIn,
+  SPREADSHEET_EPOCHS,
+  type Checkpoint,
+  type ImportAnswers,
+  type ImportItem,
+  type RejectDetails,
+  type Resource,
 } from '#client/clinical';
-import type { Checkpoint, ImportAnswers, ImportItem, RejectDetails, Resource } from '#client/clinical';
-import { ClientError, withdrawImported } from '#client/sdk';
-import type { PhrClient, Progress, UploadRecord } from '#client/sdk';
+import { ClientError, withdrawImported, type PhrClient, type Progress, type UploadRecord } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 
 /** Records that are sealed and anchored before the next checkpoint is written. */

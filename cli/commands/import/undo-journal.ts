@@ -1,7 +1,6 @@
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { fromHex, toHex } from '#crypto';
-import { restoreWithdrawn } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { restoreWithdrawn, type PhrClient } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
 

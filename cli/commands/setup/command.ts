@@ -3,12 +3,19 @@ import { isIP } from 'node:net';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import process from 'node:process';
-import { EXIT, flagOption, numberOption, textOption, UsageError } from '../../command.ts';
-import type { CliIo, Command, OptionValues } from '../../command.ts';
+import {
+  EXIT,
+  flagOption,
+  numberOption,
+  textOption,
+  UsageError,
+  type CliIo,
+  type Command,
+  type OptionValues,
+} from '../../command.ts';
 import { API_PORT_DEFAULT, initCommand, PEER_PORT_DEFAULT } from '../init.ts';
 import { keysCommand } from '../keys.ts';
-import { promptForSetup } from './prompts.ts';
-import type { SetupAnswers } from './prompts.ts';
+import { promptForSetup, type SetupAnswers } from './prompts.ts';
 import { nginxSite, systemdUnit } from './service-files.ts';
 
 const UNIT = 'phr-node.service';

@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { ConfigError, parseConfig } from '#node/config';
-import { textOption, textListOption, UsageError } from '../../command.ts';
-import type { CliIo, OptionValues } from '../../command.ts';
+import { textListOption, textOption, UsageError, type CliIo, type OptionValues } from '../../command.ts';
 import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership/institution-entry.ts';
 import { readPassphrase } from '../../files/passphrase-file.ts';
 

@@ -1,19 +1,22 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
-import type { JsonObject } from '../resource.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import {
-  nonEmptyText,
-  isBareCode,
   conceptName,
   extensionOriginalText,
+  isBareCode,
+  nonEmptyText,
 } from './datatypes/codeable-concept.ts';
 import { referenceText, resourceTypeText } from './datatypes/element.ts';
 import type { DisplayMessageKey } from './english.ts';
 import { narrativeText } from './datatypes/narrative.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from './phrase.ts';
-import type { Phrase } from './phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from './phrase.ts';
 import type { ResourceDisplay } from './types.ts';
-import { isSameReference, isEnteredInError, createRecordContext, resourceSubject } from './record-context.ts';
-import type { RecordContext } from './record-context.ts';
+import {
+  createRecordContext,
+  isEnteredInError,
+  isSameReference,
+  resourceSubject,
+  type RecordContext,
+} from './record-context.ts';
 import { hasOnlyKnownModifiers, statusRuleOf } from './status.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
 import { notesPhrase } from './datatypes/value.ts';

@@ -7,51 +7,63 @@
  * - `buildPatientBanner(context)` is what stands above every page of a record, `buildKeyInformation(context)` the key information.
  * - `renderDisplayLine(reading, words)` prints it; `ENGLISH` has our words, another language the same keys.
  */
-export { bannerLines, buildPatientBanner } from './summary/patient-banner.ts';
-export type { PatientBannerData } from './summary/patient-banner.ts';
-export { ENGLISH_DISPLAY_MESSAGES } from './english.ts';
-export type { DisplayMessage, DisplayMessageKey, DisplayMessages } from './english.ts';
-export { upcomingAppointments } from './summary/upcoming-appointments.ts';
-export type { UpcomingAppointment } from './summary/upcoming-appointments.ts';
+export { bannerLines, buildPatientBanner, type PatientBannerData } from './summary/patient-banner.ts';
+export {
+  ENGLISH_DISPLAY_MESSAGES,
+  type DisplayMessage,
+  type DisplayMessageKey,
+  type DisplayMessages,
+} from './english.ts';
+export { upcomingAppointments, type UpcomingAppointment } from './summary/upcoming-appointments.ts';
 export {
   absencePhrase,
+  buildKeyInformation,
   KEY_INFORMATION_CODES,
   KEY_INFORMATION_SECTIONS,
-  buildKeyInformation,
+  type KeyInformationGroup,
+  type KeyInformationSectionId,
 } from './summary/key-information.ts';
-export type { KeyInformationGroup, KeyInformationSectionId } from './summary/key-information.ts';
 export { keyInformationPhrases } from './summary/key-information-lines.ts';
 export { KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from './summary/key-information-search.ts';
 export { headPhrase, timePhrase, valuePhrase } from './line.ts';
 export { renderDisplayLine } from './line-text.ts';
 export { parseJsonKeepingDecimals } from './datatypes/decimal.ts';
-export { renderPhraseInline, renderPhrase } from './render-phrase.ts';
+export { renderPhrase, renderPhraseInline } from './render-phrase.ts';
 export type { Phrase } from './phrase.ts';
-export { otherSubjects, displayResource } from './display-resource.ts';
+export { displayResource, otherSubjects } from './display-resource.ts';
 export type {
-  ResultFlag,
-  ResourceDisplay,
   DisplayKind,
   DisplayPart,
-  DisplayTime,
   DisplayStatus,
+  DisplayTime,
+  ResourceDisplay,
+  ResultFlag,
 } from './types.ts';
-export { isSamePerson, createRecordContext } from './record-context.ts';
-export type { RecordContext, RecordContextInit } from './record-context.ts';
-export { latestValues, RECORD_SYSTEM, seriesOf } from './measurements/series.ts';
-export type { LatestValue, Series, SeriesReading, SeriesRecord } from './measurements/series.ts';
-export { labResultSeries } from './measurements/lab-results.ts';
-export type { LabResultSeries } from './measurements/lab-results.ts';
+export {
+  createRecordContext,
+  isSamePerson,
+  type RecordContext,
+  type RecordContextInit,
+} from './record-context.ts';
+export {
+  latestValues,
+  RECORD_SYSTEM,
+  seriesOf,
+  type LatestValue,
+  type Series,
+  type SeriesReading,
+  type SeriesRecord,
+} from './measurements/series.ts';
+export { labResultSeries, type LabResultSeries } from './measurements/lab-results.ts';
 export { performerOf } from './performer.ts';
 export { READING_TAG } from './measurements/plausibility.ts';
-export { patientSummarySections } from './summary/patient-summary.ts';
-export type { SummarySection } from './summary/patient-summary.ts';
+export { patientSummarySections, type SummarySection } from './summary/patient-summary.ts';
 export {
-  trendLines,
   emergencyViewLines,
   keyInformationLines,
-  resourceListLines,
+  latestValueLines,
   latestValuePhrase,
   patientSummaryLines,
-  latestValueLines,
+  resourceListLines,
+  trendLines,
 } from './text-views.ts';

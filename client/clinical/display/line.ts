@@ -1,6 +1,5 @@
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from './phrase.ts';
-import type { Phrase } from './phrase.ts';
-import type { ResultFlag, ResourceDisplay, DisplayTime } from './types.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from './phrase.ts';
+import type { DisplayTime, ResourceDisplay, ResultFlag } from './types.ts';
 
 /** `critical, high`: the worst first. */
 export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>

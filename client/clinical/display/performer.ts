@@ -1,8 +1,6 @@
-import { isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
-import type { JsonObject } from '../resource.ts';
+import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { referenceText } from './datatypes/element.ts';
-import { isEmptyPhrase } from './phrase.ts';
-import type { Phrase } from './phrase.ts';
+import { isEmptyPhrase, type Phrase } from './phrase.ts';
 import type { RecordContext } from './record-context.ts';
 
 /** Who answers for what a record says, the nearest first: who ordered a drug counts before who is to hand it out. */

@@ -1,5 +1,12 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import {
+  at,
+  isObject,
+  objectsOf,
+  resourceTypeOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '../resource.ts';
 import { conceptCodes } from './datatypes/codeable-concept.ts';
 import { decimalOf } from './datatypes/decimal.ts';
 import { fhirDateStartMs } from './datatypes/date.ts';

@@ -1,9 +1,7 @@
-import { lookupOwn, isObject, objectsOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import { isObject, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { firstConceptCode } from './datatypes/codeable-concept.ts';
 import type { DisplayMessageKey } from './english.ts';
-import { keyedPhrase } from './phrase.ts';
-import type { Phrase } from './phrase.ts';
+import { keyedPhrase, type Phrase } from './phrase.ts';
 import type { DisplayStatus } from './types.ts';
 
 /** What a status does to the statement, and what a reader must be told of it. */

@@ -1,4 +1,4 @@
-import { buildPatientBanner, bannerIdentityLines } from './summary/patient-banner.ts';
+import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessageKey, DisplayMessages } from './english.ts';
 import { keyInformationPhrases } from './summary/key-information-lines.ts';
 import { buildKeyInformation } from './summary/key-information.ts';
@@ -6,13 +6,17 @@ import { flagsPhrase } from './line.ts';
 import { renderDisplayLine } from './line-text.ts';
 import { decimalText } from './datatypes/decimal.ts';
 import { boundedText } from './resources/observation.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from './phrase.ts';
-import type { Phrase } from './phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from './phrase.ts';
 import { renderPhraseInline } from './render-phrase.ts';
 import { displayResource } from './display-resource.ts';
 import type { RecordContext } from './record-context.ts';
-import { latestValues, seriesOf } from './measurements/series.ts';
-import type { LatestValue, Series, SeriesReading } from './measurements/series.ts';
+import {
+  latestValues,
+  seriesOf,
+  type LatestValue,
+  type Series,
+  type SeriesReading,
+} from './measurements/series.ts';
 import { patientSummarySections } from './summary/patient-summary.ts';
 import { unitText } from './datatypes/value.ts';
 

@@ -1,8 +1,7 @@
 import { csvCell } from './csv-cell.ts';
 import { createRecordContext } from '../display/record-context.ts';
 import { measurementOf } from '../display/measurements/series.ts';
-import { at, numberOf, objectsOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import { at, numberOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
 
 /** What one person has of one measure in one unit. */

@@ -1,5 +1,13 @@
-import { at, isObject, numberOf, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import {
+  at,
+  isObject,
+  numberOf,
+  objectsOf,
+  resourceTypeOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '../resource.ts';
 
 /**
  * Members that may leave for research, by type: a list of what may pass, never of what may not, so that a member

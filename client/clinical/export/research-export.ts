@@ -1,11 +1,8 @@
 import { toHex } from '#crypto';
-import { displayResource, createRecordContext } from '../display/index.ts';
-import type { ResourceDisplay } from '../display/index.ts';
-import { objectsOf, resourceTypeOf, textOf } from '../resource.ts';
-import type { Resource } from '../resource.ts';
+import { createRecordContext, displayResource, type ResourceDisplay } from '../display/index.ts';
+import { objectsOf, resourceTypeOf, textOf, type Resource } from '../resource.ts';
 import { deidentify } from './deidentify.ts';
-import { safeHarborFindings } from './safe-harbor-check.ts';
-import type { SafeHarborFinding } from './safe-harbor-check.ts';
+import { safeHarborFindings, type SafeHarborFinding } from './safe-harbor-check.ts';
 
 const PSEUDONYM_BYTES = 12;
 const DAYS_EARLIER_MAX = 365;

@@ -1,5 +1,4 @@
-import { objectsOf } from '../resource.ts';
-import type { JsonObject } from '../resource.ts';
+import { objectsOf, type JsonObject } from '../resource.ts';
 import { DEIDENTIFY_DEPTH_MAX, isShiftableDate, SAFE_SAMPLES_PATTERN } from './deidentify.ts';
 
 export interface SafeHarborFinding {

@@ -1,5 +1,4 @@
-import { at, objectsOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 
 /** An appointment as a form has it; texts are empty where nothing was said. */
 export interface AppointmentEntry {

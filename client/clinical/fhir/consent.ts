@@ -1,5 +1,4 @@
-import { encodeResource } from './encode-resource.ts';
-import type { Authored } from './encode-resource.ts';
+import { encodeResource, type Authored } from './encode-resource.ts';
 
 const PURPOSES: Readonly<Record<string, string>> = {
   TREAT: 'treatment',

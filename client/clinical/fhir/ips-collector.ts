@@ -1,9 +1,12 @@
 import { keyInformationSectionFor } from '../display/summary/key-information.ts';
-import { ENGLISH_DISPLAY_MESSAGES, createRecordContext, patientSummarySections } from '../display/index.ts';
-import type { RecordContext } from '../display/index.ts';
+import {
+  createRecordContext,
+  ENGLISH_DISPLAY_MESSAGES,
+  patientSummarySections,
+  type RecordContext,
+} from '../display/index.ts';
 import { resourceSubject } from '../display/record-context.ts';
-import { at, isObject, objectsOf, textOf } from '../resource.ts';
-import type { Resource } from '../resource.ts';
+import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
 import { linkSummaryEntries } from './ips-entries.ts';
 import type { SummaryEntry } from './ips-composition.ts';
 

@@ -1,7 +1,10 @@
-import { ENGLISH_DISPLAY_MESSAGES, createRecordContext, patientSummarySections } from '../display/index.ts';
-import type { SummarySection } from '../display/index.ts';
-import { objectsOf } from '../resource.ts';
-import type { Resource } from '../resource.ts';
+import {
+  createRecordContext,
+  ENGLISH_DISPLAY_MESSAGES,
+  patientSummarySections,
+  type SummarySection,
+} from '../display/index.ts';
+import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from './encode-resource.ts';
 import { DATA_ABSENT_UNKNOWN } from './ips-entries.ts';

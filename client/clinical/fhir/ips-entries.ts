@@ -1,6 +1,5 @@
 import { createRecordContext, resourceSubject } from '../display/record-context.ts';
-import { at, isObject, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';
 
 /** For an element that a profile demands and a record does not have. */

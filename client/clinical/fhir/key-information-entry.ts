@@ -1,5 +1,4 @@
-import { codingsOf, objectsOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import { codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { personReference } from './consent.ts';
 
 /** What people write into the key information by hand. */

@@ -1,5 +1,5 @@
 import { RecordsError } from '../records-error.ts';
-import type { Checkpoint, ParsedItem, ImportFormat, ImportItem, ImportOptions } from './import-item.ts';
+import type { Checkpoint, ImportFormat, ImportItem, ImportOptions, ParsedItem } from './import-item.ts';
 import { digest64, DigestSet } from './digest-set.ts';
 
 /** What the counting of bytes and the parsing share. */

@@ -1,5 +1,4 @@
-import { at, objectsOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ImportItem } from './import-item.ts';
 import { matchPatients } from './patient-match.ts';
 

@@ -1,5 +1,4 @@
-import { encodeResource } from '../fhir/encode-resource.ts';
-import type { Authored } from '../fhir/encode-resource.ts';
+import { encodeResource, type Authored } from '../fhir/encode-resource.ts';
 import { RecordsError } from '../records-error.ts';
 import type { ParsedItem, RejectDetails } from './import-item.ts';
 import { digest64 } from './digest-set.ts';

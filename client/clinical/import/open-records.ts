@@ -1,13 +1,11 @@
 import { RecordsError } from '../records-error.ts';
 import { detectFormat } from './detect-format.ts';
-import { parseFile } from './parse-file.ts';
-import type { OpenRecordsOptions } from './parse-file.ts';
-import type { ByteSource, ParsedItem, ImportFormat, ImportItem } from './import-item.ts';
+import { parseFile, type OpenRecordsOptions } from './parse-file.ts';
+import type { ByteSource, ImportFormat, ImportItem, ParsedItem } from './import-item.ts';
 import { peek } from './streams/peek.ts';
 import { at, objectsOf } from '../resource.ts';
 import { subjectPatientId } from './file-people.ts';
-import { deduplicate } from './deduplicate.ts';
-import type { ByteCounter } from './deduplicate.ts';
+import { deduplicate, type ByteCounter } from './deduplicate.ts';
 
 /** What a file is, and what is in it. */
 export interface OpenedFile {

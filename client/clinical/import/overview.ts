@@ -1,9 +1,7 @@
-import { RecordsError } from '../records-error.ts';
-import type { RecordsErrorCode } from '../records-error.ts';
+import { RecordsError, type RecordsErrorCode } from '../records-error.ts';
 import type { ImportFormat, ImportItem, RejectCode, RejectDetails } from './import-item.ts';
 import type { OpenedFile } from './open-records.ts';
-import { FilePeople } from './file-people.ts';
-import type { FilePerson } from './file-people.ts';
+import { FilePeople, type FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
 import { previewResource } from './record-preview.ts';
 

@@ -1,11 +1,10 @@
 import { parseAppleEcg } from './apple-health/ecg.ts';
 import { parseAppleHealthExport } from './apple-health/export-parser.ts';
-import { parseCsv } from './table/csv-parser.ts';
-import type { TableImportOptions } from './table/csv-parser.ts';
+import { parseCsv, type TableImportOptions } from './table/csv-parser.ts';
 import { decodeTextStream } from './streams/text-decoding.ts';
 import { parseFhirJson, parseFhirNdjson } from './fhir/json-parser.ts';
 import type { DetectedFormat } from './detect-format.ts';
-import type { ByteSource, ParsedItem, ImportFormat } from './import-item.ts';
+import type { ByteSource, ImportFormat, ParsedItem } from './import-item.ts';
 import type { ByteCounter } from './deduplicate.ts';
 
 export interface OpenRecordsOptions extends TableImportOptions {

@@ -1,6 +1,5 @@
 import { isSamePerson } from '../display/record-context.ts';
-import { objectsOf, textOf } from '../resource.ts';
-import type { JsonObject } from '../resource.ts';
+import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 
 /** Whether both say something by which two people can be told apart. */
 const isComparable = (a: JsonObject, b: JsonObject): boolean =>

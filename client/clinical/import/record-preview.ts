@@ -1,8 +1,7 @@
 import { categoryOf } from '../category.ts';
 import { clinicalMonthOf } from '../clinical-month.ts';
-import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, displayResource } from '../display/index.ts';
-import { at, isObject, numberOf, objectsOf, textOf } from '../resource.ts';
-import type { Resource } from '../resource.ts';
+import { displayResource, ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '../display/index.ts';
+import { at, isObject, numberOf, objectsOf, textOf, type Resource } from '../resource.ts';
 
 /** What a person reads of a record before it is stored: plain data, in English. */
 export interface ResourcePreview {

@@ -1,6 +1,5 @@
 import { isEnteredInError } from '../display/record-context.ts';
-import { at, isObject, objectsOf, textOf } from '../resource.ts';
-import type { JsonObject, Resource } from '../resource.ts';
+import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { bundleEntryKey } from './fhir/bundle-entries.ts';
 import type { ImportItem } from './import-item.ts';
 

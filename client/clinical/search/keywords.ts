@@ -1,10 +1,8 @@
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
-import { displayResource, createRecordContext } from '../display/index.ts';
-import type { Phrase, ResourceDisplay } from '../display/index.ts';
-import { isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
+import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
+import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
-import type { JsonObject } from '../resource.ts';
 
 /** Keywords of one record: one search tag each, and an anchor takes 64 tags a record (consensus/ledger). */
 export const KEYWORDS_MAX = 64;

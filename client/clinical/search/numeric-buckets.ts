@@ -1,9 +1,7 @@
-import { at, codingsOf, isObject, numberOf, objectsOf, textOf } from '../resource.ts';
-import type { JsonObject } from '../resource.ts';
+import { at, codingsOf, isObject, numberOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
 import { convertUnit, measuredSignOf, ucumOf } from '../vitals/units.ts';
-import { GLUCOSE, LOINC, STEPS, TEMPERATURE, UCUM } from '../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../vitals/vital-sign-codes.ts';
+import { GLUCOSE, LOINC, STEPS, TEMPERATURE, UCUM, type VitalSign } from '../vitals/vital-sign-codes.ts';
 
 /**
  * Numbers as keywords: a value has one bucket in each of the levels of a binary tree, and a range is a few whole

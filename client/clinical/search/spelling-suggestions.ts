@@ -1,7 +1,6 @@
 import { keywordsOf } from './keywords.ts';
 import { messageTextOf } from '../message.ts';
-import { isObject, textOf } from '../resource.ts';
-import type { JsonObject } from '../resource.ts';
+import { isObject, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
 const SIMILAR_MAX = 16;

@@ -2,10 +2,9 @@
  * `flagsOf`, kept for programs written against the first release. It does not share the rules in `reading/flags.ts`,
  * because those give different answers (for example, when there are several reference ranges) and continue to evolve.
  */
-import { at, codingsOf, isObject, numberOf, objectsOf, textOf } from '../resource.ts';
+import { at, codingsOf, isObject, numberOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { convertUnit, measuredSignOf, ucumOf } from './units.ts';
 import { LOINC, UCUM } from './vital-sign-codes.ts';
-import type { JsonObject } from '../resource.ts';
 
 type Flag = 'abnormal' | 'high' | 'low';
 

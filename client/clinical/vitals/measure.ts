@@ -11,8 +11,8 @@ import {
   STEPS,
   SYSTOLIC,
   UCUM,
+  type VitalSign,
 } from './vital-sign-codes.ts';
-import type { VitalSign } from './vital-sign-codes.ts';
 import type { Authored } from '../fhir/encode-resource.ts';
 
 type Observation = Authored<'Observation'>;

@@ -1,6 +1,5 @@
 import { isObject, numberOf, objectsOf, textOf } from '../resource.ts';
-import { UCUM } from './vital-sign-codes.ts';
-import type { VitalSign } from './vital-sign-codes.ts';
+import { UCUM, type VitalSign } from './vital-sign-codes.ts';
 
 /** FHIR R5 has `SampledData.offsets`; this is how R4 writes an element of R5. */
 const OFFSETS = 'http://hl7.org/fhir/5.0/StructureDefinition/extension-SampledData.offsets';

@@ -1,5 +1,4 @@
-import { vitalSignOf } from './vital-sign-codes.ts';
-import type { VitalSign } from './vital-sign-codes.ts';
+import { vitalSignOf, type VitalSign } from './vital-sign-codes.ts';
 
 /** `value * factor + offset` gives the value in the unit to which it is converted. */
 interface Conversion {

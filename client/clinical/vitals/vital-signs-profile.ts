@@ -1,7 +1,6 @@
 import * as z from 'zod/mini';
 import { RecordsError } from '../records-error.ts';
-import { codingsOf, memoizeFrozen } from '../resource.ts';
-import type { Resource } from '../resource.ts';
+import { codingsOf, memoizeFrozen, type Resource } from '../resource.ts';
 import {
   BLOOD_PRESSURE_PANEL,
   DIASTOLIC,
@@ -12,8 +11,8 @@ import {
   SINGLE_SIGNS,
   SYSTOLIC,
   UCUM,
+  type VitalSign,
 } from './vital-sign-codes.ts';
-import type { VitalSign } from './vital-sign-codes.ts';
 
 /**
  * What we write ourselves: FHIR R4 Observations of the vital signs profile

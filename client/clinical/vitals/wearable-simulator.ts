@@ -9,9 +9,9 @@ import {
   SYSTOLIC,
   TEMPERATURE,
   UCUM,
+  type VitalSign,
 } from './vital-sign-codes.ts';
 import type { VitalSignsObservation } from './vital-signs-profile.ts';
-import type { VitalSign } from './vital-sign-codes.ts';
 
 export const WEARABLE_READINGS_MAX = 1_000_000;
 

@@ -1,14 +1,17 @@
 import { fromHex, toHex } from '#crypto';
-import { ledgerRefusalOf, mapConcurrently } from '#client/sdk';
-import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
+import {
+  ledgerRefusalOf,
+  mapConcurrently,
+  type CallOptions,
+  type PhrClient,
+  type UploadRecord,
+} from '#client/sdk';
 import type { Resource } from '#client/clinical';
-import { ChartCache, indexResources } from './chart-cache.ts';
-import type { ChartScope, ChartView } from './chart-cache.ts';
+import { ChartCache, indexResources, type ChartScope, type ChartView } from './chart-cache.ts';
 import type { FhirCaller } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
 import type { PatientRegistration } from './patient-registration.ts';
-import { buildResourceViews } from './resource-view.ts';
-import type { ResourceView } from './resource-view.ts';
+import { buildResourceViews, type ResourceView } from './resource-view.ts';
 
 /** Opened records that are held in memory, of all patients together: whose nobody asked for the longest go first. */
 const OPENED_MAX = 200_000;

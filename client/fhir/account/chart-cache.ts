@@ -1,10 +1,8 @@
 import { fromHex, toHex } from '#crypto';
-import { CATEGORIES, exportEntriesOf, isObject, textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { CATEGORIES, exportEntriesOf, isObject, textOf, type Resource } from '#client/clinical';
 import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
 import { parseExactJson } from '../format/exact-json.ts';
-import { buildResourceViews } from './resource-view.ts';
-import type { StoredResource, ResourceView } from './resource-view.ts';
+import { buildResourceViews, type ResourceView, type StoredResource } from './resource-view.ts';
 
 interface Indexed {
   readonly all: readonly ResourceView[];

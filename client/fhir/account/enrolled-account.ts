@@ -1,11 +1,9 @@
 import { DOMAIN, prf, recordIdOf, sha256, toHex } from '#crypto';
 import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
 import type { FhirAccount, LedgerRecordStatus } from './account.ts';
-import { indexResources, tryParseStoredResource } from './chart-cache.ts';
-import type { ChartView } from './chart-cache.ts';
+import { indexResources, tryParseStoredResource, type ChartView } from './chart-cache.ts';
 import type { FhirCaller } from '../request-response.ts';
-import { buildResourceViews } from './resource-view.ts';
-import type { StoredResource } from './resource-view.ts';
+import { buildResourceViews, type StoredResource } from './resource-view.ts';
 
 /** Written here and remembered for each patient, so that the same sent again soon asks the ledger nothing. */
 const REMEMBERED_MAX = 2_000;

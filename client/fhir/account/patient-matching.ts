@@ -1,7 +1,6 @@
-import { textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { textOf, type Resource } from '#client/clinical';
 import type { ChartView } from './chart-cache.ts';
-import { withoutServerMetadata, identifierKeys } from '../write/resource-draft.ts';
+import { identifierKeys, withoutServerMetadata } from '../write/resource-draft.ts';
 import { canonicalJson } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
 import type { ResourceView } from './resource-view.ts';

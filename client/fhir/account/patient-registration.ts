@@ -1,10 +1,7 @@
-import { derivePersonKeys, recoveryCodeOf, toHex } from '#crypto';
-import type { PersonKeys } from '#crypto';
-import { objectsOf, textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, PhrClient, Profile } from '#client/sdk';
-import { withoutServerMetadata, identifierKeys } from '../write/resource-draft.ts';
+import { derivePersonKeys, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
+import { objectsOf, textOf, type Resource } from '#client/clinical';
+import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
+import { identifierKeys, withoutServerMetadata } from '../write/resource-draft.ts';
 import { canonicalJson } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
 

@@ -1,5 +1,13 @@
-import { isObject, isSamePerson, objectsOf, createRecordContext, textOf } from '#client/clinical';
-import type { JsonObject, RecordContext, Resource } from '#client/clinical';
+import {
+  createRecordContext,
+  isObject,
+  isSamePerson,
+  objectsOf,
+  textOf,
+  type JsonObject,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
 import type { Hit } from '#client/sdk';
 import { mapReferences } from '../format/exact-json.ts';
 import { clientAssignedId, isMarkedDeleted } from '../write/meta-tags.ts';

@@ -1,5 +1,4 @@
-import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import type { CryptoKey, JWK } from 'jose';
+import { exportJWK, generateKeyPair, SignJWT, type CryptoKey, type JWK } from 'jose';
 
 /** The algorithm that every client knows: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
 export const ID_TOKEN_ALGORITHM = 'RS256';

@@ -1,12 +1,14 @@
 import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
 import { isLoopback } from '#client/sdk';
-import { AccessScopes, grantedScopes } from './access.ts';
-import type { Principal } from './access.ts';
-import { approvalPage, APPROVAL_PAGE_HEADERS, authorizationErrorPage } from './approval-page.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { AccessScopes, grantedScopes, type Principal } from './access.ts';
+import { APPROVAL_PAGE_HEADERS, approvalPage, authorizationErrorPage } from './approval-page.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { ID_TOKEN_ALGORITHM, IdTokenIssuer } from './id-tokens.ts';
-import { CLIENT_ASSERTION_ALGORITHMS, RegisteredClients } from './registered-clients.ts';
-import type { RegisteredClient } from './registered-clients.ts';
+import {
+  CLIENT_ASSERTION_ALGORITHMS,
+  RegisteredClients,
+  type RegisteredClient,
+} from './registered-clients.ts';
 import { TokenStore } from './token-store.ts';
 
 const SYSTEM_TOKEN_MS = 5 * 60_000;

@@ -1,5 +1,4 @@
-import { isObject, textOf } from '#client/clinical';
-import type { JsonObject, Resource } from '#client/clinical';
+import { isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { parseDateSpan } from '../search/element-values.ts';
 import { exactJsonNumber } from './exact-json.ts';
 import type { OutcomeIssue } from '../fhir-error.ts';

@@ -1,8 +1,6 @@
 import { SaxesParser } from 'saxes';
-import { escapeMarkup, isObject, textOf } from '#client/clinical';
-import type { JsonObject, Resource } from '#client/clinical';
-import { childElements } from './structure.ts';
-import type { ElementPath } from './structure.ts';
+import { escapeMarkup, isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
+import { childElements, type ElementPath } from './structure.ts';
 
 const FIRST = [
   'id',

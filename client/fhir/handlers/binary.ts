@@ -1,7 +1,6 @@
-import { textOf } from '#client/clinical';
-import type { JsonObject, Resource } from '#client/clinical';
+import { textOf, type JsonObject, type Resource } from '#client/clinical';
 import { parseObjectBody } from '../write/resource-draft.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
 
 const isJson = (type: string | undefined): boolean => type === undefined || /json/i.test(type);
 

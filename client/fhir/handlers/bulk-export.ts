@@ -2,7 +2,7 @@ import type { Resource } from '#client/clinical';
 import type { AccessScopes } from '../auth/access.ts';
 import type { FhirAccount } from '../account/account.ts';
 import { parseDateSpan } from '../search/element-values.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { FhirError, operationOutcome } from '../fhir-error.ts';
 import { operationParameters } from './operations.ts';
 import type { ReadHandlers } from './read-handlers.ts';

@@ -1,7 +1,6 @@
-import { isObject, objectsOf, textOf } from '#client/clinical';
-import type { JsonObject } from '#client/clinical';
-import { requireValidResource, parseObjectBody } from '../write/resource-draft.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
+import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { FhirError, operationOutcome } from '../fhir-error.ts';
 
 /** What an operation is asked with: in the address, and as the resource Parameters when it is sent by POST. */

@@ -1,5 +1,4 @@
-import { encodeSummary } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { encodeSummary, type Resource } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
 import { FhirError } from '../fhir-error.ts';
 

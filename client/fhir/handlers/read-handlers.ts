@@ -1,24 +1,24 @@
 import { fromHex, toHex } from '#crypto';
 import type { CallOptions } from '#client/sdk';
-import { objectsOf, textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { objectsOf, textOf, type Resource } from '#client/clinical';
 import type { FhirAccount } from '../account/account.ts';
 import { rawBinaryResponse, wantsRawBinary } from './binary.ts';
-import { historyBundle, proofTagOf, searchBundle } from './response-bundles.ts';
-import type { HistoryVersion } from './response-bundles.ts';
+import { historyBundle, proofTagOf, searchBundle, type HistoryVersion } from './response-bundles.ts';
 import type { ScopeInteraction } from '../auth/access.ts';
-import { filterChartView } from '../account/chart-cache.ts';
-import type { ChartScope, ChartView } from '../account/chart-cache.ts';
+import { filterChartView, type ChartScope, type ChartView } from '../account/chart-cache.ts';
 import { parseDateSpan } from '../search/element-values.ts';
-import { resourceResponse, etagOf } from '../request-response.ts';
-import type { FhirCaller, FhirResponse, FhirRequest } from '../request-response.ts';
+import {
+  etagOf,
+  resourceResponse,
+  type FhirCaller,
+  type FhirRequest,
+  type FhirResponse,
+} from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
 import { searchCharts } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
-import { parseFhirSearch } from '../search/query-parser.ts';
-import type { FhirSearchFilter, FhirSearchQuery } from '../search/query-parser.ts';
-import { buildVersionView } from '../account/resource-view.ts';
-import type { ResourceView } from '../account/resource-view.ts';
+import { parseFhirSearch, type FhirSearchFilter, type FhirSearchQuery } from '../search/query-parser.ts';
+import { buildVersionView, type ResourceView } from '../account/resource-view.ts';
 import { patientSummaryBundle } from './patient-summary.ts';
 
 const ID = /^[0-9a-f]{64}$/;

@@ -1,10 +1,9 @@
 import { searchBundle } from './response-bundles.ts';
 import { tokenValues } from '../search/element-values.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
-import { parsePagingQuery, parseSince } from './read-handlers.ts';
-import type { ReadHandlers } from './read-handlers.ts';
-import { matchesAnyValue, createMatcher, parameterValues } from '../search/matchers.ts';
+import { parsePagingQuery, parseSince, type ReadHandlers } from './read-handlers.ts';
+import { createMatcher, matchesAnyValue, parameterValues } from '../search/matchers.ts';
 import { latestUpdateMs } from '../search/search.ts';
 import { searchParametersFor } from '../search/parameters.ts';
 import type { ResourceView } from '../account/resource-view.ts';

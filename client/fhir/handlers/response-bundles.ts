@@ -1,11 +1,9 @@
 import type { Resource } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest } from '../request-response.ts';
-import { operationOutcome } from '../fhir-error.ts';
-import type { OutcomeIssue } from '../fhir-error.ts';
+import { operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { isMarkedDeleted } from '../write/meta-tags.ts';
-import type { SearchMatches } from '../search/search.ts';
-import { subsetResource } from '../search/search.ts';
+import { subsetResource, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 

@@ -1,11 +1,7 @@
-import { isObject, textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
-import { locationHeader, writeStatusCode } from './write-handlers.ts';
-import type { WriteHandlers } from './write-handlers.ts';
-import { parseObjectBody, parseJsonBody } from '../write/resource-draft.ts';
-import type { ResourceDraft } from '../write/resource-draft.ts';
-import { etagOf, shouldReturnResource } from '../request-response.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { isObject, textOf, type Resource } from '#client/clinical';
+import { locationHeader, writeStatusCode, type WriteHandlers } from './write-handlers.ts';
+import { parseJsonBody, parseObjectBody, type ResourceDraft } from '../write/resource-draft.ts';
+import { etagOf, shouldReturnResource, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, operationOutcome } from '../fhir-error.ts';
 import type { ResourceWriteResult } from '../write/resource-writer.ts';
 

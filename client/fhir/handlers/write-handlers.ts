@@ -1,18 +1,21 @@
 import { fromHex, toHex } from '#crypto';
 import type { FhirAccount } from '../account/account.ts';
 import { parseResourceBody } from './binary.ts';
-import { requireValidResource, parseJsonBody } from '../write/resource-draft.ts';
-import type { ResourceDraft } from '../write/resource-draft.ts';
-import { resourceResponse, etagOf, shouldReturnResource } from '../request-response.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { parseJsonBody, requireValidResource, type ResourceDraft } from '../write/resource-draft.ts';
+import {
+  etagOf,
+  resourceResponse,
+  shouldReturnResource,
+  type FhirRequest,
+  type FhirResponse,
+} from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
 import { applyJsonPatch } from '../write/json-patch.ts';
 import { markDeleted } from '../write/meta-tags.ts';
 import type { ReadHandlers } from './read-handlers.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 import { normalizeLists } from '../format/structure.ts';
-import { ResourceWriter } from '../write/resource-writer.ts';
-import type { ResourceWriteResult } from '../write/resource-writer.ts';
+import { ResourceWriter, type ResourceWriteResult } from '../write/resource-writer.ts';
 
 /** What a write asks of what is there: `If-Match` and `If-None-Exist`, of a header or of an entry of a Bundle. */
 export interface WritePreconditions {

@@ -1,5 +1,4 @@
-import { isObject, textOf } from '#client/clinical';
-import type { JsonObject } from '#client/clinical';
+import { isObject, textOf, type JsonObject } from '#client/clinical';
 
 /** Every value at a path of element names; lists are gone through, and `effective` finds `effectiveDateTime`. */
 export function valuesAtPath(resource: JsonObject, path: string): unknown[] {

@@ -1,10 +1,16 @@
-import { isObject, textOf } from '#client/clinical';
-import type { JsonObject } from '#client/clinical';
-import { parseDateSpan, dateSpans, stringValues, tokenValues, valuesAtPath } from './element-values.ts';
-import type { TimeSpan, TokenValue } from './element-values.ts';
+import { isObject, textOf, type JsonObject } from '#client/clinical';
+import {
+  dateSpans,
+  parseDateSpan,
+  stringValues,
+  tokenValues,
+  valuesAtPath,
+  type TimeSpan,
+  type TokenValue,
+} from './element-values.ts';
 import { exactJsonNumber } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
-import type { SearchParameterKind, SearchParameter } from './parameters.ts';
+import type { SearchParameter, SearchParameterKind } from './parameters.ts';
 
 /** One value of a parameter, ready to be compared with what is at its elements. */
 export type ValueMatcher = (value: unknown) => boolean;

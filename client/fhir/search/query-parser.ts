@@ -1,7 +1,6 @@
 import { FhirError } from '../fhir-error.ts';
 import { SEARCH_MODIFIERS } from './matchers.ts';
-import { isSupportedType, searchParametersFor } from './parameters.ts';
-import type { SearchParameter } from './parameters.ts';
+import { isSupportedType, searchParametersFor, type SearchParameter } from './parameters.ts';
 
 const COUNT_DEFAULT = 100;
 export const SEARCH_COUNT_MAX = 1_000;

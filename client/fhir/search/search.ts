@@ -1,11 +1,14 @@
 import type { JsonObject, Resource } from '#client/clinical';
-import { dateSpans, tokenValues, stringValues } from './element-values.ts';
+import { dateSpans, stringValues, tokenValues } from './element-values.ts';
 import type { ChartView } from '../account/chart-cache.ts';
-import { matchesAnyValue, createMatcher, parameterValues } from './matchers.ts';
-import { parseSearchFilter } from './query-parser.ts';
-import type { FhirSearchFilter, FhirSearchInclude, FhirSearchQuery } from './query-parser.ts';
-import { searchParametersFor } from './parameters.ts';
-import type { SearchParameter } from './parameters.ts';
+import { createMatcher, matchesAnyValue, parameterValues } from './matchers.ts';
+import {
+  parseSearchFilter,
+  type FhirSearchFilter,
+  type FhirSearchInclude,
+  type FhirSearchQuery,
+} from './query-parser.ts';
+import { searchParametersFor, type SearchParameter } from './parameters.ts';
 import { FhirError } from '../fhir-error.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 

@@ -1,7 +1,6 @@
 import type { Resource } from '#client/clinical';
 import type { ResourceView } from '../account/resource-view.ts';
-import { SUBSCRIPTION_TOPIC } from './subscription-parser.ts';
-import type { SubscriptionSettings } from './subscription-parser.ts';
+import { SUBSCRIPTION_TOPIC, type SubscriptionSettings } from './subscription-parser.ts';
 
 const PROFILE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
 

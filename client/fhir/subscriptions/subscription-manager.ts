@@ -1,21 +1,16 @@
 import { randomUUID } from 'node:crypto';
-import { isObject } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { isObject, type Resource } from '#client/clinical';
 import { AccessScopes } from '../auth/access.ts';
 import type { FhirAccount } from '../account/account.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
-import { resourceResponse } from '../request-response.ts';
-import type { FhirResponse, FhirRequest } from '../request-response.ts';
+import { resourceResponse, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
-import { notificationBundle, subscriptionStatus } from './notification-bundle.ts';
-import type { SubscriptionState } from './notification-bundle.ts';
+import { notificationBundle, subscriptionStatus, type SubscriptionState } from './notification-bundle.ts';
 import type { ReadHandlers } from '../handlers/read-handlers.ts';
 import { searchCharts } from '../search/search.ts';
 import type { ResourceView } from '../account/resource-view.ts';
-import { parseSubscription, requestedEndMs } from './subscription-parser.ts';
-import type { SubscriptionSettings } from './subscription-parser.ts';
-import { readSubscriptions } from './subscription-store.ts';
-import type { StoredSubscription, SubscriptionStore } from './subscription-store.ts';
+import { parseSubscription, requestedEndMs, type SubscriptionSettings } from './subscription-parser.ts';
+import { readSubscriptions, type StoredSubscription, type SubscriptionStore } from './subscription-store.ts';
 
 const SUBSCRIPTIONS_MAX = 100;
 const LIFETIME_MS_MAX = 365 * 24 * 60 * 60_000;

@@ -1,11 +1,9 @@
 import { isLoopback } from '#client/sdk';
-import { isObject, objectsOf, textOf } from '#client/clinical';
-import type { JsonObject, Resource } from '#client/clinical';
+import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { parseDateSpan } from '../search/element-values.ts';
 import { FhirError } from '../fhir-error.ts';
 import { isSupportedType } from '../search/parameters.ts';
-import { parseFhirSearch } from '../search/query-parser.ts';
-import type { FhirSearchQuery } from '../search/query-parser.ts';
+import { parseFhirSearch, type FhirSearchQuery } from '../search/query-parser.ts';
 
 /** What is new in a record, or has a new version: the one topic that there is. */
 export const SUBSCRIPTION_TOPIC = 'urn:phr-mesh:topic:record-changed';

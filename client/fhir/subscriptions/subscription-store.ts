@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { AccessScopes, UNKNOWN_PRINCIPAL } from '../auth/access.ts';
-import type { Principal } from '../auth/access.ts';
+import { AccessScopes, UNKNOWN_PRINCIPAL, type Principal } from '../auth/access.ts';
 import { requestedEndMs } from './subscription-parser.ts';
 
 /** Where subscriptions outlive the process; what they hold is no record, but may be a receiver's password. */

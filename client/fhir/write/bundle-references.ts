@@ -1,12 +1,15 @@
-import { textOf } from '#client/clinical';
-import type { JsonObject, Resource } from '#client/clinical';
-import { withoutServerMetadata, contentUuid, identifierKeys, subjectReferences } from './resource-draft.ts';
-import type { ResourceDraft } from './resource-draft.ts';
+import { textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  contentUuid,
+  identifierKeys,
+  subjectReferences,
+  withoutServerMetadata,
+  type ResourceDraft,
+} from './resource-draft.ts';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
 import { clientAssignedId, withClientAssignedId } from './meta-tags.ts';
-import { singlePatient } from '../account/patient-matching.ts';
-import type { PatientMatcher } from '../account/patient-matching.ts';
+import { singlePatient, type PatientMatcher } from '../account/patient-matching.ts';
 import { searchParametersFor } from '../search/parameters.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 

@@ -1,5 +1,4 @@
-import { isObject, textOf } from '#client/clinical';
-import type { JsonObject } from '#client/clinical';
+import { isObject, textOf, type JsonObject } from '#client/clinical';
 import { canonicalJson } from '../format/exact-json.ts';
 import { FhirError } from '../fhir-error.ts';
 

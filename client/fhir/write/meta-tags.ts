@@ -1,5 +1,4 @@
-import { isObject, objectsOf, textOf } from '#client/clinical';
-import type { JsonObject, Resource } from '#client/clinical';
+import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { allowedCodes } from '../format/structure.ts';
 
 /** What this server notes on resources, in `meta.tag`, so that it lies in the record and not here. */

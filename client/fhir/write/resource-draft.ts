@@ -1,10 +1,8 @@
 import { sha256, toHex, utf8 } from '#crypto';
-import { isObject, objectsOf, textOf } from '#client/clinical';
-import type { JsonObject, Resource } from '#client/clinical';
+import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { valuesAtPath } from '../search/element-values.ts';
-import { canonicalJson, parseExactJson, mapReferences } from '../format/exact-json.ts';
-import { FhirError } from '../fhir-error.ts';
-import type { OutcomeIssue } from '../fhir-error.ts';
+import { canonicalJson, mapReferences, parseExactJson } from '../format/exact-json.ts';
+import { FhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { isSupportedType, searchParametersFor } from '../search/parameters.ts';
 import { validateStructure } from '../format/structure.ts';
 import type { ResourceView } from '../account/resource-view.ts';

@@ -1,19 +1,14 @@
 import { fromHex, toHex, utf8 } from '#crypto';
-import { categoryOf, clinicalMonthOf, keywordsOf, textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
-import { isLedgerRefusal } from '#client/sdk';
-import type { CallOptions, UploadRecord } from '#client/sdk';
+import { categoryOf, clinicalMonthOf, keywordsOf, textOf, type Resource } from '#client/clinical';
+import { isLedgerRefusal, type CallOptions, type UploadRecord } from '#client/sdk';
 import type { FhirAccount } from '../account/account.ts';
-import { BundleReferences } from './bundle-references.ts';
-import type { PlannedWrite } from './bundle-references.ts';
-import { withoutServerMetadata } from './resource-draft.ts';
-import type { ResourceDraft } from './resource-draft.ts';
+import { BundleReferences, type PlannedWrite } from './bundle-references.ts';
+import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 import { canonicalJson, parseExactJson } from '../format/exact-json.ts';
 import type { FhirCaller, FhirRequest } from '../request-response.ts';
 import { FhirError } from '../fhir-error.ts';
 import { clientAssignedId } from './meta-tags.ts';
-import { PatientMatcher } from '../account/patient-matching.ts';
-import type { ChartViews } from '../account/patient-matching.ts';
+import { PatientMatcher, type ChartViews } from '../account/patient-matching.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 
 const ATTEMPTS_MAX = 4;

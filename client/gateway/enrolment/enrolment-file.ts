@@ -9,23 +9,26 @@ import {
   ROOT_BYTES,
   toBase64Url,
   toHex,
+  type Backend,
+  type PersonKeys,
 } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
 import {
-  encodeDeviceAnswer,
   API_PREFIX,
   ClientError,
   createClient,
   emptyVault,
+  encodeDeviceAnswer,
   genesisSchema,
   isSecureOrigin,
   openVault,
   readEnrolmentCode,
   sealVault,
+  type EnrolmentCode,
+  type PhrClient,
+  type Vault,
 } from '#client/sdk';
-import type { EnrolmentCode, PhrClient, Vault } from '#client/sdk';
 import { z } from 'zod';
-import { ENROLMENTS_MAX, enrolmentDirectory, enrolmentNames, ENROLMENT_FILE } from './folders.ts';
+import { ENROLMENT_FILE, enrolmentDirectory, enrolmentNames, ENROLMENTS_MAX } from './folders.ts';
 import { GatewayError } from '../gateway-error.ts';
 import { DEFAULT_ENROLMENT } from '../intake/source-secrets.ts';
 

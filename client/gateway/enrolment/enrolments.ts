@@ -1,19 +1,17 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { equalBytes } from '#crypto';
-import type { Backend } from '#crypto';
+import { equalBytes, type Backend } from '#crypto';
 import {
   enrolmentDirectory,
   enrolmentNames,
   ENROLMENTS_MAX,
   markWithdrawn,
-  removeEnrolment,
   readWithdrawalMode,
+  removeEnrolment,
+  type WithdrawalMode,
 } from './folders.ts';
-import type { WithdrawalMode } from './folders.ts';
 import { GatewayError } from '../gateway-error.ts';
-import { openGatewayEnrolment, readEnrolmentFile } from './enrolment-file.ts';
-import type { GatewayEnrolment } from './enrolment-file.ts';
+import { openGatewayEnrolment, readEnrolmentFile, type GatewayEnrolment } from './enrolment-file.ts';
 import { enrolmentOfLane, QUEUE_FILE, QueueDatabase } from '../queue/database.ts';
 
 /** What can be said of an enrolment without its passphrase. */

@@ -1,4 +1,4 @@
-import { enrolmentDirectory, enrolmentNames, enrolmentFileStamp } from './folders.ts';
+import { enrolmentDirectory, enrolmentFileStamp, enrolmentNames } from './folders.ts';
 import { GatewayError } from '../gateway-error.ts';
 import type { GatewayEnrolment } from './enrolment-file.ts';
 

@@ -5,8 +5,8 @@ import {
   SYSTOLIC,
   ucumOf,
   vitalSignOf,
+  type VitalSign,
 } from '#client/clinical';
-import type { VitalSign } from '#client/clinical';
 import { z } from 'zod';
 import { GatewayError } from '../gateway-error.ts';
 

@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { LocalServer, readBody } from '../../local-server.ts';
-import { GatewayError } from '../gateway-error.ts';
-import type { GatewayErrorCode } from '../gateway-error.ts';
+import { GatewayError, type GatewayErrorCode } from '../gateway-error.ts';
 import { DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
 import type { IntakeRouter } from './router.ts';
 

@@ -1,12 +1,9 @@
 import { GatewayError } from '../gateway-error.ts';
 import type { IntakeEntry } from '../queue/codec.ts';
-import type { EnrolmentQueue } from '../queue/queue.ts';
-import { QUEUE_BYTES_MAX } from '../queue/queue.ts';
+import { QUEUE_BYTES_MAX, type EnrolmentQueue } from '../queue/queue.ts';
 import type { QueueDatabase } from '../queue/database.ts';
-import { decodeDeviceMessage, flagReading } from './device-reading.ts';
-import type { FlaggedReading } from './device-reading.ts';
-import { advanceCounters } from './source-counters.ts';
-import type { CounterGaps, SourceCounters } from './source-counters.ts';
+import { decodeDeviceMessage, flagReading, type FlaggedReading } from './device-reading.ts';
+import { advanceCounters, type CounterGaps, type SourceCounters } from './source-counters.ts';
 
 export const SOURCES_MAX = 4_096;
 /** Messages that arrive within this time share one sync of the disk. */

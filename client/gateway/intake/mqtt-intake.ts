@@ -1,5 +1,4 @@
-import { connect } from 'mqtt';
-import type { IPublishPacket, MqttClient } from 'mqtt';
+import { connect, type IPublishPacket, type MqttClient } from 'mqtt';
 import { utf8 } from '#crypto';
 import { isLoopback } from '#client/sdk';
 import { GatewayError } from '../gateway-error.ts';

@@ -1,5 +1,5 @@
 import { GatewayError } from '../gateway-error.ts';
-import type { IntakeAcknowledgement, Intake } from './intake.ts';
+import type { Intake, IntakeAcknowledgement } from './intake.ts';
 import type { GatewayLane } from '../lane.ts';
 import { SourceRateLimiter } from './source-rate-limiter.ts';
 import { parseSourceAddress } from './source-secrets.ts';

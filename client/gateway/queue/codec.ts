@@ -8,9 +8,8 @@ import {
   expectText,
 } from '#crypto';
 import { GatewayError } from '../gateway-error.ts';
-import { READING_FLAGS } from '../intake/device-reading.ts';
-import type { FlaggedReading, ReadingFlag } from '../intake/device-reading.ts';
-import type { StreamSample, ReadingStream, StreamObject } from '../upload/stream.ts';
+import { READING_FLAGS, type FlaggedReading, type ReadingFlag } from '../intake/device-reading.ts';
+import type { ReadingStream, StreamObject, StreamSample } from '../upload/stream.ts';
 
 /** Forms in which things lie (sealed) in the queue: plain data for canonical CBOR, and back with every field checked. */
 const LIST_MAX = 1_000_000;

@@ -1,12 +1,15 @@
-import { parseLink, toHex } from '#crypto';
-import type { CID } from '#crypto';
+import { parseLink, toHex, type CID } from '#crypto';
 import type { DiskCipher } from './disk-encryption.ts';
-import { encodeIntakeEntry, decodeIntakeEntry, encodeStreamObject, decodeStreamObject } from './codec.ts';
-import type { IntakeEntry } from './codec.ts';
+import {
+  decodeIntakeEntry,
+  decodeStreamObject,
+  encodeIntakeEntry,
+  encodeStreamObject,
+  type IntakeEntry,
+} from './codec.ts';
 import type { QueueDatabase } from './database.ts';
 import type { CounterGaps, SourceCounters } from '../intake/source-counters.ts';
-import { streamKey } from '../upload/stream.ts';
-import type { StreamObject } from '../upload/stream.ts';
+import { streamKey, type StreamObject } from '../upload/stream.ts';
 
 /** Queue on disk at which nothing more is accepted. A day of 50 sources at 1 Hz takes about 0.5 GB. */
 export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;

@@ -1,5 +1,4 @@
-import { abnormalValues } from '../intake/device-reading.ts';
-import type { FlaggedReading } from '../intake/device-reading.ts';
+import { abnormalValues, type FlaggedReading } from '../intake/device-reading.ts';
 
 /** Readings of one segment, so that its text stays below what FHIR allows. */
 const READINGS_MAX = 80_000;

@@ -1,9 +1,15 @@
 import { RECORD_NONCE_BYTES } from '#crypto';
 import { READING_BEHIND_MS_MAX } from '../intake/device-reading.ts';
 import type { IntakeEntry } from '../queue/codec.ts';
-import type { QueuedObject, EnrolmentQueue } from '../queue/queue.ts';
-import { streamDayEndMs, streamKey, streamForReading } from './stream.ts';
-import type { StreamSample, ReadingStream, StreamObject } from './stream.ts';
+import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
+import {
+  streamDayEndMs,
+  streamForReading,
+  streamKey,
+  type ReadingStream,
+  type StreamObject,
+  type StreamSample,
+} from './stream.ts';
 
 /** Messages that are put into segments in one transaction. */
 const MESSAGES_MAX = 20_000;

@@ -1,5 +1,4 @@
-import { recordIdOf, toHex } from '#crypto';
-import type { CID } from '#crypto';
+import { recordIdOf, toHex, type CID } from '#crypto';
 import {
   BLOOD_PRESSURE_PANEL,
   encodeSamples,
@@ -9,11 +8,15 @@ import {
   PULSE_OXIMETRY,
   READING_TAG,
   RECORD_SYSTEM,
+  type VitalSign,
 } from '#client/clinical';
-import type { VitalSign } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
-import { abnormalValues, vitalSignsForCode } from '../intake/device-reading.ts';
-import type { FlaggedReading, ReadingFlag } from '../intake/device-reading.ts';
+import {
+  abnormalValues,
+  vitalSignsForCode,
+  type FlaggedReading,
+  type ReadingFlag,
+} from '../intake/device-reading.ts';
 
 export const GATEWAY_CATEGORY = 'vital-signs';
 const SOURCE_SYSTEM = 'urn:phr-mesh:source';

@@ -1,7 +1,6 @@
-import { ClientError, isLedgerRefusal, provisionalFrom } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { ClientError, isLedgerRefusal, provisionalFrom, type PhrClient } from '#client/sdk';
 import type { GatewayClock } from '../gateway-clock.ts';
-import type { QueuedObject, EnrolmentQueue } from '../queue/queue.ts';
+import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
 import { GATEWAY_CATEGORY, streamUploadRecord } from './stream.ts';
 
 /** Objects of one upload: what one anchor takes. */

@@ -1,8 +1,8 @@
 import {
   concatBytes,
   CryptoError,
-  DOMAIN,
   derivePersonKeys,
+  DOMAIN,
   equalBytes,
   fromBase64Url,
   fromHex,
@@ -21,15 +21,25 @@ import {
   unwrapAccount,
   utf8,
   wipe,
+  type AccountPlace,
+  type AccountRoot,
+  type AccountSecrets,
+  type Backend,
+  type PersonKeys,
 } from '#crypto';
-import type { AccountPlace, AccountRoot, AccountSecrets, Backend, PersonKeys } from '#crypto';
-import { genesisSchema, sessionsSchema } from '#node/api';
-import { keptViewSchema, LABEL_LENGTH_MAX, unlockedSchema, VIEW_BYTES_MAX, wrapsSchema } from '#node/api';
-import type { SessionInfo } from '#node/api';
-import type { WrapKind } from '#node/api';
-import { ClientError } from '#node/api';
-import { Connection } from '../connection.ts';
-import type { ConnectionInit } from '../connection.ts';
+import {
+  ClientError,
+  genesisSchema,
+  keptViewSchema,
+  LABEL_LENGTH_MAX,
+  sessionsSchema,
+  unlockedSchema,
+  VIEW_BYTES_MAX,
+  wrapsSchema,
+  type SessionInfo,
+  type WrapKind,
+} from '#node/api';
+import { Connection, type ConnectionInit } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { NodeHttpClient } from '../transport/http-client.ts';
 import { changeCredential } from './credential-change.ts';

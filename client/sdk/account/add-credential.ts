@@ -1,5 +1,4 @@
-import { sealAccountBox, toBase64Url, toHex, utf8, wipe, wrapAccount } from '#crypto';
-import type { AccountSecrets } from '#crypto';
+import { sealAccountBox, toBase64Url, toHex, utf8, wipe, wrapAccount, type AccountSecrets } from '#crypto';
 import type { WrapKind } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

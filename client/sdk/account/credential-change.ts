@@ -1,7 +1,5 @@
 import { DOMAIN, encode, fromBase64Url, fromHex, hash, signTagged, toBase64Url, toHex } from '#crypto';
-import { challengeSchema } from '#node/api';
-import type { CredentialChange } from '#node/api';
-import { ClientError } from '#node/api';
+import { challengeSchema, ClientError, type CredentialChange } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

@@ -1,5 +1,10 @@
-import { mailAskedSchema, mailSchema } from '#node/api';
-import type { MailPreferences, MailLanguage, MailTopic } from '#node/api';
+import {
+  mailAskedSchema,
+  mailSchema,
+  type MailLanguage,
+  type MailPreferences,
+  type MailTopic,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

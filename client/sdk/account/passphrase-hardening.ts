@@ -8,16 +8,15 @@ import {
   toHex,
   utf8,
   verifyTagged,
+  type AccountSecrets,
+  type Backend,
 } from '#crypto';
-import type { AccountSecrets, Backend } from '#crypto';
 import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
-import { hardeningSchema } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, hardeningSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
-import { readRoster } from '../consortium/roster.ts';
-import type { RosterEntry } from '../consortium/roster.ts';
+import { readRoster, type RosterEntry } from '../consortium/roster.ts';
 
 /** What other institutions made of a passphrase: the secrets of one door to the account for each. */
 export interface HardenedSecrets {

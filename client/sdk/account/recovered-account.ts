@@ -1,7 +1,5 @@
-import { fromHex, toHex } from '#crypto';
-import type { PersonKeys } from '#crypto';
-import { recoveredSchema } from '#node/api';
-import { ClientError } from '#node/api';
+import { fromHex, toHex, type PersonKeys } from '#crypto';
+import { ClientError, recoveredSchema } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';

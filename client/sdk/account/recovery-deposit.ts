@@ -7,16 +7,24 @@ import {
   ROOT_BYTES,
   unwrapRoot,
   wrapRoot,
+  type PersonKeys,
 } from '#crypto';
-import type { PersonKeys } from '#crypto';
-import { readRecoverable, readRecovery, readRecoverySharing, stateKeys } from '#consensus/ledger';
-import type { EmergencyShareBody } from '#consensus/ledger';
+import {
+  readRecoverable,
+  readRecovery,
+  readRecoverySharing,
+  stateKeys,
+  type EmergencyShareBody,
+} from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { storeDeposit } from '../threshold/store-deposit.ts';
-import { collectVerifiedReleases } from '../threshold/collect-releases.ts';
-import type { FalseRelease, ReleaseInit } from '../threshold/collect-releases.ts';
+import {
+  collectVerifiedReleases,
+  type FalseRelease,
+  type ReleaseInit,
+} from '../threshold/collect-releases.ts';
 import { askCurrentHolders, readHolders } from '../threshold/collect-shares.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 

@@ -1,5 +1,4 @@
-import { derivePersonKeys, equalBytes } from '#crypto';
-import type { PersonKeys, PublicKeys } from '#crypto';
+import { derivePersonKeys, equalBytes, type PersonKeys, type PublicKeys } from '#crypto';
 import {
   hasBoxSince,
   KEYRING_PLACES,
@@ -14,8 +13,8 @@ import {
   signKeyChange,
   STATE,
   stateKeys,
+  type Recovery,
 } from '#consensus/ledger';
-import type { Recovery } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

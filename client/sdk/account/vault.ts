@@ -18,17 +18,16 @@ import {
   toHex,
   unwrapRoot,
   wrapRoot,
+  type Backend,
+  type PassphraseKdf,
+  type PersonKeys,
 } from '#crypto';
-import type { Backend, PassphraseKdf, PersonKeys } from '#crypto';
 import { KEYRING_PLACES } from '#consensus/ledger';
-import { base64Url, hex32 } from '#node/api';
-import { ClientError } from '#node/api';
+import { base64Url, ClientError, hex32 } from '#node/api';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
-import { encodeKeyringContents, decodeKeyringContents } from '../keyring/contents.ts';
-import type { KeyringContents } from '../keyring/contents.ts';
+import { decodeKeyringContents, encodeKeyringContents, type KeyringContents } from '../keyring/contents.ts';
 import type { MemberTrust } from '../ledger/member-history.ts';
-import { BASE64URL, choice, object, text } from '#node/api/wire-shape.ts';
-import type { ShapeOf } from '#node/api/wire-shape.ts';
+import { BASE64URL, choice, object, text, type ShapeOf } from '#node/api/wire-shape.ts';
 
 /** What the client remembers of one patient's keyring. */
 export interface VaultKeyring extends KeyringContents {

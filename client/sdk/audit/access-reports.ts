@@ -1,15 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
-import { REPORT_RECORDS_MAX } from '#consensus/ledger';
-import type { ReportAction } from '#consensus/ledger';
+import { REPORT_RECORDS_MAX, type ReportAction } from '#consensus/ledger';
 import { isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { isTransientError } from '../transport/retry.ts';
-import { SEARCH_WINDOW_MS } from '../search/search.ts';
-import type { Hit } from '../search/search.ts';
+import { SEARCH_WINDOW_MS, type Hit } from '../search/search.ts';
 import { ReportQueue } from './report-queue.ts';
-import { ReportSender } from './report-sender.ts';
-import type { AccessReport } from './report-sender.ts';
+import { ReportSender, type AccessReport } from './report-sender.ts';
 
 /** As much of a hit as an audit line names. */
 export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;

@@ -1,22 +1,36 @@
-import { encode, equalBytes, expectBytes, expectInteger, expectMap, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { encode, equalBytes, expectBytes, expectInteger, expectMap, toHex, type Backend } from '#crypto';
 import type { Header } from '#consensus';
-import { chainIdOf, decodeGenesis, readAudit, readAuditCount, verifyProof } from '#consensus/ledger';
-import type { AuditLine, Genesis, Get, Grant, SetChange, ValidatorHistory } from '#consensus/ledger';
+import {
+  chainIdOf,
+  decodeGenesis,
+  readAudit,
+  readAuditCount,
+  verifyProof,
+  type AuditLine,
+  type Genesis,
+  type Get,
+  type Grant,
+  type SetChange,
+  type ValidatorHistory,
+} from '#consensus/ledger';
 import {
   grantCount,
-  parseGrantSegment,
   grantSegmentKeys,
   grantSegmentToCbor,
   grantsOfSegment,
+  parseGrantSegment,
+  type GrantSegment,
 } from './audit-grants.ts';
-import type { GrantSegment } from './audit-grants.ts';
-import { encodeCborPreamble, CborStreamReader } from './cbor-stream.ts';
-import type { AuditByteSource } from './cbor-stream.ts';
+import { CborStreamReader, encodeCborPreamble, type AuditByteSource } from './cbor-stream.ts';
 import { auditSegmentKeys } from './audit-segment.ts';
-import { ClientError, toProofError } from '#node/api';
+import {
+  buildValidatorHistory,
+  ClientError,
+  parseSetChanges,
+  setChangesField,
+  toProofError,
+} from '#node/api';
 import type { StateEvidence } from '../ledger/proven-state.ts';
-import { setChangesField, parseSetChanges, buildValidatorHistory } from '#node/api';
 
 /** Proof of one stretch of a patient's audit list, under one certified head. */
 export interface AuditSegment extends StateEvidence {

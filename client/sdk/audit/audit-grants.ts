@@ -1,11 +1,18 @@
 import { equalBytes, expectBytes, expectInteger, expectList, expectMap, toHex } from '#crypto';
-import { listCountKey, listItemKey, readCount, readGrant, readItem, stateKeys } from '#consensus/ledger';
-import type { Get, Grant } from '#consensus/ledger';
+import {
+  listCountKey,
+  listItemKey,
+  readCount,
+  readGrant,
+  readItem,
+  stateKeys,
+  type Get,
+  type Grant,
+} from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { StateEvidence } from '../ledger/proven-state.ts';
 
 const GRANTS_MAX = 65_536;

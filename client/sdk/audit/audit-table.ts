@@ -1,7 +1,6 @@
 import { toHex } from '#crypto';
 import type { AuditFileSegment, VerifiedAudit } from './audit-file.ts';
-import { recordedBy } from './audit.ts';
-import type { NumberedAuditLine } from './audit.ts';
+import { recordedBy, type NumberedAuditLine } from './audit.ts';
 import { ClientError } from '#node/api';
 
 /** Blocks `from` to `to`, both included. */

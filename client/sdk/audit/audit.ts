@@ -1,16 +1,23 @@
-import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
-import type { AuditLine, Get, TransactionKind } from '#consensus/ledger';
+import {
+  readAudit,
+  readAuditCount,
+  stateKeys,
+  type AuditLine,
+  type Get,
+  type TransactionKind,
+} from '#consensus/ledger';
 import { concatBytes, toHex } from '#crypto';
 import { readEntriesById } from '../ledger/counted-list.ts';
 import type { NewestItems } from '../ledger/newest-items.ts';
-import { refusalsSchema } from '#node/api';
-import type { NodeRefusal } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, refusalsSchema, type NodeRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { encodeAuditPreamble, encodeAuditSegment } from './audit-file.ts';
-import type { PartialAudit, AuditSegment } from './audit-file.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
+import {
+  encodeAuditPreamble,
+  encodeAuditSegment,
+  type AuditSegment,
+  type PartialAudit,
+} from './audit-file.ts';
 import { collectGrants } from './audit-grants.ts';
 import { AUDIT_SEGMENT_LINES, auditSegmentKeys } from './audit-segment.ts';
 

@@ -10,8 +10,8 @@ import {
   sealDraft,
   toHex,
   utf8,
+  type DraftKeys,
 } from '#crypto';
-import type { DraftKeys } from '#crypto';
 import {
   inChargeKeys,
   inChargeOf,

@@ -1,8 +1,7 @@
 import type { ReportAction } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { isTransientError } from '../transport/retry.ts';
 
 /** The body of an `access.report`. */

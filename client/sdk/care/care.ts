@@ -6,14 +6,15 @@ import {
   readKeyring,
   readPerson,
   stateKeys,
+  type Assignment,
+  type AssignmentRequest,
+  type Person,
 } from '#consensus/ledger';
-import type { Assignment, AssignmentRequest, Person } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { enrolOwnDevice } from './device-enrolment.ts';
-import type { DeviceAnswer } from './device-enrolment.ts';
+import { enrolOwnDevice, type DeviceAnswer } from './device-enrolment.ts';
 import type { Connection } from '../connection.ts';
-import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
+import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readKeyringRecipients } from '../keyring/recipients.ts';

@@ -15,8 +15,10 @@ import {
   toBase64Url,
   utf8,
   verifyPublicKeys,
+  type Backend,
+  type PersonKeys,
+  type PublicKeys,
 } from '#crypto';
-import type { Backend, PersonKeys, PublicKeys } from '#crypto';
 import { readPerson, signDeviceConsent, stateKeys, verifyDeviceConsent } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';

@@ -1,7 +1,16 @@
-import { decode, DOMAIN, encode, equalBytes, expectList, expectMap, hash, openBox, sealBox } from '#crypto';
-import type { CID } from '#crypto';
-import { readFormerKeys, readPerson, stateKeys } from '#consensus/ledger';
-import type { Guardianship, Person } from '#consensus/ledger';
+import {
+  decode,
+  DOMAIN,
+  encode,
+  equalBytes,
+  expectList,
+  expectMap,
+  hash,
+  openBox,
+  sealBox,
+  type CID,
+} from '#crypto';
+import { readFormerKeys, readPerson, stateKeys, type Guardianship, type Person } from '#consensus/ledger';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { Profiles } from '../people/profile.ts';
 import { ClientError } from '#node/api';

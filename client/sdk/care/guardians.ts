@@ -7,8 +7,10 @@ import {
   RULES,
   rulesAt,
   stateKeys,
+  type Cover,
+  type Guardianship,
+  type GuardianshipAt,
 } from '#consensus/ledger';
-import type { Cover, Guardianship, GuardianshipAt } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

@@ -10,27 +10,22 @@ import {
   readSchedule,
   stateKeys,
   validatorsOfEpoch,
+  type DeclaredDashboard,
+  type Epoch,
+  type InstitutionEntry,
+  type MembershipAdmitBody,
+  type MembershipRemoveBody,
+  type Proposal,
+  type RuleChange,
+  type RulesProposal,
+  type RulesProposeBody,
 } from '#consensus/ledger';
-import type {
-  DeclaredDashboard,
-  Epoch,
-  InstitutionEntry,
-  MembershipAdmitBody,
-  MembershipRemoveBody,
-  Proposal,
-  RuleChange,
-  RulesProposal,
-  RulesProposeBody,
-} from '#consensus/ledger';
-import { backupsSchema } from '#node/api';
-import type { NodeBackup } from '#node/api';
+import { backupsSchema, type NodeBackup } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
+import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { assessDeparture } from './departure-impact.ts';
-import type { DepartureImpact } from './departure-impact.ts';
-import { readRoster } from './roster.ts';
-import type { RosterEntry } from './roster.ts';
+import { assessDeparture, type DepartureImpact } from './departure-impact.ts';
+import { readRoster, type RosterEntry } from './roster.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
 /** Who belongs to the consortium, proven. */

@@ -12,8 +12,8 @@ import {
   readHeld,
   readItem,
   stateKeys,
+  type Get,
 } from '#consensus/ledger';
-import type { Get } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

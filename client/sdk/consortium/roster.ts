@@ -1,5 +1,4 @@
-import { equalBytes, fromBase64Url, fromHex } from '#crypto';
-import type { PublicKeys } from '#crypto';
+import { equalBytes, fromBase64Url, fromHex, type PublicKeys } from '#crypto';
 import {
   CONSORTIUM,
   epochAt,
@@ -12,10 +11,10 @@ import {
   readItem,
   readProposal,
   stateKeys,
+  type Genesis,
+  type Get,
 } from '#consensus/ledger';
-import type { Genesis, Get } from '#consensus/ledger';
-import { institutionsSchema } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, institutionsSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

@@ -1,20 +1,23 @@
 import { toHex } from '#crypto';
-import { readPerson, stateKeys } from '#consensus/ledger';
-import type { Person } from '#consensus/ledger';
+import { readPerson, stateKeys, type Person } from '#consensus/ledger';
 import { readEntriesById } from '../ledger/counted-list.ts';
 import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
-import { ClientError, toProofError } from '#node/api';
+import {
+  ClientError,
+  decodeNonEmptyBlock,
+  decodePersonEvent,
+  DIRECTORY_LINES_MAX,
+  directoryListKeys,
+  toProofError,
+  type DirectoryTopic,
+  type ListHead,
+  type PersonEvent,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { DIRECTORY_LINES_MAX } from '#node/api';
-import { decodePersonEvent, decodeNonEmptyBlock, directoryListKeys } from '#node/api';
-import { readEventPage } from './event-pages.ts';
-import type { EventRange, LedgerEventPage } from './event-pages.ts';
-import { readBlockEvents } from './ledger-events.ts';
-import type { LedgerEventSummary } from './ledger-events.ts';
-import type { PersonEvent, ListHead, DirectoryTopic } from '#node/api';
-import { RemoteDirectoryLists } from './remote-lists.ts';
-import type { DirectoryListSource, ListPage } from './remote-lists.ts';
+import { readEventPage, type EventRange, type LedgerEventPage } from './event-pages.ts';
+import { readBlockEvents, type LedgerEventSummary } from './ledger-events.ts';
+import { RemoteDirectoryLists, type DirectoryListSource, type ListPage } from './remote-lists.ts';
 import { LocalDirectoryLists } from './local-lists.ts';
 
 /** Somebody whom the ledger knows, with the act that put her into the list. */

@@ -1,14 +1,11 @@
-import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
-import type { AuditLine } from '#consensus/ledger';
-import { CertifiedBlocks } from '../ledger/certified-blocks.ts';
-import type { CertifiedBlock } from '../ledger/certified-blocks.ts';
+import { readAudit, readAuditCount, stateKeys, type AuditLine } from '#consensus/ledger';
+import { CertifiedBlocks, type CertifiedBlock } from '../ledger/certified-blocks.ts';
 import type { NewestItems } from '../ledger/newest-items.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NonEmptyBlock } from '#node/api';
-import { summarizeEvents } from './ledger-events.ts';
-import type { LedgerEventSummary } from './ledger-events.ts';
+import { summarizeEvents, type LedgerEventSummary } from './ledger-events.ts';
 
 /** A stretch ends with the block that brings it to so many events or blocks. */
 const PAGE_EVENTS = 1_000;

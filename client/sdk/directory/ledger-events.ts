@@ -1,10 +1,11 @@
 import type { Header } from '#consensus';
-import { readEmergency, readGrant, readPerson, readRequest, stateKeys } from '#consensus/ledger';
-import type { Get } from '#consensus/ledger';
-import { CertifiedBlocks, decodeCertifiedTransaction } from '../ledger/certified-blocks.ts';
-import type { CertifiedBlock } from '../ledger/certified-blocks.ts';
-import { eventDetails } from '../ledger/chain-replay.ts';
-import type { ReplayedEvent } from '../ledger/chain-replay.ts';
+import { readEmergency, readGrant, readPerson, readRequest, stateKeys, type Get } from '#consensus/ledger';
+import {
+  CertifiedBlocks,
+  decodeCertifiedTransaction,
+  type CertifiedBlock,
+} from '../ledger/certified-blocks.ts';
+import { eventDetails, type ReplayedEvent } from '../ledger/chain-replay.ts';
 import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';

@@ -1,14 +1,17 @@
 import { concatBytes, DOMAIN, equalBytes, fromBase64Url, fromHex, toHex, verifyTagged } from '#crypto';
-import { hashHeader, quorum } from '#consensus';
-import type { Header } from '#consensus';
+import { hashHeader, quorum, type Header } from '#consensus';
 import { provenReader, verifyProof } from '#consensus/ledger';
-import { ClientError, toProofError } from '#node/api';
+import {
+  ClientError,
+  decodeListHead,
+  EMPTY_LIST_HEAD,
+  toProofError,
+  type directorySchema,
+  type ListHead,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { directorySchema } from '#node/api';
 import type { ShapeOf } from '#node/api/wire-shape.ts';
-import { decodeListHead, EMPTY_LIST_HEAD } from '#node/api';
-import type { ListHead } from '#node/api';
 
 type SignedListHeads = NonNullable<ShapeOf<typeof directorySchema>['ends']>;
 

@@ -2,9 +2,8 @@ import { toHex } from '#crypto';
 import { CertifiedBlocks, decodeCertifiedTransaction } from '../ledger/certified-blocks.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { deriveDirectoryEntries, EMPTY_LIST_HEAD, advanceListHead } from '#node/api';
-import type { ListHead } from '#node/api';
-import type { ListPageRequest, DirectoryListSource, ListPage } from './remote-lists.ts';
+import { advanceListHead, deriveDirectoryEntries, EMPTY_LIST_HEAD, type ListHead } from '#node/api';
+import type { DirectoryListSource, ListPage, ListPageRequest } from './remote-lists.ts';
 
 interface LocalList {
   readonly lines: Uint8Array[];

@@ -1,10 +1,14 @@
 import { fromBase64Url, fromHex, toHex } from '#crypto';
-import { ClientError } from '#node/api';
+import {
+  ClientError,
+  connectsListHeads,
+  DIRECTORY_LINES_MAX,
+  DIRECTORY_LISTS_MAX,
+  directorySchema,
+  type ListHead,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { DIRECTORY_LINES_MAX, DIRECTORY_LISTS_MAX, directorySchema } from '#node/api';
-import { connectsListHeads } from '#node/api';
-import type { ListHead } from '#node/api';
 import { ListHeadVerifier } from './list-head-verifier.ts';
 
 /** Lines of one list that follow each other. */

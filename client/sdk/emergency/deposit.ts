@@ -8,8 +8,9 @@ import {
   reshareThreshold,
   RUNNING_EMERGENCIES_MAX,
   stateKeys,
+  type EmergencyShareBody,
+  type EmergencySharing,
 } from '#consensus/ledger';
-import type { EmergencyShareBody, EmergencySharing } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

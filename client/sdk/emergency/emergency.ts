@@ -1,11 +1,15 @@
 import { toHex } from '#crypto';
-import { emergencyPhase, readEmergency, readPerson, readSharing, stateKeys } from '#consensus/ledger';
-import type {
-  Emergency,
-  EmergencyPhase,
-  EmergencyReason,
-  EmergencySharing,
-  EmergencyVerdict,
+import {
+  emergencyPhase,
+  readEmergency,
+  readPerson,
+  readSharing,
+  stateKeys,
+  type Emergency,
+  type EmergencyPhase,
+  type EmergencyReason,
+  type EmergencySharing,
+  type EmergencyVerdict,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -13,15 +17,11 @@ import { readCountedList } from '../ledger/counted-list.ts';
 import type { NewestItems } from '../ledger/newest-items.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { currentDepositThreshold } from './deposit.ts';
-import { emergencyNotices } from './notices.ts';
-import type { EmergencyNotice, EmergencyNoticeOptions } from './notices.ts';
-import { openEmergencyRecords } from './open-records.ts';
-import type { EmergencyOpening } from './open-records.ts';
+import { emergencyNotices, type EmergencyNotice, type EmergencyNoticeOptions } from './notices.ts';
+import { openEmergencyRecords, type EmergencyOpening } from './open-records.ts';
 import type { EmergencySummaryUpdater } from './summary-updater.ts';
-import { readSummaryStatus } from './summary-status.ts';
-import type { SummaryStatus } from './summary-status.ts';
-import { openSealedReason, storeSealedReason } from './reason.ts';
-import type { EmergencyReasonText } from './reason.ts';
+import { readSummaryStatus, type SummaryStatus } from './summary-status.ts';
+import { openSealedReason, storeSealedReason, type EmergencyReasonText } from './reason.ts';
 import { purposeCommitment } from '../sharing/sealed-note.ts';
 import type { Submitted } from '../ledger/submission.ts';
 

@@ -1,11 +1,18 @@
 import { equalBytes, toHex } from '#crypto';
-import { CONSORTIUM, emergencyPhase, readEmergency, readPerson, stateKeys } from '#consensus/ledger';
-import type { Emergency, EmergencyPhase, Person } from '#consensus/ledger';
+import {
+  CONSORTIUM,
+  emergencyPhase,
+  readEmergency,
+  readPerson,
+  stateKeys,
+  type Emergency,
+  type EmergencyPhase,
+  type Person,
+} from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
-import { readNewest } from '../ledger/newest-items.ts';
-import type { NewestItems, NewestOptions, OwnedList } from '../ledger/newest-items.ts';
+import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
+import { readNewest, type NewestItems, type NewestOptions, type OwnedList } from '../ledger/newest-items.ts';
 
 /** What the reader is told of an emergency, and what she is to do about it. */
 export interface EmergencyNotice {

@@ -1,23 +1,44 @@
-import { canOpen, combineReleases, slotFor, toHex } from '#crypto';
-import type { DelegateCompartment, OpeningKey, RecordHeader } from '#crypto';
-import { ACCESS_ITEMS_MAX, readSharing, stateKeys } from '#consensus/ledger';
-import type { Emergency, EmergencySharing } from '#consensus/ledger';
+import {
+  canOpen,
+  combineReleases,
+  slotFor,
+  toHex,
+  type DelegateCompartment,
+  type OpeningKey,
+  type RecordHeader,
+} from '#crypto';
+import {
+  ACCESS_ITEMS_MAX,
+  readSharing,
+  stateKeys,
+  type Emergency,
+  type EmergencySharing,
+} from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { encodeEmergencyReceipt, fetchEmergencyProof } from '../evidence/emergency-receipt.ts';
-import type { EmergencyProof } from '../evidence/emergency-receipt.ts';
-import { openContent, unlessErased, fetchVerifiedHeaders } from '../records/open-record.ts';
-import type { OpenedRecord } from '../records/open-record.ts';
+import {
+  encodeEmergencyReceipt,
+  fetchEmergencyProof,
+  type EmergencyProof,
+} from '../evidence/emergency-receipt.ts';
+import {
+  fetchVerifiedHeaders,
+  openContent,
+  unlessErased,
+  type OpenedRecord,
+} from '../records/open-record.ts';
 import type { HolderInstitution } from '../threshold/verify-conversion.ts';
-import { collectVerifiedReleases } from '../threshold/collect-releases.ts';
-import type { FalseRelease, ReleaseInit, CollectedReleases } from '../threshold/collect-releases.ts';
+import {
+  collectVerifiedReleases,
+  type CollectedReleases,
+  type FalseRelease,
+  type ReleaseInit,
+} from '../threshold/collect-releases.ts';
 import { askCurrentHolders, readHolders } from '../threshold/collect-shares.ts';
-import { search } from '../search/search.ts';
-import type { Hit } from '../search/search.ts';
-import { readSummaryStatus } from './summary-status.ts';
-import type { SummaryStatus } from './summary-status.ts';
+import { search, type Hit } from '../search/search.ts';
+import { readSummaryStatus, type SummaryStatus } from './summary-status.ts';
 
 /** Every patient has one emergency compartment; its generation is a label that no release tells. */
 export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as const;

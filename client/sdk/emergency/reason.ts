@@ -13,18 +13,19 @@ import {
   personIdOf,
   sealBox,
   toHex,
+  type CID,
 } from '#crypto';
-import type { CID } from '#crypto';
 import {
+  guardianKeys,
   readCovers,
   readCustodians,
-  guardianKeys,
   readGuardians,
   readPerson,
   readSignKeysAt,
   stateKeys,
+  type Emergency,
+  type Person,
 } from '#consensus/ledger';
-import type { Emergency, Person } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

@@ -1,7 +1,15 @@
 /** The emergency summary: an International Patient Summary of the key information, in the category `emergency`. */
 import { normaliseKeyword, toHex } from '#crypto';
-import { encodeSummary, KEY_INFORMATION_KEYWORDS, isObject, objectsOf, textOf } from '#client/clinical';
-import type { JsonObject, Resource, SummaryEntry } from '#client/clinical';
+import {
+  encodeSummary,
+  isObject,
+  KEY_INFORMATION_KEYWORDS,
+  objectsOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+  type SummaryEntry,
+} from '#client/clinical';
 import { isOwner } from '../people/owner-resource.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { QueuedRecord, UploadRecord } from '../records/seal-and-upload.ts';

@@ -11,8 +11,9 @@ import {
   RULES,
   rulesAt,
   stateKeys,
+  type EmergencySharing,
+  type SummaryCoverage,
 } from '#consensus/ledger';
-import type { EmergencySharing, SummaryCoverage } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

@@ -16,12 +16,18 @@ import {
   currentDepositThreshold,
   mayRenewDeposit,
   moveToNewestGeneration,
+  type EmergencyDependencies,
+  type EmergencyDepositInit,
 } from './deposit.ts';
-import type { EmergencyDepositInit, EmergencyDependencies } from './deposit.ts';
 import { EMERGENCY_COMPARTMENT } from './open-records.ts';
 import { mayChangeSummary } from './summary-document.ts';
-import { countRecords, readDepositState, computeSummaryStatus } from './summary-status.ts';
-import type { DepositState, RecordCounts } from './summary-status.ts';
+import {
+  computeSummaryStatus,
+  countRecords,
+  readDepositState,
+  type DepositState,
+  type RecordCounts,
+} from './summary-status.ts';
 import { SummaryWriter } from './summary-writer.ts';
 
 /** A renewal, a new summary and a last look take a round each; the others are for races with other writers. */

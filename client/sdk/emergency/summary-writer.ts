@@ -7,10 +7,10 @@ import type { EmergencyDependencies } from './deposit.ts';
 import { EMERGENCY_COMPARTMENT } from './open-records.ts';
 import {
   isOmittedFromSummary,
-  SUMMARY_SOURCE_CATEGORIES,
   newestSummary,
   nextSummary,
   SUMMARY_KEYWORD,
+  SUMMARY_SOURCE_CATEGORIES,
 } from './summary-document.ts';
 
 /** A hospital stay leaves thousands of these, and a summary shows none. */

@@ -6,8 +6,8 @@ import {
   matchesLink,
   RECORD_HEADER_BYTES_MAX,
   toHex,
+  type Backend,
 } from '#crypto';
-import type { Backend } from '#crypto';
 import type { Header } from '#consensus';
 import {
   ACCESS_ITEMS_MAX,
@@ -17,17 +17,31 @@ import {
   readRecord,
   readSignKeysAt,
   stateKeys,
+  type AccessRequestBody,
+  type Genesis,
+  type Get,
+  type Grant,
+  type RecordEntry,
+  type SetChange,
 } from '#consensus/ledger';
-import type { AccessRequestBody, Genesis, Get, Grant, RecordEntry, SetChange } from '#consensus/ledger';
-import { COMMITTED_FIELDS, committedTransactionFields, committedTransactionFromFields } from '#node/api';
-import type { CommittedTransaction } from '#node/api';
+import {
+  assertProof,
+  buildValidatorHistory,
+  COMMITTED_FIELDS,
+  committedTransactionFields,
+  committedTransactionFromFields,
+  expectProofBytes,
+  parseSetChanges,
+  parseStateEvidence,
+  setChangesField,
+  setChangesFieldKeys,
+  stateEvidenceToCbor,
+  verifyStateEvidence,
+  type CommittedTransaction,
+} from '#node/api';
 import { isSignedBy, verifyInclusionProof } from '../ledger/inclusion-proof.ts';
-import { shareHoldersOf, joinedHolders } from '../threshold/verify-conversion.ts';
-import type { ConvertedAccess } from '../threshold/verify-conversion.ts';
-import { verifyStateEvidence, parseStateEvidence, stateEvidenceToCbor } from '#node/api';
+import { joinedHolders, shareHoldersOf, type ConvertedAccess } from '../threshold/verify-conversion.ts';
 import type { StateEvidence } from '../ledger/proven-state.ts';
-import { expectProofBytes, assertProof } from '#node/api';
-import { setChangesField, parseSetChanges, setChangesFieldKeys, buildValidatorHistory } from '#node/api';
 
 /** Everything that shows, without a network, that an access request was committed, by whom, for what. */
 export interface AccessProof extends CommittedTransaction {

@@ -1,27 +1,26 @@
-import { decode, encode, expectList, expectMap, toHex } from '#crypto';
-import type { Backend } from '#crypto';
-import { INSTITUTIONS_MAX } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { decode, encode, expectList, expectMap, toHex, type Backend } from '#crypto';
+import { INSTITUTIONS_MAX, type Genesis } from '#consensus/ledger';
 import {
-  resolveInstitutionName,
-  judgeProxyAnswer,
   authenticateProxyAnswer,
+  judgeProxyAnswer,
+  resolveInstitutionName,
 } from '../threshold/verify-conversion.ts';
 import {
-  parseAccessProof,
   accessProofToCbor,
+  parseAccessProof,
   requestedRecordIds,
   verifyAccessProof,
+  type AccessProof,
 } from './access-proof.ts';
-import type { AccessProof } from './access-proof.ts';
-import { expectProofBytes, assertProof } from '#node/api';
 import {
+  assertProof,
   assertThresholdAnswers,
   encodeProofEnvelope,
+  expectProofBytes,
   PROOF_FILE_BYTES_MAX,
   verifyProofEnvelope,
+  type ProofFacts,
 } from '#node/api';
-import type { ProofFacts } from '#node/api';
 
 /** What a receipt proves to anybody who has the genesis: a delegate's access, and who made it possible. */
 export interface VerifiedReceipt {

@@ -1,5 +1,4 @@
-import { decode, encode, equalBytes, expectList, expectMap, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { decode, encode, equalBytes, expectList, expectMap, toHex, type Backend } from '#crypto';
 import {
   INSTITUTIONS_MAX,
   LedgerError,
@@ -9,37 +8,46 @@ import {
   readSharing,
   readSignKeysAt,
   stateKeys,
+  type Emergency,
+  type EmergencyReason,
+  type EmergencySharing,
+  type Genesis,
+  type Get,
+  type Person,
+  type SetChange,
+  type ValidatorHistory,
 } from '#consensus/ledger';
-import type {
-  Emergency,
-  EmergencyReason,
-  EmergencySharing,
-  Genesis,
-  Get,
-  Person,
-  SetChange,
-  ValidatorHistory,
-} from '#consensus/ledger';
-import { committedTransactionFields, parseCommittedTransaction } from '#node/api';
-import type { CommittedTransaction } from '#node/api';
+import {
+  assertProof,
+  assertThresholdAnswers,
+  buildValidatorHistory,
+  committedTransactionFields,
+  decodeReleasePayload,
+  encodeProofEnvelope,
+  parseCommittedTransaction,
+  parseSetChanges,
+  parseStateEvidence,
+  PROOF_FILE_BYTES_MAX,
+  setChangesField,
+  setChangesFieldKeys,
+  stateEvidenceToCbor,
+  verifyProofEnvelope,
+  verifyReleaseAnswer,
+  verifyStateEvidence,
+  type CommittedTransaction,
+  type ProofFacts,
+  type UnverifiedRelease,
+} from '#node/api';
 import { fetchInclusionProof, isSignedBy, verifyInclusionProof } from '../ledger/inclusion-proof.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { shareHoldersOf, resolveInstitutionName, joinedHolders } from '../threshold/verify-conversion.ts';
-import type { HolderInstitution } from '../threshold/verify-conversion.ts';
-import { verifyStateEvidence, parseStateEvidence, stateEvidenceToCbor } from '#node/api';
-import type { StateEvidence } from '../ledger/proven-state.ts';
-import { assertProof } from '#node/api';
 import {
-  assertThresholdAnswers,
-  encodeProofEnvelope,
-  PROOF_FILE_BYTES_MAX,
-  verifyProofEnvelope,
-} from '#node/api';
-import type { ProofFacts } from '#node/api';
-import { setChangesField, parseSetChanges, setChangesFieldKeys, buildValidatorHistory } from '#node/api';
-import { decodeReleasePayload, verifyReleaseAnswer } from '#node/api';
-import type { UnverifiedRelease } from '#node/api';
+  joinedHolders,
+  resolveInstitutionName,
+  shareHoldersOf,
+  type HolderInstitution,
+} from '../threshold/verify-conversion.ts';
+import type { StateEvidence } from '../ledger/proven-state.ts';
 
 /** What the receipt of an emergency proves to anybody who has the genesis. */
 export interface VerifiedEmergency {

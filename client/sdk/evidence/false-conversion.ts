@@ -1,21 +1,45 @@
-import { decode, encode, equalBytes, expectInteger, expectList, expectMap, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import {
+  decode,
+  encode,
+  equalBytes,
+  expectInteger,
+  expectList,
+  expectMap,
+  toHex,
+  type Backend,
+} from '#crypto';
 import { decodeCertificate, decodeHeader, hashHeader, signersOf } from '#consensus';
-import { ACCESS_ITEMS_MAX, readInstitution, stateKeys, verifyHead } from '#consensus/ledger';
-import type { Genesis, SetChange, ValidatorHistory } from '#consensus/ledger';
-import { verifyStateEvidence, parseStateEvidence, stateEvidenceToCbor } from '#node/api';
+import {
+  ACCESS_ITEMS_MAX,
+  readInstitution,
+  stateKeys,
+  verifyHead,
+  type Genesis,
+  type SetChange,
+  type ValidatorHistory,
+} from '#consensus/ledger';
+import {
+  assertProof,
+  buildValidatorHistory,
+  encodeProofEnvelope,
+  expectProofBytes,
+  parseSetChanges,
+  parseStateEvidence,
+  PROOF_FILE_BYTES_MAX,
+  setChangesField,
+  setChangesFieldKeys,
+  stateEvidenceToCbor,
+  verifyProofEnvelope,
+  verifyStateEvidence,
+  type ProofFacts,
+} from '#node/api';
 import type { StateEvidence } from '../ledger/proven-state.ts';
 import {
-  resolveInstitutionName,
-  judgeProxyAnswer,
   authenticateProxyAnswer,
+  judgeProxyAnswer,
+  resolveInstitutionName,
 } from '../threshold/verify-conversion.ts';
-import { parseAccessProof, accessProofToCbor, verifyAccessProof } from './access-proof.ts';
-import type { AccessProof } from './access-proof.ts';
-import { expectProofBytes, assertProof } from '#node/api';
-import { encodeProofEnvelope, PROOF_FILE_BYTES_MAX, verifyProofEnvelope } from '#node/api';
-import type { ProofFacts } from '#node/api';
-import { setChangesField, parseSetChanges, setChangesFieldKeys, buildValidatorHistory } from '#node/api';
+import { accessProofToCbor, parseAccessProof, verifyAccessProof, type AccessProof } from './access-proof.ts';
 
 /** A node signed, for a committed access request, a conversion that its own proof does not support. */
 export interface FalseConversion {

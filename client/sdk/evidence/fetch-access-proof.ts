@@ -1,12 +1,9 @@
-import { encodeRecordHeader, equalBytes } from '#crypto';
-import type { RecordHeader } from '#crypto';
-import { provenReader, readGrant } from '#consensus/ledger';
-import type { AccessRequestBody } from '#consensus/ledger';
+import { encodeRecordHeader, equalBytes, type RecordHeader } from '#crypto';
+import { provenReader, readGrant, type AccessRequestBody } from '#consensus/ledger';
 import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { accessStateKeys } from './access-proof.ts';
-import type { AccessProof } from './access-proof.ts';
+import { accessStateKeys, type AccessProof } from './access-proof.ts';
 
 /**
  * Fetches what proves a committed access request to others: its block (of which only head and path are kept) and the

@@ -6,13 +6,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 import {
   decodeManifest,
   FILE_MANIFEST_TYPE,
-  manifestKeyword,
   FILE_PART_TYPE,
+  manifestKeyword,
   partKeyword,
+  type FileManifest,
 } from './manifest.ts';
-import type { FileManifest } from './manifest.ts';
-import { FileUploadTask } from './upload.ts';
-import type { FileUpload, UploadedFile } from './upload.ts';
+import { FileUploadTask, type FileUpload, type UploadedFile } from './upload.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Records } from '../records/records.ts';

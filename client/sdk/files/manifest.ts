@@ -14,8 +14,8 @@ import {
   toHex,
   uint32,
   uint64,
+  type Compartment,
 } from '#crypto';
-import type { Compartment } from '#crypto';
 import { ClientError } from '#node/api';
 import { CONTENT_BYTES_MAX } from '../records/content.ts';
 

@@ -2,23 +2,22 @@ import { equalBytes, recordIdOf, toHex, webBodies } from '#crypto';
 import { epochAt, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import {
   encodeManifest,
   FILE_BYTES_MAX,
+  FILE_MANIFEST_TYPE,
   FILE_PART_BYTES,
+  FILE_PART_TYPE,
   fileIdOf,
   fileUrlOf,
   MANIFEST_INDEX,
-  FILE_MANIFEST_TYPE,
   manifestKeyword,
-  FILE_PART_TYPE,
-  partNonceOf,
   partKeyword,
+  partNonceOf,
   REFERENCE_INDEX,
+  type FileSource,
 } from './manifest.ts';
-import type { FileSource } from './manifest.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Records } from '../records/records.ts';
 import type { QueuedRecord, UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';

@@ -13,8 +13,8 @@ import {
   secretsOfFormerRoots,
   toHex,
   wipe,
+  type PersonKeys,
 } from '#crypto';
-import type { PersonKeys } from '#crypto';
 import { unlockedSchema } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { NodeHttpClient } from '../transport/http-client.ts';

@@ -9,8 +9,9 @@ import {
   recoveryCodeOf,
   ROOT_BYTES,
   rootFromRecoveryCode,
+  type Backend,
+  type PersonKeys,
 } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
 import {
   KEY_CHANGES_MAX,
   readerKeys,
@@ -23,11 +24,10 @@ import {
 import type { PhrClient } from '../client.ts';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { Unlock, CredentialInfo } from '../account/account.ts';
+import type { CredentialInfo, Unlock } from '../account/account.ts';
 import { keysUnderId } from './former-keys.ts';
 import { linkFormerKeys } from './former-roots.ts';
-import { resealAfterKeyChange } from './resealing.ts';
-import type { Resealing } from './resealing.ts';
+import { resealAfterKeyChange, type Resealing } from './resealing.ts';
 
 /** A node keeps 16 credentials for a person, and a replacement adds three before it removes any. */
 const OLD_CREDENTIALS_MAX = 13;

@@ -1,12 +1,18 @@
-import { equalBytes } from '#crypto';
-import type { PersonKeys } from '#crypto';
+import { equalBytes, type PersonKeys } from '#crypto';
 import { signKeyChange } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { keysUnderId } from './former-keys.ts';
-import { findReplacementObstacle, runKeyReplacement, resumeReplacement } from './key-replacement.ts';
-import type { AccountAccess, ReplacedKeys, ReplaceKeysInit, ReplacementObstacle } from './key-replacement.ts';
+import {
+  findReplacementObstacle,
+  resumeReplacement,
+  runKeyReplacement,
+  type AccountAccess,
+  type ReplacedKeys,
+  type ReplaceKeysInit,
+  type ReplacementObstacle,
+} from './key-replacement.ts';
 import type { Resealing } from './resealing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 

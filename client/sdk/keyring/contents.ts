@@ -8,8 +8,8 @@ import {
   expectList,
   expectMap,
   expectText,
+  type WriterKit,
 } from '#crypto';
-import type { WriterKit } from '#crypto';
 
 /** One generation seed of one category (SCHEME 3). */
 export interface GenerationSeed {

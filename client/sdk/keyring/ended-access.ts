@@ -3,23 +3,26 @@ import {
   emergencyPhase,
   inChargeKeys,
   inChargeOf,
-  readerKeys,
-  readKeyringEntries,
-  wasGivenKeys,
   readAudit,
   readAuditCount,
   readCovers,
   readEmergency,
+  readerKeys,
   readFormerKeys,
   readGrant,
   readGuardianships,
   readInstitution,
+  readKeyringEntries,
   readKitSerial,
   readKitSince,
   readPerson,
   stateKeys,
+  wasGivenKeys,
+  type AuditLine,
+  type Get,
+  type Grant,
+  type TransactionKind,
 } from '#consensus/ledger';
-import type { AuditLine, Get, Grant, TransactionKind } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

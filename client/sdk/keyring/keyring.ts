@@ -1,18 +1,31 @@
-import { deriveCompartment, equalBytes, toHex, writerKit } from '#crypto';
-import type { Compartment, CompartmentName, SealKeyPair, WriterKit } from '#crypto';
-import { KEYRING_PLACES, readKitSerial, readPerson, stateKeys } from '#consensus/ledger';
-import type { KeyringEntry, Person } from '#consensus/ledger';
+import {
+  deriveCompartment,
+  equalBytes,
+  toHex,
+  writerKit,
+  type Compartment,
+  type CompartmentName,
+  type SealKeyPair,
+  type WriterKit,
+} from '#crypto';
+import {
+  KEYRING_PLACES,
+  readKitSerial,
+  readPerson,
+  stateKeys,
+  type KeyringEntry,
+  type Person,
+} from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { isWiped, newestSeed, findSeed } from './merge-seeds.ts';
+import { findSeed, isWiped, newestSeed } from './merge-seeds.ts';
 import type { DevicePlan, GenerationSeed } from './contents.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { VaultKeyring } from '../account/vault.ts';
 import { hasEndedAccess } from './ended-access.ts';
-import { KeyringLoader } from './loader.ts';
-import type { KeyringStatus } from './loader.ts';
+import { KeyringLoader, type KeyringStatus } from './loader.ts';
 import { findFirstKeyringBox } from './recipients.ts';
 import { NOT_A_READER, sealKeyring } from './seal-keyring.ts';
 

@@ -1,6 +1,5 @@
 /** Loads a patient's keys from the boxes that the ledger names for this client, and judges whether they are safe to write with. */
-import { equalBytes } from '#crypto';
-import type { SealKeyPair, WriterKit } from '#crypto';
+import { equalBytes, type SealKeyPair, type WriterKit } from '#crypto';
 import {
   inChargeKeys,
   inChargeOf,
@@ -13,15 +12,15 @@ import {
   recoveredKeys,
   stateKeys,
   trustedSince,
+  type KeyringEntry,
 } from '#consensus/ledger';
-import type { KeyringEntry } from '#consensus/ledger';
 import type { VaultKeyring } from '../account/vault.ts';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { openKeyring, BOX_UNOPENABLE } from './open-keyring.ts';
+import { BOX_UNOPENABLE, openKeyring } from './open-keyring.ts';
 import type { GenerationSeed } from './contents.ts';
-import { FOREIGN_GENERATIONS_MAX, hasNewestSeeds, mergeSeeds, assertSeedCapacity } from './merge-seeds.ts';
+import { assertSeedCapacity, FOREIGN_GENERATIONS_MAX, hasNewestSeeds, mergeSeeds } from './merge-seeds.ts';
 import { findFirstKeyringBox, isIdentityUnconfirmed } from './recipients.ts';
 
 /** How the keys that a client holds stand to the ledger. */

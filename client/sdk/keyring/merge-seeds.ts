@@ -1,7 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import { ClientError } from '#node/api';
-import { encodeKeyringContents, KEYRING_CONTENTS_BYTES_MAX } from './contents.ts';
-import type { KeyringContents, GenerationSeed } from './contents.ts';
+import {
+  encodeKeyringContents,
+  KEYRING_CONTENTS_BYTES_MAX,
+  type GenerationSeed,
+  type KeyringContents,
+} from './contents.ts';
 import type { VaultKeyring } from '../account/vault.ts';
 
 /** What a keyring may hold with what somebody else sealed: half of what a box takes, or less. */

@@ -1,13 +1,10 @@
-import { capsuleIn, DOMAIN, equalBytes, hash, toHex, unsealBox } from '#crypto';
-import type { SealKeyPair } from '#crypto';
+import { capsuleIn, DOMAIN, equalBytes, hash, toHex, unsealBox, type SealKeyPair } from '#crypto';
 import type { KeyringEntry } from '#consensus/ledger';
 import { openedCapsule } from '#crypto/words';
-import { assertProof } from '#node/api';
-import { ClientError } from '#node/api';
+import { assertProof, ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { decodeKeyringContents } from './contents.ts';
-import type { KeyringContents } from './contents.ts';
+import { decodeKeyringContents, type KeyringContents } from './contents.ts';
 
 /** Fact of a box that does not open, as one sealed to a former key does not. */
 export const BOX_UNOPENABLE = 'keyring-shut';

@@ -4,22 +4,25 @@ import {
   inChargeKeys,
   inChargeOf,
   listCountKey,
-  needsGift,
-  readerKeys,
-  readRestartHeight,
-  RULES,
-  rulesAt,
-  wasGivenKeys,
   listItemKey,
+  needsGift,
   readCount,
+  readerKeys,
   readInstitution,
   readItem,
   readKeyring,
   readKitSince,
   readPerson,
+  readRestartHeight,
+  RULES,
+  rulesAt,
   stateKeys,
+  wasGivenKeys,
+  type DecodedTransaction,
+  type Get,
+  type KeyringEntry,
+  type Person,
 } from '#consensus/ledger';
-import type { DecodedTransaction, Get, KeyringEntry, Person } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';

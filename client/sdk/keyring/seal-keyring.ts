@@ -1,7 +1,5 @@
-import { equalBytes, sealBox, writerKit } from '#crypto';
-import type { CID, Compartment, WriterKit } from '#crypto';
-import { KEYRING_ENTRIES_MAX } from '#consensus/ledger';
-import type { Person } from '#consensus/ledger';
+import { equalBytes, sealBox, writerKit, type CID, type Compartment, type WriterKit } from '#crypto';
+import { KEYRING_ENTRIES_MAX, type Person } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -9,14 +7,14 @@ import type { Submitted } from '../ledger/submission.ts';
 import { keyringEntryContext } from './open-keyring.ts';
 import {
   encodeKeyringContents,
-  KEYRING_DEVICES_MAX,
   KEYRING_CONTENTS_BYTES_MAX,
+  KEYRING_DEVICES_MAX,
   PADDING_DEVICE_ID,
+  type GenerationSeed,
+  type KeyringContents,
 } from './contents.ts';
-import type { KeyringContents, GenerationSeed } from './contents.ts';
 import { isWiped, newestSeed } from './merge-seeds.ts';
-import { readKeyringRecipients } from './recipients.ts';
-import type { KeyringRecipient } from './recipients.ts';
+import { readKeyringRecipients, type KeyringRecipient } from './recipients.ts';
 
 /** Fact of the error for a sender who is in charge but was not given the keys. */
 export const NOT_A_READER = 'not a reader';

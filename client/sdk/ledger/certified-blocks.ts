@@ -6,16 +6,13 @@ import {
   encodeHeader,
   hashHeader,
   signersOf,
+  type Header,
 } from '#consensus';
-import type { Header } from '#consensus';
-import { decodeTransaction } from '#consensus/ledger';
-import type { DecodedTransaction } from '#consensus/ledger';
-import { ledgerBlockSchema, ledgerBlocksSchema } from '#node/api';
-import { ClientError } from '#node/api';
+import { decodeTransaction, type DecodedTransaction } from '#consensus/ledger';
+import { ClientError, ledgerBlockSchema, ledgerBlocksSchema } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 
 /** A block that a quorum certified, with all that its header commits to. */
 export interface CertifiedBlock {

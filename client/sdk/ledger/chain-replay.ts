@@ -1,8 +1,15 @@
 import { equalBytes, toHex } from '#crypto';
-import { applyTransactions, genesisState, validatorsAt } from '#consensus/ledger';
-import type { Bodies, LedgerEvent, LedgerState, Transaction, TransactionKind } from '#consensus/ledger';
-import { decodeCertifiedTransaction } from './certified-blocks.ts';
-import type { CertifiedBlock } from './certified-blocks.ts';
+import {
+  applyTransactions,
+  genesisState,
+  validatorsAt,
+  type Bodies,
+  type LedgerEvent,
+  type LedgerState,
+  type Transaction,
+  type TransactionKind,
+} from '#consensus/ledger';
+import { decodeCertifiedTransaction, type CertifiedBlock } from './certified-blocks.ts';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';

@@ -1,5 +1,4 @@
-import { listCountKey, listItemKey, readCount, readItem } from '#consensus/ledger';
-import type { Get, ListName } from '#consensus/ledger';
+import { listCountKey, listItemKey, readCount, readItem, type Get, type ListName } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

@@ -1,15 +1,28 @@
-import { DOMAIN, equalBytes, fromBase64Url, verifyTagged } from '#crypto';
-import type { Backend } from '#crypto';
-import { bodyMatchesHeader, decodeBlock, encodeHeader, hashHeader } from '#consensus';
-import type { Block, Header } from '#consensus';
-import { decodeTransaction, transactionProof, verifyTransactionInclusion } from '#consensus/ledger';
-import type { DecodedTransaction, ValidatorHistory } from '#consensus/ledger';
-import { ledgerBlockSchema } from '#node/api';
-import { ClientError } from '#node/api';
+import { DOMAIN, equalBytes, fromBase64Url, verifyTagged, type Backend } from '#crypto';
+import {
+  bodyMatchesHeader,
+  decodeBlock,
+  encodeHeader,
+  hashHeader,
+  type Block,
+  type Header,
+} from '#consensus';
+import {
+  decodeTransaction,
+  transactionProof,
+  verifyTransactionInclusion,
+  type DecodedTransaction,
+  type ValidatorHistory,
+} from '#consensus/ledger';
+import {
+  assertProof,
+  ClientError,
+  ledgerBlockSchema,
+  minimalLeafCount,
+  type CommittedTransaction,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { CommittedTransaction } from '#node/api';
-import { assertProof, minimalLeafCount } from '#node/api';
 
 /**
  * Fetches the block of a height and keeps what proves one transaction of it.

@@ -1,11 +1,14 @@
 import { DOMAIN, equalBytes, fromBase64Url, fromHex, hash, toHex } from '#crypto';
 import type { SignatureCheck } from '#crypto/words';
-import { commitSignatures, decodeCertificate, validatorsHashOf } from '#consensus';
-import type { Header, ValidatorSet } from '#consensus';
-import { LedgerError, ValidatorHistory } from '#consensus/ledger';
-import type { Genesis, SetChange } from '#consensus/ledger';
-import { setChangesSchema } from '#node/api';
-import { ClientError, toProofError } from '#node/api';
+import {
+  commitSignatures,
+  decodeCertificate,
+  validatorsHashOf,
+  type Header,
+  type ValidatorSet,
+} from '#consensus';
+import { LedgerError, ValidatorHistory, type Genesis, type SetChange } from '#consensus/ledger';
+import { ClientError, setChangesSchema, toProofError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { SignaturePreverifier } from './signature-preverifier.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';

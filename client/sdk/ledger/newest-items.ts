@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
-import { listCountKey, listItemKey, readCount, readItem } from '#consensus/ledger';
-import type { ListName } from '#consensus/ledger';
+import { listCountKey, listItemKey, readCount, readItem, type ListName } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

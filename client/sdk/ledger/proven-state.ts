@@ -1,11 +1,15 @@
-import { equalBytes, fromBase64Url, fromHex, toHex } from '#crypto';
-import type { Backend } from '#crypto';
-import { decodeHeader, hashHeader } from '#consensus';
-import type { Header, ValidatorSet } from '#consensus';
-import { genesisState, LedgerError, stateKeys, verifyProof } from '#consensus/ledger';
-import type { Genesis, Get, SetChange } from '#consensus/ledger';
-import { provenStateSchema, STATE_KEYS_MAX } from '#node/api';
-import { ClientError } from '#node/api';
+import { equalBytes, fromBase64Url, fromHex, toHex, type Backend } from '#crypto';
+import { decodeHeader, hashHeader, type Header, type ValidatorSet } from '#consensus';
+import {
+  genesisState,
+  LedgerError,
+  stateKeys,
+  verifyProof,
+  type Genesis,
+  type Get,
+  type SetChange,
+} from '#consensus/ledger';
+import { ClientError, provenStateSchema, STATE_KEYS_MAX } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { ReadBatcher } from '../transport/read-batcher.ts';
 import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
@@ -15,8 +19,9 @@ import {
   encodeTwoCertificates,
   unnamedSigners,
   verifyTwoCertificates,
+  type EncodedHead,
+  type ForkHeads,
 } from '../evidence/false-conversion.ts';
-import type { ForkHeads, EncodedHead } from '../evidence/false-conversion.ts';
 
 /** Heights whose certified head is remembered, to notice two certificates for one height. */
 const HEADS_REMEMBERED = 256;

@@ -1,7 +1,5 @@
-import { toHex } from '#crypto';
-import type { Backend } from '#crypto';
-import { goodSignatures } from '#crypto/words';
-import type { SignatureCheck } from '#crypto/words';
+import { toHex, type Backend } from '#crypto';
+import { goodSignatures, type SignatureCheck } from '#crypto/words';
 
 /** More than one answer of a log can have, so that none is forgotten before its head is verified. */
 const REMEMBERED_MAX = 65_536;

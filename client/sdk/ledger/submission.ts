@@ -6,10 +6,11 @@ import {
   signTransaction,
   stateKeys,
   TRANSACTION_BYTES_MAX,
+  type Bodies,
+  type Transaction,
+  type TransactionKind,
 } from '#consensus/ledger';
-import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
-import { certifiedHeadSchema, submittedSchema } from '#node/api';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { certifiedHeadSchema, ClientError, isLedgerRefusal, submittedSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { submitBatch } from './submit-batch.ts';

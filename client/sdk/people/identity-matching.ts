@@ -1,14 +1,17 @@
 import { CryptoError, equalBytes, fromBase64Url, fromHex, toHex } from '#crypto';
-import { blindIdentity, identityTags, witnessedTag } from '#crypto/identity';
-import type { BlindedIdentity, IdentityEvaluation } from '#crypto/identity';
+import {
+  blindIdentity,
+  identityTags,
+  witnessedTag,
+  type BlindedIdentity,
+  type IdentityEvaluation,
+} from '#crypto/identity';
 import { readIdentified, readIdentityKey, stateKeys } from '#consensus/ledger';
-import { identitiesSchema, identityKeySchema } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, identitiesSchema, identityKeySchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { identityInputs } from './identity-input.ts';
-import type { Identity, IdentityBasis } from './identity-input.ts';
+import { identityInputs, type Identity, type IdentityBasis } from './identity-input.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
 /** Other institutions whose keys go into a person's tags: one of them in reach later is enough to find her again. */

@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
-import { objectsOf } from '#client/clinical';
-import type { Authored, Resource } from '#client/clinical';
+import { objectsOf, type Authored, type Resource } from '#client/clinical';
 import type { Profile } from './profile.ts';
 
 const GENDERS = ['female', 'male', 'other', 'unknown'] as const;

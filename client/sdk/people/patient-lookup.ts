@@ -1,5 +1,4 @@
-import { parseResource } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { parseResource, type Resource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { ClientError } from '#node/api';

@@ -1,16 +1,20 @@
-import { equalBytes, toHex } from '#crypto';
-import type { CID, PublicKeys } from '#crypto';
-import { approvalsNeeded, readMove, readPerson, stateKeys } from '#consensus/ledger';
-import type { Move, Person, PersonRole } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { equalBytes, toHex, type CID, type PublicKeys } from '#crypto';
+import {
+  approvalsNeeded,
+  readMove,
+  readPerson,
+  stateKeys,
+  type Move,
+  type Person,
+  type PersonRole,
+} from '#consensus/ledger';
+import { ClientError, type PersonEvent } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
+import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { profileBlock, profileLink } from './profile-block.ts';
 import type { Profile } from './profile.ts';
-import type { PersonEvent } from '#node/api';
-import { Directory } from '../directory/directory.ts';
-import type { ListedPerson } from '../directory/directory.ts';
+import { Directory, type ListedPerson } from '../directory/directory.ts';
 import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readRoster } from '../consortium/roster.ts';

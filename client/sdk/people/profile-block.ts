@@ -1,11 +1,8 @@
-import { encode, linkOf, personIdOf, sealBox } from '#crypto';
-import type { CID, PublicKeys } from '#crypto';
+import { encode, linkOf, personIdOf, sealBox, type CID, type PublicKeys } from '#crypto';
 import type { PersonRole } from '#consensus/ledger';
-import { PROFILE_BYTES_MAX } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { profileBoxContext, profileSchema, PROFILE_RECIPIENTS_MAX } from './profile.ts';
-import type { Profile } from './profile.ts';
+import { PROFILE_RECIPIENTS_MAX, profileBoxContext, profileSchema, type Profile } from './profile.ts';
 
 /**
  * Professionals answer for their acts by name, to every member of the network: their name, speciality and number are in

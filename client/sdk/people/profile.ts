@@ -1,15 +1,21 @@
-import { decode, DOMAIN, equalBytes, expectBytes, expectList, expectMap, hash, openBox } from '#crypto';
+import {
+  decode,
+  DOMAIN,
+  equalBytes,
+  expectBytes,
+  expectList,
+  expectMap,
+  hash,
+  openBox,
+  type PublicKeys,
+} from '#crypto';
 
-import type { PublicKeys } from '#crypto';
-import { readFormerKeys, stateKeys } from '#consensus/ledger';
-import type { Person } from '#consensus/ledger';
-import { PROFILE_BYTES_MAX } from '#node/api';
-import { ClientError } from '#node/api';
+import { readFormerKeys, stateKeys, type Person } from '#consensus/ledger';
+import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
-import { choice, object, text } from '#node/api/wire-shape.ts';
-import type { ShapeOf } from '#node/api/wire-shape.ts';
+import { choice, object, text, type ShapeOf } from '#node/api/wire-shape.ts';
 
 export const PROFILE_RECIPIENTS_MAX = 12;
 

@@ -2,7 +2,7 @@ import { toHex } from '#crypto';
 import { encodeResource, keywordsOf, parseResource, PERIOD_ALL } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { parsePatientResource, openPatientResources } from './patient-lookup.ts';
+import { openPatientResources, parsePatientResource } from './patient-lookup.ts';
 import { isOwner, OWNER_RECORD, ownerResource } from './owner-resource.ts';
 
 type OwnerWriterClient = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;

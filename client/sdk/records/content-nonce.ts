@@ -1,5 +1,4 @@
-import { concatBytes, DOMAIN, prf, sha256 } from '#crypto';
-import type { Compartment } from '#crypto';
+import { concatBytes, DOMAIN, prf, sha256, type Compartment } from '#crypto';
 
 /**
  * The nonce of the record of these bytes in this compartment: PRF(ix, SHA-256(bytes)), 32 bytes.

@@ -1,14 +1,12 @@
-import { equalBytes, recordIdOf, toHex } from '#crypto';
-import type { Compartment } from '#crypto';
-import { readRecord, readWriters, stateKeys } from '#consensus/ledger';
-import type { Get } from '#consensus/ledger';
+import { equalBytes, recordIdOf, toHex, type Compartment } from '#crypto';
+import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { contentNonceOf } from './content-nonce.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { openContent, fetchVerifiedHeaders } from './open-record.ts';
+import { fetchVerifiedHeaders, openContent } from './open-record.ts';
 import { toSearchHit } from '../search/remote-search.ts';
 import type { Hit } from '../search/search.ts';
 import type { Records } from './records.ts';

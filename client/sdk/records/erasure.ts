@@ -1,6 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { readErasureRequests, stateKeys } from '#consensus/ledger';
-import type { ErasureRequest } from '#consensus/ledger';
+import { readErasureRequests, stateKeys, type ErasureRequest } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';

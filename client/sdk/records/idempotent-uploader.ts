@@ -1,11 +1,10 @@
-import { recordIdOf, RECORD_NONCE_BYTES, sha256, toHex, utf8 } from '#crypto';
+import { RECORD_NONCE_BYTES, recordIdOf, sha256, toHex, utf8 } from '#crypto';
 import { faultBound } from '#consensus';
 import { readRecord, stateKeys } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { Uploader } from './seal-and-upload.ts';
-import type { QueuedRecord, UploadedRecord, UploadInit } from './seal-and-upload.ts';
+import { Uploader, type QueuedRecord, type UploadedRecord, type UploadInit } from './seal-and-upload.ts';
 
 /** The oldest are forgotten first. */
 const REMEMBERED_MAX = 10_000;

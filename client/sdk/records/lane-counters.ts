@@ -1,16 +1,17 @@
-import { keywordKey, normaliseKeyword, searchTag, toHex } from '#crypto';
-import type { WriterKit } from '#crypto';
-import { readIndex, readRecord, stateKeys } from '#consensus/ledger';
-import type { ReplacedRecord } from '#consensus/ledger';
+import { keywordKey, normaliseKeyword, searchTag, toHex, type WriterKit } from '#crypto';
+import { readIndex, readRecord, stateKeys, type ReplacedRecord } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { isLogUnavailable, patientLogCacheFor } from '../search/record-log.ts';
 import type { LaneLog } from '../search/lane-log.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
-import { recordProbeResults, nextProbePositions, newLengthProbe } from '../search/length-probe.ts';
-import type { LengthProbe } from '../search/length-probe.ts';
+import {
+  newLengthProbe,
+  nextProbePositions,
+  recordProbeResults,
+  type LengthProbe,
+} from '../search/length-probe.ts';
 
 /** Probes of one counter in one round: two rounds find a counter below 8 and four one below 2,000. */
 const PROBES_MAX = 8;

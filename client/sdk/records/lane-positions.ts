@@ -1,9 +1,14 @@
-import { readNextSequence, readProvisional, RULES, rulesAt, stateKeys } from '#consensus/ledger';
-import type { ReplacedRecord } from '#consensus/ledger';
+import {
+  readNextSequence,
+  readProvisional,
+  RULES,
+  rulesAt,
+  stateKeys,
+  type ReplacedRecord,
+} from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { readAnchorProvisional } from './lane-counters.ts';
-import type { LaneCounters, CounterRequest } from './lane-counters.ts';
+import { readAnchorProvisional, type CounterRequest, type LaneCounters } from './lane-counters.ts';
 
 /** The next free places, counted on from what is anchored over all batches that are on their way. */
 export interface LanePositions {

@@ -1,6 +1,5 @@
 import { decodeRecordHeader, recordIdOf, slotFor, utf8 } from '#crypto';
-import { readPerson, readRecord, stateKeys } from '#consensus/ledger';
-import type { RecordEntry } from '#consensus/ledger';
+import { readPerson, readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { PERIOD_ALL } from '#client/clinical';
 import type { Connection } from '../connection.ts';
 import { contentNonceOf } from './content-nonce.ts';

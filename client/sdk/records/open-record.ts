@@ -7,17 +7,17 @@ import {
   release,
   toHex,
   verifyRecordHeader,
+  type CID,
+  type OpenedSlot,
+  type OpeningKey,
+  type RecordHeader,
 } from '#crypto';
-import type { CID, OpenedSlot, OpeningKey, RecordHeader } from '#crypto';
-import { readPerson, readRecord, readSignKeysAt, stateKeys } from '#consensus/ledger';
-import type { Get } from '#consensus/ledger';
+import { readPerson, readRecord, readSignKeysAt, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { CONTENT_BYTES_MAX, decodeContent } from './content.ts';
-import type { RecordContent } from './content.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { CONTENT_BYTES_MAX, decodeContent, type RecordContent } from './content.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Hit } from '../search/search.ts';
 
 /** Shorter blocks may be lists of links, which are looked at to the end. */

@@ -1,29 +1,33 @@
-import { equalBytes, toHex } from '#crypto';
-import { findUnanchored, uploadIfAbsent } from './deduplicate.ts';
-import type { UnanchoredInit } from './deduplicate.ts';
-import type { OpeningKey } from '#crypto';
-import type { RecordEntry, ReportAction } from '#consensus/ledger';
-import { readKitSince, readRecord, REPORT_RECORDS_MAX, stateKeys } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { equalBytes, toHex, type OpeningKey } from '#crypto';
+import { findUnanchored, uploadIfAbsent, type UnanchoredInit } from './deduplicate.ts';
+import {
+  readKitSince,
+  readRecord,
+  REPORT_RECORDS_MAX,
+  stateKeys,
+  type RecordEntry,
+  type ReportAction,
+} from '#consensus/ledger';
+import { ClientError, watchedSchema } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { keyringKeys } from '../keyring/loader.ts';
-import { AccessReports, buildAccessReports } from '../audit/access-reports.ts';
-import type { ReportedRecord } from '../audit/access-reports.ts';
-import { findNamedRecord } from './named-record.ts';
-import type { NamedRecord, RecordName } from './named-record.ts';
-import { openContent, unlessErased, fetchVerifiedHeaders } from './open-record.ts';
-import type { AnchoredHeader, OpenedRecord } from './open-record.ts';
-import { search } from '../search/search.ts';
-import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import { AccessReports, buildAccessReports, type ReportedRecord } from '../audit/access-reports.ts';
+import { findNamedRecord, type NamedRecord, type RecordName } from './named-record.ts';
+import {
+  fetchVerifiedHeaders,
+  openContent,
+  unlessErased,
+  type AnchoredHeader,
+  type OpenedRecord,
+} from './open-record.ts';
+import { search, type Hit, type SearchInit, type SearchResult } from '../search/search.ts';
 import { isWrittenSince, withGap } from '../search/search-gaps.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
-import { watchedSchema } from '#node/api';
 import { laneStateKeys, listWriters } from '../search/record-log.ts';
 
 /** Which of one patient's records to search: what the patient or a custodian asks for. */

@@ -10,22 +10,27 @@ import {
   SEARCH_TAG_BYTES,
   searchTag,
   toHex,
+  type BodyBlock,
+  type CID,
+  type WriterKit,
 } from '#crypto';
-import type { BodyBlock, CID, WriterKit } from '#crypto';
-import { ANCHOR_RECORDS_MAX, RECORD_TAGS_MAX } from '#consensus/ledger';
-import type { AnchorBody, AnchoredRecord, Receipt } from '#consensus/ledger';
+import {
+  ANCHOR_RECORDS_MAX,
+  RECORD_TAGS_MAX,
+  type AnchorBody,
+  type AnchoredRecord,
+  type Receipt,
+} from '#consensus/ledger';
 import type { StoredBlock } from '../transport/block-client.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { encodeContentPieces } from './content.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import { LaneCounters } from './lane-counters.ts';
-import { TAG_PADDING, padAndSortTags } from './tag-padding.ts';
-import { nextLanePositions } from './lane-positions.ts';
-import type { LanePositions } from './lane-positions.ts';
+import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
+import { nextLanePositions, type LanePositions } from './lane-positions.ts';
 
 /** An anchor stays well below the ledger's 256 KiB, receipts and envelope included. */
 const ANCHOR_BYTES_MAX = 192 * 1024;

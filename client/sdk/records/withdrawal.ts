@@ -1,13 +1,14 @@
 import { equalBytes, toHex } from '#crypto';
 import {
   CATEGORIES,
+  enteredInErrorCopy,
   isRetractedBy,
   keywordsOf,
   parseResource,
-  enteredInErrorCopy,
   retractionIn,
+  type ImportItem,
+  type Resource,
 } from '#client/clinical';
-import type { ImportItem, Resource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { OpenedRecord } from './open-record.ts';

@@ -1,18 +1,13 @@
 import { equalBytes, recordIdOf, toHex } from '#crypto';
 import { wordsOf } from '#crypto/words';
 import type { DecodedTransaction, RecordEntry } from '#consensus/ledger';
-import { LOG_STRETCHES_MAX } from '#node/api';
+import { assertProof, LOG_STRETCHES_MAX, TagTable, type CommittedTransaction } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';
-import type { CommittedTransaction } from '#node/api';
-import { assertProof } from '#node/api';
-import { fetchAnchors, verifyLogTransaction } from './fetch-anchors.ts';
-import type { VerifiedHeadCache } from './fetch-anchors.ts';
+import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
 import type { LaneRange } from './lane-log.ts';
 import { isLogUnavailable } from './record-log.ts';
-import { TagTable } from '#node/api';
 
 interface Lane {
   readonly tags: TagTable;

@@ -1,14 +1,17 @@
 import { decode, equalBytes, expectList, toHex } from '#crypto';
 import type { Header } from '#consensus';
-import { decodeTransaction, verifyTransactionInclusion } from '#consensus/ledger';
-import type { Transaction } from '#consensus/ledger';
-import { LOG_ANCHORS_MAX, LOG_ANSWER_BYTES_MAX } from '#node/api';
-import { ClientError } from '#node/api';
-import { parseCommittedTransaction } from '#node/api';
-import type { CommittedTransaction } from '#node/api';
+import { decodeTransaction, verifyTransactionInclusion, type Transaction } from '#consensus/ledger';
+import {
+  assertProof,
+  ClientError,
+  expectProofBytes,
+  LOG_ANCHORS_MAX,
+  LOG_ANSWER_BYTES_MAX,
+  parseCommittedTransaction,
+  type CommittedTransaction,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { expectProofBytes, assertProof } from '#node/api';
 import type { LaneRange } from './lane-log.ts';
 
 /** Anchors of the log of a patient's records, as the node gives them: `certified` tells whether they are true. */

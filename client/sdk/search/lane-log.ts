@@ -1,8 +1,7 @@
 import type { CID } from '#crypto';
 import { searchTagsOf, wordsOf } from '#crypto/words';
 import type { Provisional } from '#consensus/ledger';
-import { assertProof } from '#node/api';
-import { TagTable } from '#node/api';
+import { assertProof, TagTable } from '#node/api';
 
 /** Of each writer at first, when only what is new is wanted, and when all is. */
 const RECENT_RECORDS = 16;

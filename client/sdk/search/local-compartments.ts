@@ -2,14 +2,16 @@ import type { CompartmentName } from '#crypto';
 import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
 import { CATEGORIES } from '#client/clinical';
 import {
-  LISTING_KEYWORD,
   findLaneMatches,
-  PARTIAL_LOG_PROBES,
+  LISTING_KEYWORD,
   lookUpTagRows,
   lookUpTagRowsUpTo,
+  PARTIAL_LOG_PROBES,
   selectLaneKeys,
+  type LaneMatch,
+  type SearchLanes,
+  type SearchSeed,
 } from './tag-match.ts';
-import type { LaneMatch, SearchLanes, SearchSeed } from './tag-match.ts';
 import type { TagTable } from '#node/api';
 
 const FIRST_YEAR = 1900;

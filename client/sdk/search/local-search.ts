@@ -1,16 +1,20 @@
-import { concatBytes, toHex } from '#crypto';
-import type { CompartmentName } from '#crypto';
+import { concatBytes, toHex, type CompartmentName } from '#crypto';
 import { laneIndexKeysOf, wordsOf } from '#crypto/words';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { LaneLog, LogRecord } from './lane-log.ts';
-import { isLogUnavailable, patientLogCacheFor } from './record-log.ts';
-import type { PatientLog } from './record-log.ts';
+import { isLogUnavailable, patientLogCacheFor, type PatientLog } from './record-log.ts';
 import type { Hit, SearchResult, SearchTask } from './search.ts';
 import type { SearchGap } from './search-gaps.ts';
-import { findLaneMatches, lookUpPartialTagRows, selectLaneKeys } from './tag-match.ts';
-import type { LaneMatch, SearchLanes, SearchSeed } from './tag-match.ts';
+import {
+  findLaneMatches,
+  lookUpPartialTagRows,
+  selectLaneKeys,
+  type LaneMatch,
+  type SearchLanes,
+  type SearchSeed,
+} from './tag-match.ts';
 import { WrittenCompartments } from './local-compartments.ts';
 import { searchRemotely } from './remote-search.ts';
 

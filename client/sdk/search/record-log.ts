@@ -7,21 +7,16 @@ import {
   readStanding,
   readWriters,
   stateKeys,
+  type AnchoredRecord,
+  type Get,
 } from '#consensus/ledger';
-import type { AnchoredRecord, Get } from '#consensus/ledger';
-import { LOG_STRETCHES_MAX } from '#node/api';
-import { ClientError } from '#node/api';
-import type { CommittedTransaction } from '#node/api';
+import { assertProof, ClientError, LOG_STRETCHES_MAX, type CommittedTransaction } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { assertProof } from '#node/api';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { TAG_PADDING } from '../records/tag-padding.ts';
-import { fetchAnchors, verifyLogTransaction } from './fetch-anchors.ts';
-import type { VerifiedHeadCache } from './fetch-anchors.ts';
+import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
 import { erasurePosition, ErasureTracker } from './erasure-tracker.ts';
-import { LaneLog, WHOLE_LOG } from './lane-log.ts';
-import type { LaneRange, LogRecord, LogWindow } from './lane-log.ts';
+import { LaneLog, WHOLE_LOG, type LaneRange, type LogRecord, type LogWindow } from './lane-log.ts';
 
 /** A device that streams has hundreds of records a day: above this many its lane is asked about, not taken. */
 export const DEVICE_RECORDS_MAX = 2_000;

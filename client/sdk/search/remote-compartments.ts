@@ -18,17 +18,13 @@ import {
 } from '#crypto/words';
 import { readIndex, readNextSequence, readStanding, stateKeys } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
-import { ClientError } from '#node/api';
+import { ClientError, TAG_QUERY_SIZES, tagsFoundSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { TAG_QUERY_SIZES, tagsFoundSchema } from '#node/api';
-import { recordProbeResults, nextProbePositions, newLengthProbe } from './length-probe.ts';
-import type { LengthProbe } from './length-probe.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
+import { newLengthProbe, nextProbePositions, recordProbeResults, type LengthProbe } from './length-probe.ts';
 import type { SearchCompartment } from './search.ts';
 import { searchCompartmentsFor } from './search-compartments.ts';
-import { LISTING_KEYWORD } from './tag-match.ts';
-import type { SearchSeed } from './tag-match.ts';
+import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
 import { periodsOf, yearsToTry } from './local-compartments.ts';
 
 /** Of a node, for one patient: who has very many generations of keys learns of the newest years alone. */

@@ -1,21 +1,23 @@
-import { equalBytes, keywordKey, laneIndexKey, searchTag, toHex } from '#crypto';
-import type { Backend, CompartmentName } from '#crypto';
-import { readIndex, readRecord, readWordsSince, stateKeys } from '#consensus/ledger';
-import type { RecordEntry } from '#consensus/ledger';
+import {
+  equalBytes,
+  keywordKey,
+  laneIndexKey,
+  searchTag,
+  toHex,
+  type Backend,
+  type CompartmentName,
+} from '#crypto';
+import { readIndex, readRecord, readWordsSince, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
-import { STATE_KEYS_MAX } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { AnchorTagCache } from './anchor-tags.ts';
-import { queryWrittenLanes } from './remote-compartments.ts';
-import type { WrittenLanesResult, WrittenLane } from './remote-compartments.ts';
-import { isLogUnavailable, lookStateKeys, listWriters } from './record-log.ts';
+import { queryWrittenLanes, type WrittenLane, type WrittenLanesResult } from './remote-compartments.ts';
+import { isLogUnavailable, listWriters, lookStateKeys } from './record-log.ts';
 import type { Hit, SearchCompartment, SearchResult, SearchTask } from './search.ts';
 import { searchCompartmentsFor } from './search-compartments.ts';
-import { LISTING_KEYWORD } from './tag-match.ts';
-import type { SearchSeed } from './tag-match.ts';
+import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
 
 const PAGE_FIRST = 4;
 const PAGE_MAX = 64;

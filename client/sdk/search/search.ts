@@ -1,5 +1,4 @@
-import { normaliseKeyword, toHex } from '#crypto';
-import type { CID, CompartmentName, DelegateCompartment } from '#crypto';
+import { normaliseKeyword, toHex, type CID, type CompartmentName, type DelegateCompartment } from '#crypto';
 import { rangeFaultOf, searchKeywordsOf, searchTermsOf } from '#client/clinical';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

@@ -1,8 +1,6 @@
-import { readRequest, stateKeys } from '#consensus/ledger';
-import type { GrantRequest } from '#consensus/ledger';
+import { readRequest, stateKeys, type GrantRequest } from '#consensus/ledger';
 import { readEntriesById } from '../ledger/counted-list.ts';
-import { readNewest } from '../ledger/newest-items.ts';
-import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
+import { readNewest, type NewestItems, type NewestOptions } from '../ledger/newest-items.ts';
 import type { Connection } from '../connection.ts';
 
 const LISTS = { received: 'requests-to', sent: 'requests-from', about: 'requests-of' } as const;

@@ -17,11 +17,15 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import { readFormerKeys, readGrant, readPerson, stateKeys } from '#consensus/ledger';
-import type { Person } from '#consensus/ledger';
+import { readFormerKeys, readGrant, readPerson, stateKeys, type Person } from '#consensus/ledger';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
-import { ADVICE_BOX_BYTES_MAX, ADVICE_LENGTH_MAX, adviceNotesSchema, adviceThreadsSchema } from '#node/api';
-import { ClientError } from '#node/api';
+import {
+  ADVICE_BOX_BYTES_MAX,
+  ADVICE_LENGTH_MAX,
+  adviceNotesSchema,
+  adviceThreadsSchema,
+  ClientError,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

@@ -1,12 +1,17 @@
 /** Which compartments a grant needs for a condition. */
-import { GRANT_REKEYS_MAX, keywordKey, laneIndexKey, searchTag } from '#crypto';
-import type { CompartmentName, GrantCondition } from '#crypto';
+import {
+  GRANT_REKEYS_MAX,
+  keywordKey,
+  laneIndexKey,
+  searchTag,
+  type CompartmentName,
+  type GrantCondition,
+} from '#crypto';
 import { readWriters, stateKeys } from '#consensus/ledger';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchCompartment } from '../search/search.ts';
-import { LISTING_KEYWORD } from '../search/tag-match.ts';
-import type { SearchSeed } from '../search/tag-match.ts';
+import { LISTING_KEYWORD, type SearchSeed } from '../search/tag-match.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 

@@ -7,8 +7,10 @@ import {
   grantIdOf,
   openCondition,
   sealCondition,
+  type CompartmentName,
+  type CreateGrantInit,
+  type GrantCondition,
 } from '#crypto';
-import type { CompartmentName, CreateGrantInit, GrantCondition } from '#crypto';
 import {
   GRANT_EXTENSIONS_MAX,
   GRANT_PARTS_MAX,
@@ -29,8 +31,11 @@ import {
   stateKeys,
   trustedSince,
   wasGivenKeys,
+  type Grant,
+  type GrantCreateBody,
+  type Person,
+  type RunningGrant,
 } from '#consensus/ledger';
-import type { Grant, GrantCreateBody, Person, RunningGrant } from '#consensus/ledger';
 import { CATEGORIES, monthsBetween } from '#client/clinical';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';

@@ -1,7 +1,5 @@
-import { checkRekey, equalBytes, openTerms } from '#crypto';
-import type { GrantTerms } from '#crypto';
-import { readSignKeysAt, stateKeys } from '#consensus/ledger';
-import type { Grant } from '#consensus/ledger';
+import { checkRekey, equalBytes, openTerms, type GrantTerms } from '#crypto';
+import { readSignKeysAt, stateKeys, type Grant } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

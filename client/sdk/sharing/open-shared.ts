@@ -1,16 +1,33 @@
-import { canOpen, combine, CryptoError, equalBytes, slotFor, toHex } from '#crypto';
-import type { Conversion, GrantTerms, OpeningKey, RecordHeader } from '#crypto';
-import { ACCESS_ITEMS_MAX, readGrant, stateKeys } from '#consensus/ledger';
-import type { AccessRequestBody, Grant } from '#consensus/ledger';
+import {
+  canOpen,
+  combine,
+  CryptoError,
+  equalBytes,
+  slotFor,
+  toHex,
+  type Conversion,
+  type GrantTerms,
+  type OpeningKey,
+  type RecordHeader,
+} from '#crypto';
+import {
+  ACCESS_ITEMS_MAX,
+  readGrant,
+  stateKeys,
+  type AccessRequestBody,
+  type Grant,
+} from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { openContent, unlessErased, fetchVerifiedHeaders } from '../records/open-record.ts';
-import type { OpenedRecord } from '../records/open-record.ts';
-import { collectProxyAnswers } from '../threshold/collect-conversions.ts';
-import type { ProxyAnswers } from '../threshold/collect-conversions.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
+import {
+  fetchVerifiedHeaders,
+  openContent,
+  unlessErased,
+  type OpenedRecord,
+} from '../records/open-record.ts';
+import { collectProxyAnswers, type ProxyAnswers } from '../threshold/collect-conversions.ts';
 import type { ConvertedAccess, SignedProxyAnswer } from '../threshold/verify-conversion.ts';
 import { assertThresholdMet, readHolders } from '../threshold/collect-shares.ts';
 import { encodeFalseConversion } from '../evidence/false-conversion.ts';

@@ -1,6 +1,5 @@
 /** A grant as its delegate sees it: opened with its extensions, and with what it does not reach. */
-import { toHex } from '#crypto';
-import type { CompartmentName, GrantTerms } from '#crypto';
+import { toHex, type CompartmentName, type GrantTerms } from '#crypto';
 import {
   nextExtensionOf,
   readGrant,
@@ -8,8 +7,9 @@ import {
   readKitSince,
   readRunningGrant,
   stateKeys,
+  type Grant,
+  type RunningGrant,
 } from '#consensus/ledger';
-import type { Grant, RunningGrant } from '#consensus/ledger';
 import { readEntriesById } from '../ledger/counted-list.ts';
 import { isWrittenSince } from '../search/search-gaps.ts';
 import { ClientError } from '#node/api';

@@ -9,8 +9,9 @@ import {
   openBox,
   sealBox,
   utf8,
+  type CID,
+  type PublicKeys,
 } from '#crypto';
-import type { CID, PublicKeys } from '#crypto';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

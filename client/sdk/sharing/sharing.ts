@@ -1,30 +1,24 @@
-import { toHex } from '#crypto';
-import type { CID, CompartmentName } from '#crypto';
-import { ACCESS_ITEMS_MAX, readGrant, stateKeys } from '#consensus/ledger';
-import type { Grant, GrantRequest } from '#consensus/ledger';
+import { toHex, type CID, type CompartmentName } from '#crypto';
+import { ACCESS_ITEMS_MAX, readGrant, stateKeys, type Grant, type GrantRequest } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readEntriesById, readCountedList } from '../ledger/counted-list.ts';
+import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
 import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { RecordSelection } from '../records/records.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
-import { search, SEARCH_WINDOW_MS } from '../search/search.ts';
-import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import { search, SEARCH_WINDOW_MS, type Hit, type SearchInit, type SearchResult } from '../search/search.ts';
 import type { CoveringLetter } from './covering-letter.ts';
-import { openSharedEach, openSharedHits } from './open-shared.ts';
-import type { SharedHits, SharedOpening } from './open-shared.ts';
+import { openSharedEach, openSharedHits, type SharedHits, type SharedOpening } from './open-shared.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { newestRequests } from './access-requests.ts';
-import type { RequestDirection } from './access-requests.ts';
+import { newestRequests, type RequestDirection } from './access-requests.ts';
 import { openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
 import { compartmentText } from './grant-compartments.ts';
 import { parseGrantCoverage } from './grant-coverage.ts';
 import { GrantIssuer } from './grant-issuer.ts';
-import { ReceivedGrants } from './received-grant.ts';
-import type { GrantPart, ReceivedGrant } from './received-grant.ts';
+import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 
 export interface GrantInit extends RecordSelection {
   readonly delegate: Uint8Array;

@@ -1,10 +1,13 @@
 import { toHex } from '#crypto';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { judgeProxyAnswer, authenticateProxyAnswer } from './verify-conversion.ts';
-import type { ConvertedAccess, SignedProxyAnswer } from './verify-conversion.ts';
-import { collectShares } from './collect-shares.ts';
-import type { CollectedShares } from './collect-shares.ts';
+import {
+  authenticateProxyAnswer,
+  judgeProxyAnswer,
+  type ConvertedAccess,
+  type SignedProxyAnswer,
+} from './verify-conversion.ts';
+import { collectShares, type CollectedShares } from './collect-shares.ts';
 
 /** Conversions of one access; a lie names the first item that is false. */
 export type ProxyAnswers = CollectedShares<SignedProxyAnswer, SignedProxyAnswer & { readonly lie: number }>;

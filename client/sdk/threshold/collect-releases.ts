@@ -1,14 +1,24 @@
-import { CryptoError, equalBytes, openRelease, toHex } from '#crypto';
-import type { Release, ReleaseCapsule, ReleaseContext } from '#crypto';
+import {
+  CryptoError,
+  equalBytes,
+  openRelease,
+  toHex,
+  type Release,
+  type ReleaseCapsule,
+  type ReleaseContext,
+} from '#crypto';
 import type { EmergencySharing } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { authenticateHolderAnswer } from './verify-conversion.ts';
-import type { HolderInstitution } from './verify-conversion.ts';
-import { answersRequest, decodeReleaseAnswer, verifyReleaseAnswer } from '#node/api';
-import type { ReleaseRequest, UnverifiedRelease } from '#node/api';
-import { assertThresholdMet, collectShares } from './collect-shares.ts';
-import type { CollectedShares } from './collect-shares.ts';
+import { authenticateHolderAnswer, type HolderInstitution } from './verify-conversion.ts';
+import {
+  answersRequest,
+  decodeReleaseAnswer,
+  verifyReleaseAnswer,
+  type ReleaseRequest,
+  type UnverifiedRelease,
+} from '#node/api';
+import { assertThresholdMet, collectShares, type CollectedShares } from './collect-shares.ts';
 
 /** A node that put its name to a release which is none: its box holds a false share, or nothing of use. */
 export interface FalseRelease {

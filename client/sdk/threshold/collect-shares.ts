@@ -1,12 +1,9 @@
 import { fromBase64Url, toHex } from '#crypto';
 import { stateKeys } from '#consensus/ledger';
-import { conversionsSchema } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, conversionsSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted } from '../transport/call-options.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { shareHoldersOf, joinedHolders } from './verify-conversion.ts';
-import type { HolderInstitution } from './verify-conversion.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
+import { joinedHolders, shareHoldersOf, type HolderInstitution } from './verify-conversion.ts';
 
 /** How often the node is asked: once, and again while an institution that is late or behind may still answer. */
 const ROUNDS_MAX = 4;

@@ -1,7 +1,5 @@
-import { compareBytes, createSharing, linkOf } from '#crypto';
-import type { SharedSecret } from '#crypto';
-import { DEPOSIT_THRESHOLD_LEAST, grantThresholdLeast } from '#consensus/ledger';
-import type { EmergencyShareBody } from '#consensus/ledger';
+import { compareBytes, createSharing, linkOf, type SharedSecret } from '#crypto';
+import { DEPOSIT_THRESHOLD_LEAST, grantThresholdLeast, type EmergencyShareBody } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';

@@ -1,9 +1,20 @@
-import { CryptoError, equalBytes, toHex, verifyConversion } from '#crypto';
-import type { Backend, ConversionContext } from '#crypto';
-import { nodesOf, readInstitution } from '#consensus/ledger';
-import type { AccessItem, Genesis, Get, Grant } from '#consensus/ledger';
-import { decodeProxyAnswer, verifyProxyAnswer } from '#node/api';
-import type { UnverifiedProxyAnswer } from '#node/api';
+import {
+  CryptoError,
+  equalBytes,
+  toHex,
+  verifyConversion,
+  type Backend,
+  type ConversionContext,
+} from '#crypto';
+import {
+  nodesOf,
+  readInstitution,
+  type AccessItem,
+  type Genesis,
+  type Get,
+  type Grant,
+} from '#consensus/ledger';
+import { decodeProxyAnswer, verifyProxyAnswer, type UnverifiedProxyAnswer } from '#node/api';
 
 /** A committed access request with the capsules that it names: what a proxy's answer is judged by. */
 export interface ConvertedAccess {

@@ -1,12 +1,19 @@
-import { encode, fromBase64Url, fromHex, linkOf, matchesDigest, toHex, webBodies } from '#crypto';
-import type { Backend, CID } from '#crypto';
+import {
+  encode,
+  fromBase64Url,
+  fromHex,
+  linkOf,
+  matchesDigest,
+  toHex,
+  webBodies,
+  type Backend,
+  type CID,
+} from '#crypto';
 import type { Receipt } from '#consensus/ledger';
-import { FETCHED_BLOCK_BYTES_MAX, BlockPrefetcher } from './block-prefetcher.ts';
-import { ClientError } from '#node/api';
+import { BlockPrefetcher, FETCHED_BLOCK_BYTES_MAX } from './block-prefetcher.ts';
+import { ClientError, receiptsSchema, STORE_CONTENT_TYPE, storedSchema } from '#node/api';
 import type { CallOptions } from './call-options.ts';
 import type { NodeHttpClient } from './http-client.ts';
-import { STORE_CONTENT_TYPE } from '#node/api';
-import { receiptsSchema, storedSchema } from '#node/api';
 
 /** Bytes of a request, but for one larger block: at 256 kbit/s it is at the node well within the minute that this gives it. */
 const BATCH_BYTES_MAX = 1024 * 1024;

@@ -1,8 +1,6 @@
-import { decode, expectList } from '#crypto';
-import type { CID } from '#crypto';
+import { decode, expectList, type CID } from '#crypto';
 import { ReadBatcher } from './read-batcher.ts';
-import { STORE_READ_LINKS_MAX } from '#node/api';
-import { ClientError } from '#node/api';
+import { ClientError, STORE_READ_LINKS_MAX } from '#node/api';
 import type { CallOptions } from './call-options.ts';
 import type { NodeHttpClient } from './http-client.ts';
 

@@ -1,7 +1,5 @@
-import { API_PREFIX, errorSchema } from '#node/api';
-import { ClientError } from '#node/api';
-import { deadline, toNetworkError } from './call-options.ts';
-import type { CallOptions } from './call-options.ts';
+import { API_PREFIX, ClientError, errorSchema } from '#node/api';
+import { deadline, toNetworkError, type CallOptions } from './call-options.ts';
 import type { Shape } from '#node/api/wire-shape.ts';
 import { withRetry } from './retry.ts';
 

@@ -1,8 +1,7 @@
 import type { PageCache } from './page-cache.ts';
 import { PageContent } from './page-content.ts';
 import { below, PagePart, StoredPage } from './page-tree.ts';
-import { Branch, Folded, Leaf, PAGE_WEIGHT_MAX } from './tree.ts';
-import type { Tree } from './tree.ts';
+import { Branch, Folded, Leaf, PAGE_WEIGHT_MAX, type Tree } from './tree.ts';
 import { copyWords } from './tree-hash.ts';
 
 /** A page of pages holds a subtree of up to so many times the weight of those in a page below it. */

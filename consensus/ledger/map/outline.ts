@@ -1,10 +1,8 @@
 import { compareBytes, equalBytes } from '#crypto';
 import { asArray, asHash, asInteger, ConsensusError } from '../../wire-shape.ts';
 import type { LedgerState, StateChange } from '../ledger-state.ts';
-import { bytesToText, Folded, KEY_BYTES, Leaf, leavesOf, textToBytes } from './tree.ts';
-import type { Tree } from './tree.ts';
-import { hashBranch, setWords, wordsToBytes, zeroWords } from './tree-hash.ts';
-import type { Words } from './tree-hash.ts';
+import { bytesToText, Folded, KEY_BYTES, Leaf, leavesOf, textToBytes, type Tree } from './tree.ts';
+import { hashBranch, setWords, wordsToBytes, zeroWords, type Words } from './tree-hash.ts';
 
 const LAST_BIT = 8 * KEY_BYTES - 1;
 

@@ -1,5 +1,4 @@
-import { Page } from './page.ts';
-import type { PageSource } from './page.ts';
+import { Page, type PageSource } from './page.ts';
 
 const CACHE_BYTES_MAX = 24 * 1024 * 1024;
 /** What a page takes in memory beside its bytes. */

@@ -1,10 +1,7 @@
 import { Page } from './page.ts';
-import { PageWriter } from './page-writer.ts';
-import type { Ends } from './page-writer.ts';
-import { bitOf, END_BYTES, KEY_BITS, Leaf, PAGE_WEIGHT_MAX } from './tree.ts';
-import type { Change } from './tree.ts';
-import { hashBranch, setWords, zeroWords } from './tree-hash.ts';
-import type { Words } from './tree-hash.ts';
+import { PageWriter, type Ends } from './page-writer.ts';
+import { bitOf, END_BYTES, KEY_BITS, Leaf, PAGE_WEIGHT_MAX, type Change } from './tree.ts';
+import { hashBranch, setWords, zeroWords, type Words } from './tree-hash.ts';
 
 /**
  * What a new value under a key makes of several ends: their bytes in one copy, and only the hashes above the key anew. That is

@@ -1,6 +1,5 @@
 import { REFERENCE_BYTES } from './page.ts';
-import { PageWriter } from './page-writer.ts';
-import type { Ends, Reference } from './page-writer.ts';
+import { PageWriter, type Ends, type Reference } from './page-writer.ts';
 import { Leaf } from './tree.ts';
 import type { Words } from './tree-hash.ts';
 

@@ -1,8 +1,7 @@
 import type { Page, PageSource } from './page.ts';
 import { changedPage } from './page-change.ts';
 import type { Ends } from './page-writer.ts';
-import { Branch, Folded, Leaf } from './tree.ts';
-import type { Change } from './tree.ts';
+import { Branch, Folded, Leaf, type Change } from './tree.ts';
 import { setWords, zeroWords } from './tree-hash.ts';
 
 /** Several ends of a page, as the subtree that they are. */

@@ -1,7 +1,5 @@
-import { HAS_PAGES, PAGE_HEAD_BYTES, REFERENCE_BYTES } from './page.ts';
-import type { Page } from './page.ts';
-import { END_BYTES, KEY_BYTES } from './tree.ts';
-import type { Leaf } from './tree.ts';
+import { HAS_PAGES, PAGE_HEAD_BYTES, REFERENCE_BYTES, type Page } from './page.ts';
+import { END_BYTES, KEY_BYTES, type Leaf } from './tree.ts';
 import type { Words } from './tree-hash.ts';
 
 /** The ends [from, to) of a page, with the hashes of the branches between them. */

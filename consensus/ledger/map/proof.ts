@@ -1,10 +1,8 @@
 import { sha256, toHex } from '#crypto';
 import { PROOF_BYTES_MAX, PROOF_KEYS_MAX, STATE_VALUE_BYTES_MAX } from '../bounds.ts';
 import { LedgerError } from '../ledger-error.ts';
-import { Branch, bitOf, bytesToText, Folded, KEY_BYTES, textToBytes } from './tree.ts';
-import type { Leaf, Tree } from './tree.ts';
-import { hashBranch, hashLeaf, setWords, wordsToBytes, zeroWords } from './tree-hash.ts';
-import type { Words } from './tree-hash.ts';
+import { bitOf, Branch, bytesToText, Folded, KEY_BYTES, textToBytes, type Leaf, type Tree } from './tree.ts';
+import { hashBranch, hashLeaf, setWords, wordsToBytes, zeroWords, type Words } from './tree-hash.ts';
 
 /**
  * A proof is the part of the tree that the keys touch, in pre-order; all that is shared is there once.

@@ -1,6 +1,12 @@
 import { sha256 } from '#crypto';
-import { copyWords, hashBranch, hashLeaf, hashShortLeaf, SHORT_VALUE_BYTES_MAX } from './tree-hash.ts';
-import type { Words } from './tree-hash.ts';
+import {
+  copyWords,
+  hashBranch,
+  hashLeaf,
+  hashShortLeaf,
+  SHORT_VALUE_BYTES_MAX,
+  type Words,
+} from './tree-hash.ts';
 
 /**
  * A persistent crit-bit tree (D. J. Bernstein; "PATRICIA" without the skip counts): a binary radix tree in which

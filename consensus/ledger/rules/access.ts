@@ -7,11 +7,21 @@ import {
   readRootGrantId,
   RULES,
   STATE,
+  type AccessItem,
+  type Grant,
+  type RecordEntry,
 } from '../schema/index.ts';
-import type { AccessItem, Grant, RecordEntry } from '../schema/index.ts';
 import { requireNotErased } from './record.ts';
-import { allDistinct, refuse, require, requirePatient, requirePatientOrCustodian } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import {
+  allDistinct,
+  refuse,
+  require,
+  requirePatient,
+  requirePatientOrCustodian,
+  type Outcome,
+  type Rule,
+  type Run,
+} from './rule.ts';
 
 /**
  * The delegate's entry in the audit list, without which no proxy converts. The grant must be alive in this very

@@ -11,8 +11,9 @@ import {
   readRestartHeight,
   RULES,
   STATE,
+  type Assignment,
+  type AssignmentBody,
 } from '../schema/index.ts';
-import type { Assignment, AssignmentBody } from '../schema/index.ts';
 import {
   append,
   isReader,
@@ -22,8 +23,10 @@ import {
   requireDoctor,
   requirePatient,
   requirePatientOrGuardian,
+  type Outcome,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
 
 function putAssignment(state: Overlay, assignment: Assignment): void {
   STATE.assignment.write(state, assignment.patient, assignment.doctor, assignment);

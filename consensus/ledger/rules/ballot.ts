@@ -2,8 +2,7 @@ import { equalBytes } from '#crypto';
 import { PROPOSAL_AHEAD_HEIGHTS_MAX, PROPOSAL_LIFETIME_MS } from '../bounds.ts';
 import { epochAt, membershipMajority } from '../membership.ts';
 import type { Ballot, Voice } from '../schema/index.ts';
-import { isInOffice, require } from './rule.ts';
-import type { Run } from './rule.ts';
+import { isInOffice, require, type Run } from './rule.ts';
 
 /** What the members are asked, with the proposer's voice as the first. @throws Refused `height-wrong` */
 export function openBallot({ context, sender, hash: id }: Run, fromHeight: number): Ballot {

@@ -1,7 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import { COVER_LIFETIME_MS_MAX, COVERS_MAX } from '../bounds.ts';
-import { readCovers, STATE } from '../schema/index.ts';
-import type { Cover } from '../schema/index.ts';
+import { readCovers, STATE, type Cover } from '../schema/index.ts';
 import {
   allDistinct,
   includesId,
@@ -11,8 +10,9 @@ import {
   require,
   requireDoctor,
   requirePatient,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Rule, Run } from './rule.ts';
 
 function putCovers({ state }: Run, patient: Uint8Array, covers: Cover[]): void {
   STATE.covers.write(state, patient, { covers });

@@ -1,12 +1,16 @@
 import { equalBytes, sharingIdOf } from '#crypto';
 import { epochAt, grantThresholdLeast } from '../membership.ts';
 import { DEPOSIT_THRESHOLD_LEAST } from '../resharing.ts';
-import { CONSORTIUM, readSharing, STATE } from '../schema/index.ts';
-import type { EmergencyShareBody, EmergencySharing } from '../schema/index.ts';
+import {
+  CONSORTIUM,
+  readSharing,
+  STATE,
+  type EmergencyShareBody,
+  type EmergencySharing,
+} from '../schema/index.ts';
 import type { Given } from '../shape.ts';
 import { hasShareForEach } from './grant.ts';
-import { append, require } from './rule.ts';
-import type { Run } from './rule.ts';
+import { append, require, type Run } from './rule.ts';
 
 export type DepositKind = 'emergency' | 'recovery';
 

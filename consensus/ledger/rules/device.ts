@@ -1,8 +1,7 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import { readPerson, STATE } from '../schema/index.ts';
 import { putPerson } from './person.ts';
-import { append, refuse, require } from './rule.ts';
-import type { Rule } from './rule.ts';
+import { append, refuse, require, type Rule } from './rule.ts';
 
 /** A patient's device is a sender of its own: it may anchor for that patient and nothing else. Its nonces start at 0. */
 const enrolDevice: Rule<'device.enrol'> = ({ state, sender, context }, { body }) => {

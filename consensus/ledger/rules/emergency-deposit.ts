@@ -13,11 +13,20 @@ import {
   readSharing,
   RULES,
   STATE,
+  type Emergency,
+  type EmergencyShareBody,
+  type EmergencySharing,
 } from '../schema/index.ts';
-import type { Emergency, EmergencyShareBody, EmergencySharing } from '../schema/index.ts';
 import { makeDeposit, putDeposit } from './deposit.ts';
-import { refuse, require, requirePatient, requirePatientOrGuardian, requireReader } from './rule.ts';
-import type { Rule, Run } from './rule.ts';
+import {
+  refuse,
+  require,
+  requirePatient,
+  requirePatientOrGuardian,
+  requireReader,
+  type Rule,
+  type Run,
+} from './rule.ts';
 
 /**
  * A box for every institution (SCHEME 7); a new deposit takes the place of the one before. Only the patient and her

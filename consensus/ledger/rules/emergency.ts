@@ -10,8 +10,9 @@ import {
   readGuardians,
   readPerson,
   STATE,
+  type Emergency,
+  type EmergencyReview,
 } from '../schema/index.ts';
-import type { Emergency, EmergencyReview } from '../schema/index.ts';
 import { EMERGENCY_DEPOSIT_RULES, noteRunning, sharingOf } from './emergency-deposit.ts';
 import {
   append,
@@ -21,8 +22,10 @@ import {
   requireDoctor,
   requirePatient,
   requirePatientOrGuardian,
+  type Outcome,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
 
 /** One at a time for a doctor and patient. It opens nothing before the doctor's institution has countersigned. */
 const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {

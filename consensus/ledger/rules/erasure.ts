@@ -7,8 +7,9 @@ import {
   readSummaryCoverage,
   RULES,
   STATE,
+  type ErasureRequest,
+  type RecordEntry,
 } from '../schema/index.ts';
-import type { ErasureRequest, RecordEntry } from '../schema/index.ts';
 import { dropIdentifiers, putPerson } from './person.ts';
 import { requireNotErased } from './record.ts';
 import {
@@ -21,8 +22,9 @@ import {
   require,
   requirePatient,
   requirePatientOrGuardian,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Rule, Run } from './rule.ts';
 
 /**
  * A tombstone. The entry stays, so that lanes, versions and proofs of searches stay whole; what it names is deleted

@@ -1,11 +1,8 @@
 import type { ValidatorSet } from '../../block.ts';
-import { equivocationOf, falseConversionOf } from '../evidence.ts';
-import type { Fault } from '../evidence.ts';
+import { equivocationOf, falseConversionOf, type Fault } from '../evidence.ts';
 import { validatorsAt } from '../membership.ts';
-import { readEvidence, STATE } from '../schema/index.ts';
-import type { EvidenceEntry } from '../schema/index.ts';
-import { append, refuse, require } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import { readEvidence, STATE, type EvidenceEntry } from '../schema/index.ts';
+import { append, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
 /** Whoever has two votes that exclude each other can show them; what follows from it people decide. */
 const reportEquivocation: Rule<'evidence.equivocation'> = (run, { body }) => {

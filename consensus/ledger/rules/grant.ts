@@ -7,17 +7,20 @@ import {
   readGrant,
   readGrantIds,
   readKitSerial,
+  readOpenRequest,
+  readPerson,
   readRecoveredHeight,
+  readRequest,
   readRootGrantId,
   readRunningGrant,
   readRunningGrants,
   RULES,
-  readOpenRequest,
-  readPerson,
-  readRequest,
   STATE,
+  type Grant,
+  type GrantCreateBody,
+  type GrantRequest,
+  type RunningGrant,
 } from '../schema/index.ts';
-import type { Grant, GrantCreateBody, GrantRequest, RunningGrant } from '../schema/index.ts';
 import {
   append,
   isInOffice,
@@ -29,8 +32,9 @@ import {
   requirePatient,
   requirePatientOrCustodian,
   requireReader,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Rule, Run } from './rule.ts';
 
 function putRequest({ state }: Run, request: GrantRequest): void {
   STATE.request.write(state, request.id, request);

@@ -8,8 +8,12 @@ import {
   readRecovery,
   RULES,
   STATE,
+  type GuardianBody,
+  type Guardianship,
+  type GuardianshipAt,
+  type Person,
+  type TransactionKind,
 } from '../schema/index.ts';
-import type { GuardianBody, Guardianship, GuardianshipAt, Person, TransactionKind } from '../schema/index.ts';
 import { cancelRequestsOf } from './erasure.ts';
 import {
   append,
@@ -21,8 +25,10 @@ import {
   require,
   requirePatient,
   requireReader,
+  type Outcome,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
 
 /** What a guardian may send before he is a reader: requests, objections, and erasures that have waited. */
 const OPEN_TO_ANY_GUARDIAN: ReadonlySet<TransactionKind> = new Set<TransactionKind>([

@@ -1,7 +1,6 @@
 import { concatBytes, DOMAIN, verifyTagged } from '#crypto';
 import { readIdentityKey, readInstitution, STATE } from '../schema/index.ts';
-import { require } from './rule.ts';
-import type { Rule } from './rule.ts';
+import { require, type Rule } from './rule.ts';
 
 /** What a node signs (`DOMAIN.identityKey`) to say that it evaluates identities with the key behind `publicKey`. */
 export function identityKeyBytes(

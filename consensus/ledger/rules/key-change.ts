@@ -1,5 +1,4 @@
-import { equalBytes, personIdOf, toHex } from '#crypto';
-import type { PublicKeys } from '#crypto';
+import { equalBytes, personIdOf, toHex, type PublicKeys } from '#crypto';
 import { KEY_CHANGES_MAX, RECOVERY_WINDOW_MS } from '../bounds.ts';
 import { verifyKeyChange } from '../key-change.ts';
 import {
@@ -11,8 +10,9 @@ import {
   readRecoveryDispute,
   RULES,
   STATE,
+  type Person,
+  type Recovery,
 } from '../schema/index.ts';
-import type { Person, Recovery } from '../schema/index.ts';
 import { putPerson } from './person.ts';
 import {
   includesId,
@@ -22,8 +22,10 @@ import {
   objectors,
   refuse,
   require,
+  type Outcome,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
 
 /**
  * New keys under the old id: the id names the person from the first registration on, the keys are what the state says.

@@ -7,8 +7,9 @@ import {
   readRestartHeight,
   RULES,
   STATE,
+  type KeyringBody,
+  type KeyringPlace,
 } from '../schema/index.ts';
-import type { KeyringBody, KeyringPlace } from '../schema/index.ts';
 import {
   allDistinct,
   includesId,
@@ -19,8 +20,9 @@ import {
   requirePatient,
   requirePatientOrCustodian,
   requireReader,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Rule, Run } from './rule.ts';
 
 /**
  * Sealed keys (SCHEME 7) for the patient, custodians and devices. Whom they go to is checked here; what is in them

@@ -15,14 +15,25 @@ import {
   readRulesProposal,
   RULES,
   STATE,
+  type Applicant,
+  type Epoch,
+  type EpochMember,
+  type Proposal,
 } from '../schema/index.ts';
-import type { Applicant, Epoch, EpochMember, Proposal } from '../schema/index.ts';
 import type { Given } from '../shape.ts';
 import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
 import { firstAdministrator, putPerson } from './person.ts';
 import { voteOnRules } from './rule-versions.ts';
-import { allDistinct, append, includesId, refuse, require } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import {
+  allDistinct,
+  append,
+  includesId,
+  refuse,
+  require,
+  type Outcome,
+  type Rule,
+  type Run,
+} from './rule.ts';
 
 /** Nobody's health is concerned: no patient, no audit line; the lists of proposals and institutions say it all. */
 const OUTCOME: Outcome = { patient: null, audit: null };

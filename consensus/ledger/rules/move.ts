@@ -3,8 +3,16 @@ import { MOVE_WINDOW_MS } from '../bounds.ts';
 import { isMemberAt } from '../membership.ts';
 import { readCustodians, readInstitution, readMove, readRecovery, STATE } from '../schema/index.ts';
 import { dropIdentifiers, identify, putPerson } from './person.ts';
-import { append, refuse, require, requirePatient, requirePatientOrGuardian } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import {
+  append,
+  refuse,
+  require,
+  requirePatient,
+  requirePatientOrGuardian,
+  type Outcome,
+  type Rule,
+  type Run,
+} from './rule.ts';
 
 /**
  * The patient's side asks a member to be her home; the newest wish counts, and one for her present home takes it back.

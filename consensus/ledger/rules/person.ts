@@ -1,12 +1,30 @@
-import { equalBytes, personIdOf, toHex } from '#crypto';
-import type { PublicKeys } from '#crypto';
+import { equalBytes, personIdOf, toHex, type PublicKeys } from '#crypto';
 import { isMemberAt } from '../membership.ts';
-import { allDistinct, append, includesId, isInOffice, objectors, refuse, require, takeOut } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import {
+  allDistinct,
+  append,
+  includesId,
+  isInOffice,
+  objectors,
+  refuse,
+  require,
+  takeOut,
+  type Outcome,
+  type Rule,
+  type Run,
+} from './rule.ts';
 import { approvalsNeeded } from '../approvals.ts';
 import type { Overlay } from '../overlay.ts';
-import { readIdentified, readIdentifiers, readInstitution, readPerson, STATE } from '../schema/index.ts';
-import type { DecisionBody, Person, PersonStatus } from '../schema/index.ts';
+import {
+  readIdentified,
+  readIdentifiers,
+  readInstitution,
+  readPerson,
+  STATE,
+  type DecisionBody,
+  type Person,
+  type PersonStatus,
+} from '../schema/index.ts';
 
 export function putPerson(state: Overlay, person: Person): void {
   STATE.person.write(state, person.id, person);

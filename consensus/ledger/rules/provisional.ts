@@ -1,9 +1,15 @@
 import { equalBytes, SEARCH_TAG_BYTES, toHex } from '#crypto';
 import { PROVISIONAL_RECORDS_MAX } from '../bounds.ts';
-import { readIndex, readProvisional, readRecord, RULES, STATE } from '../schema/index.ts';
-import type { AnchorBody, ReplacedRecord } from '../schema/index.ts';
-import { allDistinct, require } from './rule.ts';
-import type { Run } from './rule.ts';
+import {
+  readIndex,
+  readProvisional,
+  readRecord,
+  RULES,
+  STATE,
+  type AnchorBody,
+  type ReplacedRecord,
+} from '../schema/index.ts';
+import { allDistinct, require, type Run } from './rule.ts';
 
 /**
  * What a device anchors as provisional stands at the end of its lane. Its next other anchor takes the place of all of it, named

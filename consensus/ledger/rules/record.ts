@@ -12,8 +12,9 @@ import {
   readWriters,
   RULES,
   STATE,
+  type AnchorBody,
+  type RecordEntry,
 } from '../schema/index.ts';
-import type { AnchorBody, RecordEntry } from '../schema/index.ts';
 import { settleProvisional } from './provisional.ts';
 import {
   includesId,
@@ -22,8 +23,9 @@ import {
   require,
   requirePatient,
   requirePatientOrCustodian,
+  type Rule,
+  type Run,
 } from './rule.ts';
-import type { Rule, Run } from './rule.ts';
 
 /**
  * A batch of sealed records. Each takes the next place in the lane (patient, sender), so that no record of a lane can

@@ -1,8 +1,7 @@
 import { equalBytes } from '#crypto';
 import { readRecoverySharing } from '../schema/index.ts';
 import { makeDeposit, putDeposit } from './deposit.ts';
-import { refuse, require } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import { refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
 /** A sealed part of one's own recovery secret for every institution; nobody can make this deposit for another. */
 const shareForRecovery: Rule<'recovery.share'> = (run, { body }) => {

@@ -9,12 +9,30 @@ import {
   isWindowOver,
   reshareThreshold,
 } from '../resharing.ts';
-import { readDeal, readHeld, readInstitution, readReshared, readResharing, STATE } from '../schema/index.ts';
-import type { Deal, Epoch, Held, Resharing } from '../schema/index.ts';
+import {
+  readDeal,
+  readHeld,
+  readInstitution,
+  readReshared,
+  readResharing,
+  STATE,
+  type Deal,
+  type Epoch,
+  type Held,
+  type Resharing,
+} from '../schema/index.ts';
 import { depositKind, putDeposit } from './deposit.ts';
 import { hasShareForEach } from './grant.ts';
-import { allDistinct, append, includesId, refuse, require } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import {
+  allDistinct,
+  append,
+  includesId,
+  refuse,
+  require,
+  type Outcome,
+  type Rule,
+  type Run,
+} from './rule.ts';
 
 /** Nothing of the patient is opened or changed: who may read what stays as it was. */
 const OUTCOME: Outcome = { patient: null, audit: null };

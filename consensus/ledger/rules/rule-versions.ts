@@ -1,10 +1,8 @@
 import { toHex } from '#crypto';
 import { CHANGE_DELAY_HEIGHTS } from '../membership.ts';
-import { CONSORTIUM, readRuleChange, readRulesProposal, STATE } from '../schema/index.ts';
-import type { RulesProposal } from '../schema/index.ts';
+import { CONSORTIUM, readRuleChange, readRulesProposal, STATE, type RulesProposal } from '../schema/index.ts';
 import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
-import { append, require } from './rule.ts';
-import type { Outcome, Rule, Run } from './rule.ts';
+import { append, require, type Outcome, type Rule, type Run } from './rule.ts';
 
 /** Nobody's health is concerned: no patient, no audit line. */
 const OUTCOME: Outcome = { patient: null, audit: null };

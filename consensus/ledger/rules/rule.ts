@@ -1,5 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { equalBytes, toHex, type Backend } from '#crypto';
 import type { Genesis } from '../genesis.ts';
 import type { Facts, RefusalCode } from '../ledger-error.ts';
 import { objectorsOf } from '../objectors.ts';
@@ -15,8 +14,12 @@ import {
   readPerson,
   readRecoveredHeight,
   readRestartHeight,
+  type AuditLine,
+  type ListName,
+  type Person,
+  type RecordEntry,
+  type TransactionKind,
 } from '../schema/index.ts';
-import type { AuditLine, ListName, Person, RecordEntry, TransactionKind } from '../schema/index.ts';
 import type { DecodedTransaction, TransactionOf } from '../transaction.ts';
 
 /** Transactions whose stateless checks were done and passed on this node, with the key that their sender had. */

@@ -1,12 +1,9 @@
 /** What becomes of an account: new keys, a new home, a recovery, its end. */
 import { IDENTIFIERS_MAX, KEY_CHANGES_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape, oneOf, publicKeysShape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
-import { heightShape, idOrNull, linkOrNull, signatureShape, SMALL, timeShape } from './field.ts';
-import type { Id } from './field.ts';
-import { itsPatient, kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { heightShape, idOrNull, linkOrNull, signatureShape, SMALL, timeShape, type Id } from './field.ts';
+import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { PERSON_ROLES, readPerson } from './person.ts';
 import { RULES } from './rule-versions.ts';
 

@@ -1,12 +1,9 @@
 /** Which doctors are in charge of a patient. */
 import { CUSTODIANS_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape, oneOf } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
-import { heightShape, SMALL, timeShape } from './field.ts';
-import type { Id } from './field.ts';
-import { kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { heightShape, SMALL, timeShape, type Id } from './field.ts';
+import { kind, type BodyOf } from './kind.ts';
 
 export const ASSIGNMENT_STATUSES = ['requested', 'proposed', 'active', 'ended'] as const;
 

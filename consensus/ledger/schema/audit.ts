@@ -1,10 +1,7 @@
 /** What happened to a patient's data: complete, because the count of its lines is in the state as well. */
-import { idShape, listShape, oneOf, orNull } from '../shape.ts';
-import type { Given } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
-import { heightShape, idOrNull, SMALL, timeShape } from './field.ts';
-import type { Id } from './field.ts';
+import { idShape, listShape, oneOf, orNull, type Given } from '../shape.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { heightShape, idOrNull, SMALL, timeShape, type Id } from './field.ts';
 import { REPORT_ACTIONS } from './grant.ts';
 import { TRANSACTION_KINDS } from './kinds.ts';
 import { LIST, readCount } from './list.ts';

@@ -1,8 +1,7 @@
 /** Parts of a key, one sealed to each institution (SCHEME 7): for emergencies, or for a recovery. */
 import { STATE_VALUE_BYTES_MAX } from '../bounds.ts';
 import { bytesShape, idShape, linkShape, listShape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf } from './entry.ts';
+import { at, type EntryOf } from './entry.ts';
 import {
   boxesShape,
   commitmentsShape,
@@ -12,10 +11,9 @@ import {
   holderFields,
   thresholdShape,
   timeShape,
+  type Id,
 } from './field.ts';
-import type { Id } from './field.ts';
-import { itsPatient, kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { PERSON_ROLES } from './person.ts';
 
 /** Bytes of the nonce that makes the id of a sharing. */

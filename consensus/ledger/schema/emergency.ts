@@ -1,11 +1,17 @@
 /** Access in an emergency, which is named by the hash of its request. */
 import { EMERGENCY_LIFETIME_MS_MAX, REVIEWS_MAX, RUNNING_EMERGENCIES_MAX } from '../bounds.ts';
-import { idShape, integerShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
-import type { ValueOf } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf } from './entry.ts';
-import { countShape, heightOrNull, heightShape, idOrNull, linkOrNull, SMALL, timeShape } from './field.ts';
-import type { Id } from './field.ts';
+import { idShape, integerShape, listShape, objectShape, oneOf, orNull, type ValueOf } from '../shape.ts';
+import { at, type EntryOf } from './entry.ts';
+import {
+  countShape,
+  heightOrNull,
+  heightShape,
+  idOrNull,
+  linkOrNull,
+  SMALL,
+  timeShape,
+  type Id,
+} from './field.ts';
 import { itsPatient, kind } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 

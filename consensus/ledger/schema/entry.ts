@@ -1,7 +1,6 @@
 import { DOMAIN, encode, equalBytes, hash, utf8 } from '#crypto';
 import { bytesToText } from '../map/tree.ts';
-import { decodeShape, listShape } from '../shape.ts';
-import type { Fields, Given, ValuesOf } from '../shape.ts';
+import { decodeShape, listShape, type Fields, type Given, type ValuesOf } from '../shape.ts';
 import type { Id } from './field.ts';
 
 /**

@@ -1,11 +1,8 @@
 /** Erasures that wait for objections: those of a guardian, and those of an account that administrators recovered. */
 import { ERASE_RECORDS_MAX, ERASURE_REQUEST_LIFETIME_MS, ERASURE_REQUESTS_MAX } from '../bounds.ts';
-import { idShape, listShape, objectShape, orNull } from '../shape.ts';
-import type { ValueOf } from '../shape.ts';
-import { at } from './entry.ts';
-import type { Get } from './entry.ts';
-import { heightShape, timeShape } from './field.ts';
-import type { Id } from './field.ts';
+import { idShape, listShape, objectShape, orNull, type ValueOf } from '../shape.ts';
+import { at, type Get } from './entry.ts';
+import { heightShape, timeShape, type Id } from './field.ts';
 import { kind } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 

@@ -1,12 +1,9 @@
 /** What proves that a node did wrong. */
 import { ACCESS_ITEMS_MAX, EVIDENCE_BYTES_MAX, PROXY_PAYLOAD_BYTES_MAX } from '../bounds.ts';
 import { bytesShape, idShape, integerShape, oneOf } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf } from './entry.ts';
-import { heightShape, signatureShape } from './field.ts';
-import type { Id } from './field.ts';
-import { kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { at, type EntryOf } from './entry.ts';
+import { heightShape, signatureShape, type Id } from './field.ts';
+import { kind, type BodyOf } from './kind.ts';
 
 const by = ['doctor', 'researcher', 'administrator', 'auditor'] as const;
 

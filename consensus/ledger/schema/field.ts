@@ -1,5 +1,4 @@
-import { GRANT_REKEYS_MAX, SEAL_PUBLIC_KEY_BYTES } from '#crypto';
-import type { Rekey } from '#crypto';
+import { GRANT_REKEYS_MAX, SEAL_PUBLIC_KEY_BYTES, type Rekey } from '#crypto';
 import {
   ADMINISTRATORS_MAX,
   HEIGHT_MAX,

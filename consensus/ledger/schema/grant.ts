@@ -1,17 +1,16 @@
 /** Delegations: the request for one, the grant, and each access under it. */
 import { GRANT_NONCE_BYTES, GRANT_REKEYS_MAX, RECORD_SLOTS_MAX } from '#crypto';
 import {
+  ACCESS_ITEMS_MAX,
   GRANT_EXTENSIONS_MAX,
   GRANT_PARTS_MAX,
-  RUNNING_GRANTS_MAX,
-  ACCESS_ITEMS_MAX,
   REPORT_RECORDS_MAX,
+  RUNNING_GRANTS_MAX,
   STATE_VALUE_BYTES_MAX,
   TIME_MS_MAX,
 } from '../bounds.ts';
 import { bytesShape, idShape, integerShape, linkShape, listShape, objectShape, oneOf } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
 import {
   boxesShape,
   countShape,
@@ -24,10 +23,9 @@ import {
   SMALL,
   thresholdShape,
   timeShape,
+  type Id,
 } from './field.ts';
-import type { Id } from './field.ts';
-import { itsPatient, kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
 export const REQUEST_STATUSES = ['open', 'refused', 'granted'] as const;

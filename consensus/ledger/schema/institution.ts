@@ -1,10 +1,8 @@
 /** What an institution shows and says of itself. */
 import { INSTITUTIONS_MAX } from '../bounds.ts';
 import { idShape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
-import { heightOrNull, heightShape, nodeFields, seatShape, signatureShape, SMALL } from './field.ts';
-import type { Id } from './field.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { heightOrNull, heightShape, nodeFields, seatShape, signatureShape, SMALL, type Id } from './field.ts';
 import { kind } from './kind.ts';
 
 export const INSTITUTION_KINDS = {

@@ -1,12 +1,9 @@
 /** The sealed keys of a patient's record, and the serial of her writer kits. */
 import { KEYRING_ENTRIES_MAX } from '../bounds.ts';
 import { idShape, linkShape, listShape, objectShape, orNull } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
-import { countShape, heightShape, SMALL } from './field.ts';
-import type { Id } from './field.ts';
-import { itsPatient, kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { countShape, heightShape, SMALL, type Id } from './field.ts';
+import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
 /** Whose box it is: the recipient's own, the patient's to somebody else, or of another who is in charge of her. */

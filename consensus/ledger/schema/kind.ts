@@ -1,6 +1,5 @@
 import type { CID } from '#crypto';
-import { objectShape } from '../shape.ts';
-import type { Fields, Given, Shape, ValueOf, ValuesOf } from '../shape.ts';
+import { objectShape, type Fields, type Given, type Shape, type ValueOf, type ValuesOf } from '../shape.ts';
 import type { Get } from './entry.ts';
 import type { Id } from './field.ts';
 import type { Role } from './person.ts';

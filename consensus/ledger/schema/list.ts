@@ -1,7 +1,5 @@
-import { at } from './entry.ts';
-import type { Get } from './entry.ts';
-import { countShape } from './field.ts';
-import type { Id } from './field.ts';
+import { at, type Get } from './entry.ts';
+import { countShape, type Id } from './field.ts';
 
 /** Counted lists of the state: items run from 0 to the count, less one, with no gap. All but `audit` hold ids. */
 export const LISTS = [

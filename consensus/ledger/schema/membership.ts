@@ -1,8 +1,7 @@
 /** Who belongs to the consortium; a proposal is named by the hash of its transaction. */
 import { ADMINISTRATORS_MAX, INSTITUTIONS_MAX } from '../bounds.ts';
 import { idShape, listShape, objectShape, oneOf, publicKeysShape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
 import {
   BALLOT_BYTES_MAX,
   ballotFields,
@@ -13,10 +12,9 @@ import {
   seatShape,
   signatureShape,
   timeShape,
+  type Id,
 } from './field.ts';
-import type { Id } from './field.ts';
-import { kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { kind, type BodyOf } from './kind.ts';
 
 const EPOCH_BYTES_MAX = INSTITUTIONS_MAX * 128;
 

@@ -1,8 +1,7 @@
 /** Who people and their devices are. */
 import { ADMINISTRATORS_MAX, IDENTIFIERS_MAX } from '../bounds.ts';
 import { idShape, listShape, oneOf, orNull, publicKeysShape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
 import {
   countShape,
   heightOrNull,
@@ -11,10 +10,9 @@ import {
   linkOrNull,
   signatureShape,
   SMALL,
+  type Id,
 } from './field.ts';
-import type { Id } from './field.ts';
-import { kind } from './kind.ts';
-import type { BodyOf, Sent } from './kind.ts';
+import { kind, type BodyOf, type Sent } from './kind.ts';
 
 /** Roles that a person can register in. A device is enrolled, never registered. */
 export const PERSON_ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;

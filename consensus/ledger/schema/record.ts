@@ -8,10 +8,17 @@ import {
   RECORD_TAGS_MAX,
   WRITERS_MAX,
 } from '../bounds.ts';
-import { bytesShape, idShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
-import type { Shape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
+import {
+  bytesShape,
+  idShape,
+  linkShape,
+  listShape,
+  objectShape,
+  oneOf,
+  orNull,
+  type Shape,
+} from '../shape.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
 import {
   countShape,
   heightOrNull,
@@ -20,10 +27,9 @@ import {
   signatureShape,
   SMALL,
   timeShape,
+  type Id,
 } from './field.ts';
-import type { Id } from './field.ts';
-import { kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { kind, type BodyOf } from './kind.ts';
 
 const wholeTagShape = bytesShape(SEARCH_TAG_BYTES);
 const tagShape: Shape<Uint8Array> = (value, field) =>

@@ -2,16 +2,19 @@
 import { equalBytes, GRANT_REKEYS_MAX } from '#crypto';
 import { INSTITUTIONS_MAX, NONCE_MAX, STATE_VALUE_BYTES_MAX } from '../bounds.ts';
 import { idShape, integerShape, linkShape, listShape, objectShape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
-import { boxesShape, commitmentsShape, countShape, seatShape, thresholdShape, timeShape } from './field.ts';
-import type { Id } from './field.ts';
-import { kind } from './kind.ts';
-import type { Sent } from './kind.ts';
-import { DEPOSIT_STATE, readRecoverySharing, readSharing } from './deposit.ts';
-import type { EmergencySharing } from './deposit.ts';
-import { readGrant } from './grant.ts';
-import type { Grant } from './grant.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import {
+  boxesShape,
+  commitmentsShape,
+  countShape,
+  seatShape,
+  thresholdShape,
+  timeShape,
+  type Id,
+} from './field.ts';
+import { kind, type Sent } from './kind.ts';
+import { DEPOSIT_STATE, readRecoverySharing, readSharing, type EmergencySharing } from './deposit.ts';
+import { readGrant, type Grant } from './grant.ts';
 import { RULES } from './rule-versions.ts';
 
 /** What institutions hold shares of, and share again when their set changes. The two never have one id. */

@@ -2,12 +2,9 @@
 import type { Header } from '../../block.ts';
 import { RULES_VERSION_MAX } from '../bounds.ts';
 import { idShape, integerShape } from '../shape.ts';
-import { at } from './entry.ts';
-import type { EntryOf, Get } from './entry.ts';
-import { BALLOT_BYTES_MAX, ballotFields, fromHeightShape } from './field.ts';
-import type { Id } from './field.ts';
-import { kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { BALLOT_BYTES_MAX, ballotFields, fromHeightShape, type Id } from './field.ts';
+import { kind, type BodyOf } from './kind.ts';
 
 /**
  * The newest version of the ledger's rules and formats that this program knows. Version 1 is what the first release does.

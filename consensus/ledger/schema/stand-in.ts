@@ -1,14 +1,10 @@
 /** Who acts in whose place: a doctor's cover, and a patient's guardians. */
 import { equalBytes } from '#crypto';
 import { COVER_DOCTORS_MAX, COVERS_MAX, GUARDIANS_MAX, TIME_MS_MAX } from '../bounds.ts';
-import { idShape, integerShape, listShape, objectShape, oneOf } from '../shape.ts';
-import type { ValueOf } from '../shape.ts';
-import { at } from './entry.ts';
-import type { Get } from './entry.ts';
-import { heightShape, idOrNull, linkOrNull, timeShape } from './field.ts';
-import type { Id } from './field.ts';
-import { itsPatient, kind } from './kind.ts';
-import type { BodyOf } from './kind.ts';
+import { idShape, integerShape, listShape, objectShape, oneOf, type ValueOf } from '../shape.ts';
+import { at, type Get } from './entry.ts';
+import { heightShape, idOrNull, linkOrNull, timeShape, type Id } from './field.ts';
+import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
 export const GUARDIANSHIP_STATUSES = ['proposed', 'active', 'ended'] as const;

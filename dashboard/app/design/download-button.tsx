@@ -1,6 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { Button } from './button.tsx';
-import type { ButtonKind } from './button.tsx';
+import { Button, type ButtonKind } from './button.tsx';
 import { saveFile } from './save-file.ts';
 
 /** Hands bytes to the person as a file; they are never stored by the page. */

@@ -1,5 +1,4 @@
-import { ENGLISH_DISPLAY_MESSAGES, renderPhrase } from '#client/clinical';
-import type { Phrase } from '#client/clinical';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, type Phrase } from '#client/clinical';
 import { currentLocale } from './locale.ts';
 import { language, translation } from './translate.ts';
 

@@ -1,9 +1,7 @@
 import { signal } from '@preact/signals';
 import type * as Arabic from './catalogue-ar.ts';
-import { englishCatalogue } from './catalogue-en.ts';
-import type { TranslationKey } from './catalogue-en.ts';
-import { LANGUAGES } from './types.ts';
-import type { Language, TranslationText, Catalogue } from './types.ts';
+import { englishCatalogue, type TranslationKey } from './catalogue-en.ts';
+import { LANGUAGES, type Catalogue, type Language, type TranslationText } from './types.ts';
 
 export type TranslationParams = Readonly<Record<string, string | number>>;
 

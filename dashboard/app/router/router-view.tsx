@@ -2,7 +2,7 @@ import { effect, signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ErrorMessage, Loading } from '../design/index.ts';
-import { NotFound, WrongRole, SignInRequired } from '../shell/fallback-pages.tsx';
+import { NotFound, SignInRequired, WrongRole } from '../shell/fallback-pages.tsx';
 import { connectionState, lastEventAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { ALERTS_PATH, totalTaskCount } from '../state/tasks.ts';

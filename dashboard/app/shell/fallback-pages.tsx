@@ -1,5 +1,5 @@
 import { Button, Link, Page } from '../design/index.ts';
-import { navigate, currentPath } from '../router/location.ts';
+import { currentPath, navigate } from '../router/location.ts';
 import { session } from '../state/session.ts';
 import { t } from '../i18n/translate.ts';
 

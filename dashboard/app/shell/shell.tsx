@@ -1,6 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { RouterView } from '../router/router-view.tsx';
-import { watchNetwork, reconnectNetworkEvents } from '../state/network.ts';
+import { reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';

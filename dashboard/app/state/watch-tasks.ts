@@ -1,7 +1,7 @@
 import { call } from '../worker/rpc/call.ts';
 import { consultRevision, recentBlocks } from './network.ts';
 import { session } from './session.ts';
-import { ALERTS_PATH, tasksRevision, NOTIFY_STORAGE_KEY, taskCounts } from './tasks.ts';
+import { ALERTS_PATH, NOTIFY_STORAGE_KEY, taskCounts, tasksRevision } from './tasks.ts';
 import { showNotification } from './notifications.ts';
 
 /** Blocks that come together are looked at together. */

@@ -1,5 +1,4 @@
-import { mapConcurrently } from '#client/sdk';
-import type { CallOptions, PhrClient } from '#client/sdk';
+import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
 
 /** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
 export async function blockTimeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {

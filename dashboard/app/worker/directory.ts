@@ -1,8 +1,6 @@
 import { fromHex, toHex } from '#crypto';
-import { readPerson, stateKeys } from '#consensus/ledger';
-import type { Person } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, PhrClient, Profile } from '#client/sdk';
+import { readPerson, stateKeys, type Person } from '#consensus/ledger';
+import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { findInstitution } from './institutions.ts';
 
 /** What somebody is called, as far as the reader may know it: empty when not. */

@@ -1,10 +1,14 @@
 import { equalBytes, toHex } from '#crypto';
-import type { Emergency, EmergencyPhase, Person } from '#consensus/ledger';
-import { readPerson, stateKeys, verdictOf } from '#consensus/ledger';
-import { ClientError, mapConcurrently, mayReview } from '#client/sdk';
-import type { CallOptions, PhrClient } from '#client/sdk';
-import { parseHexId, institutionDisplayName, lookUpPeople } from './directory.ts';
-import type { DirectoryPerson } from './directory.ts';
+import {
+  readPerson,
+  stateKeys,
+  verdictOf,
+  type Emergency,
+  type EmergencyPhase,
+  type Person,
+} from '#consensus/ledger';
+import { ClientError, mapConcurrently, mayReview, type CallOptions, type PhrClient } from '#client/sdk';
+import { institutionDisplayName, lookUpPeople, parseHexId, type DirectoryPerson } from './directory.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import { decodeEmergencyReason } from './emergency-reason.ts';
 import { blockTimesAt } from './block-times.ts';

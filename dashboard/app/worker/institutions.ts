@@ -1,6 +1,5 @@
 import { equalBytes } from '#crypto';
-import { genesisRoster } from '#client/sdk';
-import type { CallOptions, PhrClient, RosterEntry } from '#client/sdk';
+import { genesisRoster, type CallOptions, type PhrClient, type RosterEntry } from '#client/sdk';
 
 /** What each client has learned, proven, since it signed in. */
 const learned = new WeakMap<PhrClient, readonly RosterEntry[]>();

@@ -5,7 +5,7 @@ import { EMERGENCY_SCAN_LIMIT, findEmergencies } from './emergencies.ts';
 import { countOpenRequests } from './sharing/incoming-requests.ts';
 import { doctorAssignments } from './record/doctor-access.ts';
 import { unreadMessages } from './messaging/unread.ts';
-import { listConsultThreads, countUnreadConsults } from './messaging/consult-unread.ts';
+import { countUnreadConsults, listConsultThreads } from './messaging/consult-unread.ts';
 import { newShares } from './doctor/new-shares.ts';
 
 /** How much waits for who is no patient, by the page where it is. */

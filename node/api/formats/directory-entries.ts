@@ -10,8 +10,13 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import { TRANSACTION_KINDS } from '#consensus/ledger';
-import type { Bodies, DecodedTransaction, PersonRole, TransactionKind } from '#consensus/ledger';
+import {
+  TRANSACTION_KINDS,
+  type Bodies,
+  type DecodedTransaction,
+  type PersonRole,
+  type TransactionKind,
+} from '#consensus/ledger';
 import { ClientError } from '../client-error.ts';
 
 /** Something that was decided about people: registrations, approvals, assignments, devices, keys. */

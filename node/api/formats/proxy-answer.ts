@@ -8,8 +8,8 @@ import {
   expectList,
   expectMap,
   verifyTagged,
+  type Backend,
 } from '#crypto';
-import type { Backend } from '#crypto';
 import { ACCESS_ITEMS_MAX, SEATS_MAX } from '#consensus/ledger';
 
 /** What one proxy did for one item of an access request. */

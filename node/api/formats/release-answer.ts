@@ -10,11 +10,10 @@ import {
   expectMap,
   sha256,
   verifyTagged,
+  type Backend,
 } from '#crypto';
-import type { Backend } from '#crypto';
 import { ACCESS_ITEMS_MAX, INSTITUTIONS_MAX } from '#consensus/ledger';
-import { RELEASE_GROUNDS } from '../schemas/records.ts';
-import type { ReleaseGround } from '../schemas/records.ts';
+import { RELEASE_GROUNDS, type ReleaseGround } from '../schemas/records.ts';
 
 /** One slot of one anchored record. */
 export interface ReleaseItem {

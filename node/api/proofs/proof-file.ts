@@ -1,6 +1,5 @@
 import { equalBytes, fromBase64Url, toBase64Url, utf8 } from '#crypto';
-import { decodeGenesis } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { decodeGenesis, type Genesis } from '#consensus/ledger';
 import { assertProof } from './assert-proof.ts';
 import { ClientError, toProofError } from '../client-error.ts';
 

@@ -1,6 +1,5 @@
 import { expectMap } from '#crypto';
-import { provenReader, verifyProof } from '#consensus/ledger';
-import type { Get, ValidatorHistory } from '#consensus/ledger';
+import { provenReader, verifyProof, type Get, type ValidatorHistory } from '#consensus/ledger';
 import { expectProofBytes } from './assert-proof.ts';
 import type { StateEvidence } from '#client/sdk';
 

@@ -1,8 +1,6 @@
-import { expectBytes, expectList, expectMap } from '#crypto';
+import { expectBytes, expectList, expectMap, type Backend } from '#crypto';
 import { VALIDATORS_MAX } from '#consensus';
-import type { Backend } from '#crypto';
-import { ValidatorHistory } from '#consensus/ledger';
-import type { Genesis, SetChange } from '#consensus/ledger';
+import { ValidatorHistory, type Genesis, type SetChange } from '#consensus/ledger';
 import { SET_CHANGES_MAX } from '../routes.ts';
 import { expectProofBytes } from './assert-proof.ts';
 

@@ -1,6 +1,16 @@
 import { base64Url, hex32 } from '../routes.ts';
-import { BASE64URL, bool, choice, int, list, nullable, object, optional, text } from '../wire-shape.ts';
-import type { ShapeOf } from '../wire-shape.ts';
+import {
+  BASE64URL,
+  bool,
+  choice,
+  int,
+  list,
+  nullable,
+  object,
+  optional,
+  text,
+  type ShapeOf,
+} from '../wire-shape.ts';
 
 /** Doors of one passphrase: one for each institution but the account's own. */
 const HARDENED_WRAPS_MAX = 255;

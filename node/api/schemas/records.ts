@@ -1,6 +1,5 @@
 import { base64Url, cidText, hex32, STORE_READ_LINKS_MAX } from '../routes.ts';
-import { bool, choice, int, list, nullable, object, optional, text } from '../wire-shape.ts';
-import type { ShapeOf } from '../wire-shape.ts';
+import { bool, choice, int, list, nullable, object, optional, text, type ShapeOf } from '../wire-shape.ts';
 
 // Schemas of the endpoints for records and people.
 

@@ -1,18 +1,17 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { tmpdir } from 'node:os';
 import { DevnetError } from '../devnet-error.ts';
 import { ACTOR_ENTRY } from '../entry-points.ts';
-import { actorFailureCode } from './protocol.ts';
-import type {
-  ActorResponse,
-  ActorArgs,
-  BeginArgs,
-  ActorCommandName,
-  ActorFailure,
-  ActorResult,
+import {
+  actorFailureCode,
+  type ActorArgs,
+  type ActorCommandName,
+  type ActorFailure,
+  type ActorResponse,
+  type ActorResult,
+  type BeginArgs,
 } from './protocol.ts';
 
 export const COMMAND_TIMEOUT_MS = 60_000;

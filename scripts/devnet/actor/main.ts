@@ -2,12 +2,12 @@ import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { auditHandlers } from './audit-handlers.ts';
 import type {
-  ActorResponse,
-  ActorRequest,
   ActorArgs,
-  BeginArgs,
   ActorCommandName,
   ActorFailure,
+  ActorRequest,
+  ActorResponse,
+  BeginArgs,
 } from './protocol.ts';
 import { emergencyHandlers } from './emergency-handlers.ts';
 import type { ActorHandlers, OnProgress } from './handlers.ts';

@@ -1,5 +1,4 @@
-import { fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
-import type { PublicKeys } from '#crypto';
+import { fromBase64Url, fromHex, toBase64Url, toHex, type PublicKeys } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
 import type { ActorHandlers } from './handlers.ts';
 import type { PublicKeysJson } from './protocol.ts';

@@ -9,7 +9,7 @@ import {
   parseBundle,
   simulateWearable,
 } from '#client/clinical';
-import type { SearchResultJson, OpenedJson, SelectArgs, UploadResultJson } from './protocol.ts';
+import type { OpenedJson, SearchResultJson, SelectArgs, UploadResultJson } from './protocol.ts';
 import type { ActorHandlers, OnProgress } from './handlers.ts';
 import type { PersonSession } from './session.ts';
 

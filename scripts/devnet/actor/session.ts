@@ -1,10 +1,17 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { randomBytes } from 'node:crypto';
-import { derivePersonKeys, fromHex, toBase64Url } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
-import { createClient, emptyVault, openVault, sealVault, TRUST_NODE } from '#client/sdk';
-import type { Hit, PhrClient, Vault } from '#client/sdk';
+import { derivePersonKeys, fromHex, toBase64Url, type Backend, type PersonKeys } from '#crypto';
+import {
+  createClient,
+  emptyVault,
+  openVault,
+  sealVault,
+  TRUST_NODE,
+  type Hit,
+  type PhrClient,
+  type Vault,
+} from '#client/sdk';
 import { createNativeBackend } from '#crypto/native';
 import type { BeginArgs, PublicKeysJson, ViaNode } from './protocol.ts';
 import { recordingFetch, tamperingFetch } from './instrumented-fetch.ts';

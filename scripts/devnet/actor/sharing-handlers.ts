@@ -8,8 +8,9 @@ import {
   laneIndexKey,
   prf,
   toHex,
+  type DelegateCompartment,
+  type RecordHeader,
 } from '#crypto';
-import type { DelegateCompartment, RecordHeader } from '#crypto';
 import { readRecord, stateKeys } from '#consensus/ledger';
 import {
   API_PREFIX,
@@ -18,10 +19,10 @@ import {
   decodeProxyAnswer,
   errorSchema,
   purposeCommitment,
+  type GrantPart,
 } from '#client/sdk';
-import type { GrantPart } from '#client/sdk';
 import type { ActorHandlers } from './handlers.ts';
-import { searchResultJson, rememberedHits, openedJson } from './record-handlers.ts';
+import { openedJson, rememberedHits, searchResultJson } from './record-handlers.ts';
 import type { PersonSession } from './session.ts';
 
 /** Requests, grants, revocations, and reading what was shared; honestly, and as somebody who tries for more. */

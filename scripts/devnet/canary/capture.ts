@@ -1,14 +1,10 @@
-import { spawn, spawnSync } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, statSync } from 'node:fs';
-import { createConnection, createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createConnection, createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { poll } from '../poll.ts';
-import { scanFile, scanRange } from './scan-files.ts';
-import type { ScanResult } from './scan-files.ts';
-import { encodedNeedles, windowOverlap } from './needles.ts';
-import type { Needle } from './needles.ts';
+import { scanFile, scanRange, type ScanResult } from './scan-files.ts';
+import { encodedNeedles, windowOverlap, type Needle } from './needles.ts';
 
 /** Writes every frame of the loopback interface to a file, from an AF_PACKET socket (packet(7)); for machines without tcpdump. */
 const PACKET_READER = `

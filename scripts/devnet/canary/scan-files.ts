@@ -1,8 +1,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { HITS_PER_PLACE_MAX, findNeedles, windowOverlap } from './needles.ts';
-import type { NeedleMatch, Needle } from './needles.ts';
+import { findNeedles, HITS_PER_PLACE_MAX, windowOverlap, type Needle, type NeedleMatch } from './needles.ts';
 
 /** Small enough that one window stays in the processor's cache while every needle is looked for in it. */
 const WINDOW_BYTES = 512 * 1024;

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
-import { scanRange } from './scan-files.ts';
-import type { ScanResult } from './scan-files.ts';
+import { scanRange, type ScanResult } from './scan-files.ts';
 import type { Needle } from './needles.ts';
 
 const PAGE_ENTRY_BYTES = 8;

@@ -1,6 +1,5 @@
-import { EXIT, UsageError } from '../node-cli.ts';
-import type { Command } from '../node-cli.ts';
-import { stopNodes, requireNode, signalNode, startDevnetNode } from '../processes/lifecycle.ts';
+import { EXIT, UsageError, type Command } from '../node-cli.ts';
+import { requireNode, signalNode, startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
 import { removeDevnet } from '../prepare.ts';
 import { waitReady } from '../processes/readiness.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';

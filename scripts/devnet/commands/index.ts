@@ -1,5 +1,5 @@
 import { addNodeCommand } from './add-node.ts';
-import { accountsCommand, envCommand, logsCommand, devnetStatusCommand } from './inspect.ts';
+import { accountsCommand, devnetStatusCommand, envCommand, logsCommand } from './inspect.ts';
 import { demoCommand } from '../demo/command.ts';
 import { downCommand, faultCommand, resetCommand } from './fault.ts';
 import type { Command } from '../node-cli.ts';

@@ -5,18 +5,23 @@ import {
   readFileSync,
   readSync,
   statSync,
-  watchFile,
   unwatchFile,
+  watchFile,
 } from 'node:fs';
 import { fhirAccess } from '../processes/fhir-server.ts';
-import { describeNetworkCondition, EXIT, flagOption, numberOption } from '../node-cli.ts';
-import type { Command, ExitCode } from '../node-cli.ts';
+import {
+  describeNetworkCondition,
+  EXIT,
+  flagOption,
+  numberOption,
+  type Command,
+  type ExitCode,
+} from '../node-cli.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { requireNode } from '../processes/lifecycle.ts';
 import { genesisFile } from '../prepare.ts';
-import { inspectNodes } from '../processes/readiness.ts';
-import type { DevnetNodeState } from '../processes/readiness.ts';
-import { seededAccounts, accountTable } from '../scenario/accounts.ts';
+import { inspectNodes, type DevnetNodeState } from '../processes/readiness.ts';
+import { accountTable, seededAccounts } from '../scenario/accounts.ts';
 import { requireDevnetState } from '../state-file.ts';
 import { dataDirOption } from './up.ts';
 

@@ -4,13 +4,28 @@ import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
 import { ensureBuilt } from '#dashboard/build';
 import { readFileSync } from 'node:fs';
-import { EXIT, flagOption, numberOption, textOption, UsageError } from '../node-cli.ts';
-import type { CliIo, Command, ExitCode, OptionValues } from '../node-cli.ts';
+import {
+  EXIT,
+  flagOption,
+  numberOption,
+  textOption,
+  UsageError,
+  type CliIo,
+  type Command,
+  type ExitCode,
+  type OptionValues,
+} from '../node-cli.ts';
 import { startFhir } from '../processes/fhir-server.ts';
-import { stopNodes, startDevnetNode } from '../processes/lifecycle.ts';
+import { startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
 import { DEVNET_COMMAND, NODE_ENTRY } from '../entry-points.ts';
-import { BASE_PORT_DEFAULT, NODES_DEFAULT, NODES_MAX, planDevnet, SEED_DEFAULT } from '../plan.ts';
-import type { DevnetPlan } from '../plan.ts';
+import {
+  BASE_PORT_DEFAULT,
+  NODES_DEFAULT,
+  NODES_MAX,
+  planDevnet,
+  SEED_DEFAULT,
+  type DevnetPlan,
+} from '../plan.ts';
 import { requireFreePorts } from '../ports.ts';
 import { genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../prepare.ts';
 import { processState } from '../processes/process-table.ts';

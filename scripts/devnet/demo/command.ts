@@ -1,13 +1,20 @@
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { EXIT, flagOption, numberOption, textOption } from '../node-cli.ts';
-import type { CliIo, Command, ExitCode } from '../node-cli.ts';
+import {
+  EXIT,
+  flagOption,
+  numberOption,
+  textOption,
+  type CliIo,
+  type Command,
+  type ExitCode,
+} from '../node-cli.ts';
 import { stopNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';
 import { requireNotRunning } from '../prepare.ts';
-import { startDevnet, DATA_DEFAULT } from '../commands/up.ts';
-import { beginCapture, outcomeText, playSteps, DEMO_STEPS } from './run.ts';
+import { DATA_DEFAULT, startDevnet } from '../commands/up.ts';
+import { beginCapture, DEMO_STEPS, outcomeText, playSteps } from './run.ts';
 import { DemoContext } from './context.ts';
 
 /** The mission is written for these four. */

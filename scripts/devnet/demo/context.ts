@@ -1,13 +1,10 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { chainIdOf, decodeGenesis } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
-import { ActorProcess } from '../actor/actor-process.ts';
-import type { ActorCommandError } from '../actor/actor-process.ts';
-import type { ActorArgs, BeginArgs, ActorCommandName, UploadedJson } from '../actor/protocol.ts';
-import { generateCanaries } from '../canary/needles.ts';
-import type { Canaries } from '../canary/needles.ts';
+import { ActorProcess, type ActorCommandError } from '../actor/actor-process.ts';
+import type { ActorArgs, ActorCommandName, BeginArgs, UploadedJson } from '../actor/protocol.ts';
+import { generateCanaries, type Canaries } from '../canary/needles.ts';
 import type { PacketCapture } from '../canary/capture.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { genesisFile } from '../prepare.ts';

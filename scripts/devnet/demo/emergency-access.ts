@@ -2,9 +2,8 @@ import { readFileSync } from 'node:fs';
 import { fromBase64Url, nobleBackend, toHex } from '#crypto';
 import { verifyEmergencyReceipt } from '#client/sdk';
 import { genesisFile } from '../prepare.ts';
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import { assertRefused, requireResult } from './context.ts';
-import type { DemoContext } from './context.ts';
+import { assertEqual, assertSameItems, assertThat } from './step.ts';
+import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
 /** What Maria's emergency card says; the words are her own and go through no node in the clear. */
 const CARD = ['allergic to penicillin: anaphylaxis', 'blood group 0 negative', 'has a pacemaker'];

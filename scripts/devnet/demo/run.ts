@@ -12,8 +12,7 @@ import { faultsStep } from './step-08-faults.ts';
 import { revokeStep } from './step-09-revoke.ts';
 import { auditStep } from './step-10-audit.ts';
 import { canariesStep } from './step-11-canaries.ts';
-import { DemoAssertionError } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { DemoAssertionError, type DemoStep } from './step.ts';
 import type { DemoContext } from './context.ts';
 
 export const DEMO_STEPS: readonly DemoStep[] = [

@@ -1,9 +1,7 @@
 import type { ActorProcess } from '../actor/actor-process.ts';
 import { fetchNodeStatus } from '../node-cli.ts';
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import type { DemoStep } from './step.ts';
-import { assertRefused } from './context.ts';
-import type { DemoContext } from './context.ts';
+import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { assertRefused, type DemoContext } from './context.ts';
 
 const APPLICANTS = [
   { name: 'maria', home: 'north', role: 'patient' },

@@ -1,5 +1,4 @@
-import { assertThat, assertEqual } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { assertEqual, assertThat, type DemoStep } from './step.ts';
 import { assertRefused } from './context.ts';
 
 /** Assignment takes effect when the patient's side has sealed her seeds to the doctor. */

@@ -1,9 +1,7 @@
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { waitForAgreement } from './network-state.ts';
 import { digestsOfBundle } from './expected-digests.ts';
-import { MARIA_BUNDLE, TOM_BUNDLE } from './context.ts';
-import type { DemoContext } from './context.ts';
+import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from './context.ts';
 
 /** A day and a bit over the turn of a month: half the readings are in October, half in November. */
 export const WEARABLE_START_MS = Date.UTC(2026, 9, 31, 12);

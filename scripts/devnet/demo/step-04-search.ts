@@ -1,9 +1,7 @@
 import { monthsBetween } from '#client/clinical';
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { digestsOfLoinc } from './expected-digests.ts';
-import { assertRefused, MARIA_BUNDLE, requireResult } from './context.ts';
-import type { DemoContext } from './context.ts';
+import { assertRefused, MARIA_BUNDLE, requireResult, type DemoContext } from './context.ts';
 
 /** Body weight (LOINC), of which Maria's bundle has one a visit. */
 const BODY_WEIGHT = '29463-7';

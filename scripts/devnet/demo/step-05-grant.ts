@@ -1,7 +1,6 @@
 import { monthsUntil } from '#client/sdk';
 import { identifyProcess, processState } from '../processes/process-table.ts';
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { assertRefused, requireResult } from './context.ts';
 
 /** Long enough to reach the next month from any date. */

@@ -1,8 +1,6 @@
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import type { DemoStep } from './step.ts';
-import { GRANTED_CATEGORY, GRANT_THRESHOLD } from './step-05-grant.ts';
-import { assertRefused, requireResult } from './context.ts';
-import type { DemoContext } from './context.ts';
+import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { GRANT_THRESHOLD, GRANTED_CATEGORY } from './step-05-grant.ts';
+import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
 /** Bob reads what was granted through proxies elsewhere, and tries what was not. */
 export const delegateStep: DemoStep = {

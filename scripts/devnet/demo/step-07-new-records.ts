@@ -1,8 +1,6 @@
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import type { DemoStep } from './step.ts';
-import { GRANTED_CATEGORY, GRANTED_MONTH, GRANT_THRESHOLD } from './step-05-grant.ts';
-import { requireResult } from './context.ts';
-import type { DemoContext } from './context.ts';
+import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { GRANT_THRESHOLD, GRANTED_CATEGORY, GRANTED_MONTH } from './step-05-grant.ts';
+import { requireResult, type DemoContext } from './context.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -1,11 +1,9 @@
 import { signalNode, startDevnetNode } from '../processes/lifecycle.ts';
 import { playEmergencyAccess, prepareEmergencyCard } from './emergency-access.ts';
-import { waitForAgreement, fetchStatuses, waitForStatus } from './network-state.ts';
-import { assertThat, assertEqual, assertSameItems, DemoAssertionError } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { fetchStatuses, waitForAgreement, waitForStatus } from './network-state.ts';
+import { assertEqual, assertSameItems, assertThat, DemoAssertionError, type DemoStep } from './step.ts';
 import { progressReporter } from './step-03-upload.ts';
-import { assertRefused } from './context.ts';
-import type { DemoContext } from './context.ts';
+import { assertRefused, type DemoContext } from './context.ts';
 
 const BURST_START_MS = Date.UTC(2026, 11, 1);
 const BURST_RECORDS = 160;

@@ -2,8 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { genesisFile } from '../prepare.ts';
 import { verifyOffline } from './offline-verification.ts';
-import { assertThat, assertEqual, assertSameItems } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { requireResult } from './context.ts';
 
 /** How many single-bit forgeries of the export are tried. */

@@ -3,15 +3,12 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { generateCanaries, encodedNeedles, plainNeedles } from '../canary/needles.ts';
-import type { Needle } from '../canary/needles.ts';
-import { mergeScans, scanDirectory } from '../canary/scan-files.ts';
-import type { ScanResult } from '../canary/scan-files.ts';
+import { encodedNeedles, generateCanaries, plainNeedles, type Needle } from '../canary/needles.ts';
+import { mergeScans, scanDirectory, type ScanResult } from '../canary/scan-files.ts';
 import { scanMemory } from '../canary/scan-memory.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';
-import { assertThat, assertEqual, DemoAssertionError } from './step.ts';
-import type { DemoStep } from './step.ts';
+import { assertEqual, assertThat, DemoAssertionError, type DemoStep } from './step.ts';
 import type { DemoContext } from './context.ts';
 
 /** Family names of the two patients' real records: no canaries of ours, and no business of a node's either. */

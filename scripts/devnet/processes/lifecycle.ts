@@ -2,8 +2,13 @@ import { DevnetError } from '../devnet-error.ts';
 import { spawnNode } from './spawn.ts';
 import { NODE_ENTRY } from '../entry-points.ts';
 import type { NodePlan } from '../plan.ts';
-import { terminateProcesses, processState, signalProcess, waitForExit } from './process-table.ts';
-import type { ProcessId } from './process-table.ts';
+import {
+  processState,
+  signalProcess,
+  terminateProcesses,
+  waitForExit,
+  type ProcessId,
+} from './process-table.ts';
 import { aliveProcesses, recordProcess, requireDevnetState } from '../state-file.ts';
 
 /** How long nodes may take to end by themselves. Each gives up waiting after half of it, if the machine lets it run. */

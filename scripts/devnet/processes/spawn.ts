@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DevnetError } from '../devnet-error.ts';
 import type { NodePlan } from '../plan.ts';
-import { identifyProcess } from './process-table.ts';
-import type { ProcessId } from './process-table.ts';
+import { identifyProcess, type ProcessId } from './process-table.ts';
 import { NODE_ENTRY, ROOT } from '../entry-points.ts';
 
 const LAST_LOG_LINES = 8;

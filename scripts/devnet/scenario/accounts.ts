@@ -1,7 +1,7 @@
 import { nobleBackend, toHex } from '#crypto';
 import type { DevnetPlan } from '../plan.ts';
 import { seededPassphrase, seededPersonKeys } from '../seeded-keys.ts';
-import { clinicAdministrators, CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
+import { CLINIC_PEOPLE, clinicAdministrators, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioPeople } from './cast.ts';
 import type { Scenario } from './scenario-names.ts';
 

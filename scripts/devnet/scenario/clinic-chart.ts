@@ -15,16 +15,18 @@ import {
   recordBloodGroup,
   UCUM,
   WEIGHT,
+  type Authored,
 } from '#client/clinical';
-import type { Authored } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
 import { FHIR_FIXTURES } from '../entry-points.ts';
-import { clinicIdentifier } from './clinic-people.ts';
-import type { ClinicPerson } from './clinic-people.ts';
-import { LABORATORY_TESTS, CHART_PROFILES } from './clinic-profiles.ts';
-import type { ChartProfile, LaboratoryTest } from './clinic-profiles.ts';
-import { seededDraws } from './seeded-random.ts';
-import type { SeededDraws } from './seeded-random.ts';
+import { clinicIdentifier, type ClinicPerson } from './clinic-people.ts';
+import {
+  CHART_PROFILES,
+  LABORATORY_TESTS,
+  type ChartProfile,
+  type LaboratoryTest,
+} from './clinic-profiles.ts';
+import { seededDraws, type SeededDraws } from './seeded-random.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const SNOMED = 'http://snomed.info/sct';

@@ -2,8 +2,7 @@ import { crc32, deflateSync } from 'node:zlib';
 import { attach, encodeResource } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
 import { recordOfResource } from './clinic-chart.ts';
-import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
-import type { ClinicPerson } from './clinic-people.ts';
+import { CLINIC_PEOPLE, clinicDisplayName, type ClinicPerson } from './clinic-people.ts';
 import { seededDraws } from './seeded-random.ts';
 import { CHART_PROFILES } from './clinic-profiles.ts';
 

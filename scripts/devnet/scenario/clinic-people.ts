@@ -1,5 +1,4 @@
-import { emptyProfile } from '#client/sdk';
-import type { Profile } from '#client/sdk';
+import { emptyProfile, type Profile } from '#client/sdk';
 import { seededDraws } from './seeded-random.ts';
 
 /** Who lives in the scenario `clinic`. Invented people; two of the charts are of Synthea. */

@@ -1,9 +1,7 @@
 import type { DevnetPlan } from '../plan.ts';
-import { studyPurpose } from '#client/clinical';
-import type { Study } from '#client/clinical';
+import { studyPurpose, type Study } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';
-import { clinicAdministrators, CLINIC_PEOPLE } from './clinic-people.ts';
-import type { ClinicPerson } from './clinic-people.ts';
+import { CLINIC_PEOPLE, clinicAdministrators, type ClinicPerson } from './clinic-people.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** A month of wearables, up to yesterday. */

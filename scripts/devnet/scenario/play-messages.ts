@@ -1,7 +1,12 @@
 import { toHex } from '#crypto';
 import type { UploadRecord } from '#client/sdk';
-import { encodeResource, messageKeyword, messageResource, wordsOf } from '#client/clinical';
-import type { MessageParty } from '#client/clinical';
+import {
+  encodeResource,
+  messageKeyword,
+  messageResource,
+  wordsOf,
+  type MessageParty,
+} from '#client/clinical';
 import { recordOfResource } from './clinic-chart.ts';
 import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioContext } from './play-clinic.ts';

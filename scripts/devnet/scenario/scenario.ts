@@ -1,5 +1,4 @@
-import type { CliIo } from '../node-cli.ts';
-import { UsageError } from '../node-cli.ts';
+import { UsageError, type CliIo } from '../node-cli.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { DEVNET_COMMAND } from '../entry-points.ts';
@@ -9,10 +8,8 @@ import { openAccounts } from './accounts.ts';
 import { ScenarioPeople } from './cast.ts';
 import { clinicAdministrators } from './clinic-people.ts';
 import { planClinic, requireClinicHomes } from './clinic-plan.ts';
-import { playClinic } from './play-clinic.ts';
-import type { ClinicSizeOptions } from './play-clinic.ts';
-import { SCENARIOS } from './scenario-names.ts';
-import type { Scenario } from './scenario-names.ts';
+import { playClinic, type ClinicSizeOptions } from './play-clinic.ts';
+import { SCENARIOS, type Scenario } from './scenario-names.ts';
 
 /** @throws UsageError for another name */
 export function scenarioNamed(name: string | undefined): Scenario {

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import type * as Medplum from '@medplum/core';
 import { toHex } from '#crypto';
 import type { UploadRecord } from '#client/sdk';
-import { createRouterCaller, fhirUploadRecord, createTestRouter } from '../../unit/fhir/router-fixture.ts';
+import { createRouterCaller, createTestRouter, fhirUploadRecord } from '../../unit/fhir/router-fixture.ts';
 import { openClinic } from '../../unit/sdk/support/clinic.ts';
 
 /**

@@ -3,10 +3,15 @@ import { parseArgs } from 'node:util';
 import { setTimeout as delay } from 'node:timers/promises';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { Gateway, openGatewayEnrolment, runGatewayLoad, SourceSecrets } from '#client/gateway';
-import type { GatewayLoadReport } from '#client/gateway';
+import {
+  Gateway,
+  openGatewayEnrolment,
+  runGatewayLoad,
+  SourceSecrets,
+  type GatewayLoadReport,
+} from '#client/gateway';
 import { seriesOf } from '#client/clinical';
-import { GatewayDevnet, DEVNET_GATEWAY_PASSPHRASE } from '../../e2e/support/gateway-devnet.ts';
+import { DEVNET_GATEWAY_PASSPHRASE, GatewayDevnet } from '../../e2e/support/gateway-devnet.ts';
 
 /**
  * Readings a second through gateway, node and four institutions on this machine, and how long a reading takes from

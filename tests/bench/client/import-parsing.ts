@@ -20,8 +20,8 @@ import {
   keywordsOf,
   parseBundle,
   simulateWearable,
+  type ImportItem,
 } from '#client/clinical';
-import type { ImportItem } from '#client/clinical';
 import { peakMemoryBytes } from '../../../cli/terminal/peak-memory.ts';
 import { generateAppleHealthExport } from '../../unit/clinical/import/apple-health-generator.ts';
 

@@ -1,16 +1,34 @@
 import { createHash } from 'node:crypto';
 import { loadavg } from 'node:os';
-import { deriveCompartment, delegateCompartment, sha256, toHex, utf8 } from '#crypto';
-import type { DelegateCompartment } from '#crypto';
-import { applyTransactions, readNonce, signTransaction, verifyHead, verifyProof } from '#consensus/ledger';
-import type { LedgerState } from '#consensus/ledger';
-import { deviceAnswer, purposeCommitment, STATE_KEYS_MAX, verifyReceipt } from '#client/sdk';
-import type { Hit, SearchResult, UploadRecord } from '#client/sdk';
+import {
+  delegateCompartment,
+  deriveCompartment,
+  sha256,
+  toHex,
+  utf8,
+  type DelegateCompartment,
+} from '#crypto';
+import {
+  applyTransactions,
+  readNonce,
+  signTransaction,
+  verifyHead,
+  verifyProof,
+  type LedgerState,
+} from '#consensus/ledger';
+import {
+  deviceAnswer,
+  purposeCommitment,
+  STATE_KEYS_MAX,
+  verifyReceipt,
+  type Hit,
+  type SearchResult,
+  type UploadRecord,
+} from '#client/sdk';
 import type { Connection } from '../../../client/sdk/connection.ts';
 import { searchRemotely } from '../../../client/sdk/search/remote-search.ts';
 import type { SearchTask } from '../../../client/sdk/search/search.ts';
-import { NOVEMBER, openClinic, wearableReadings } from '../../unit/sdk/support/clinic.ts';
-import type { Clinic } from '../../unit/sdk/support/clinic.ts';
+import { NOVEMBER, openClinic, wearableReadings, type Clinic } from '../../unit/sdk/support/clinic.ts';
 import { logAnswer } from '../../unit/sdk/support/fake-record-log.ts';
 
 /**

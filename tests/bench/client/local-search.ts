@@ -3,9 +3,9 @@ import { utf8 } from '#crypto';
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
-import { registerAndApprove, NOVEMBER, openClinic } from '../../unit/sdk/support/clinic.ts';
+import { NOVEMBER, openClinic, registerAndApprove } from '../../unit/sdk/support/clinic.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
-import { browserLikeClient, benchWorkerContext } from '../dashboard/worker-context.ts';
+import { benchWorkerContext, browserLikeClient } from '../dashboard/worker-context.ts';
 
 /**
  * A search on the device over a long life, in one process without a network:

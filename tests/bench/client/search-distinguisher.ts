@@ -1,13 +1,12 @@
 import { loadavg } from 'node:os';
-import { ClinicDays, DIABETES, HIV } from '../../unit/sdk/privacy/clinic-day.ts';
-import type { DayOptions } from '../../unit/sdk/privacy/clinic-day.ts';
+import { ClinicDays, DIABETES, HIV, type DayOptions } from '../../unit/sdk/privacy/clinic-day.ts';
 import {
   chanceBound,
   guessAccuracy,
   isTimingFeature,
   runTrials,
+  type DistinguisherTrial,
 } from '../../unit/sdk/privacy/distinguisher.ts';
-import type { DistinguisherTrial } from '../../unit/sdk/privacy/distinguisher.ts';
 
 /**
  * What a node can tell of a search that sees every request of a clinic's day, with sizes and times:

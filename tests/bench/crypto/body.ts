@@ -1,6 +1,5 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
-import { parseLink } from '#crypto';
-import type { Backend, CID } from '#crypto';
+import { parseLink, type Backend, type CID } from '#crypto';
 import type { Bodies } from '../../../crypto/backend/backend.ts';
 import { webBodies } from '../../../crypto/record/chunk-cipher.ts';
 import { openBody, sealBody, type BodyBlock } from '../../../crypto/record/body.ts';

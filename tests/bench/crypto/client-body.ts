@@ -5,10 +5,11 @@ import {
   openRecord,
   sealRecordStream,
   writerKit,
+  type Backend,
+  type CID,
 } from '#crypto';
-import type { Backend, CID } from '#crypto';
 import type { Bodies } from '../../../crypto/backend/backend.ts';
-import { encodeContentPieces, decodeContent } from '../../../client/sdk/records/content.ts';
+import { decodeContent, encodeContentPieces } from '../../../client/sdk/records/content.ts';
 
 /** One record as the client seals and opens it, envelope, header and proof included; blocks go to and come from memory. */
 export interface ClientBody {

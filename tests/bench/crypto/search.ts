@@ -1,6 +1,6 @@
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { keywordKey, searchTag, toHex, utf8, type Backend } from '#crypto';
-import { formatMillis, printTable, formatRatio } from './measure.ts';
+import { formatMillis, formatRatio, printTable } from './measure.ts';
 
 const { G1, G2 } = bls12_381;
 

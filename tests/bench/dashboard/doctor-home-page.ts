@@ -7,7 +7,7 @@ import type { DoctorHome } from '../../../dashboard/app/worker/doctor/home.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { openClinic } from '../../unit/sdk/support/clinic.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
-import { browserLikeClient, benchWorkerContext } from './worker-context.ts';
+import { benchWorkerContext, browserLikeClient } from './worker-context.ts';
 
 /**
  * The first page of a doctor's day on a device that has kept nothing, and on one that keeps her keyrings, in one process

@@ -2,13 +2,15 @@ import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { utf8 } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { UploadRecord } from '#client/sdk';
+import { ClientError, type UploadRecord } from '#client/sdk';
 import { seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
 import { ScenarioPeople } from '../../../scripts/devnet/scenario/cast.ts';
 import { generateChart, recordOfResource } from '../../../scripts/devnet/scenario/clinic-chart.ts';
-import { CLINIC_PEOPLE, clinicProfile } from '../../../scripts/devnet/scenario/clinic-people.ts';
-import type { ClinicPerson } from '../../../scripts/devnet/scenario/clinic-people.ts';
+import {
+  CLINIC_PEOPLE,
+  clinicProfile,
+  type ClinicPerson,
+} from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { launchChromium } from '../../e2e/dashboard/support/chromium.ts';
 

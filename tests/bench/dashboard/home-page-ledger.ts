@@ -1,7 +1,7 @@
 import { CHAIN_BLOCKS_MAX } from '#client/sdk';
-import { registerAndApprove, openClinic } from '../../unit/sdk/support/clinic.ts';
+import { openClinic, registerAndApprove } from '../../unit/sdk/support/clinic.ts';
 import { HOME_PAGE_CALLS } from './home-page-calls.ts';
-import { browserLikeClient, benchWorkerContext } from './worker-context.ts';
+import { benchWorkerContext, browserLikeClient } from './worker-context.ts';
 
 /**
  * What first pages cost on a ledger of some length, as a browser computes, in one process without a network:

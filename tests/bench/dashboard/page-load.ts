@@ -8,8 +8,11 @@ import { parseArgs } from 'node:util';
 import type { Browser, Page } from 'playwright-core';
 import { build } from 'vite';
 import { launchChromium } from '../../e2e/dashboard/support/chromium.ts';
-import { openPatientFixture, PATIENT_PASSPHRASE } from '../../e2e/dashboard/support/patient-fixture.ts';
-import type { PatientFixture } from '../../e2e/dashboard/support/patient-fixture.ts';
+import {
+  openPatientFixture,
+  PATIENT_PASSPHRASE,
+  type PatientFixture,
+} from '../../e2e/dashboard/support/patient-fixture.ts';
 import { uiText } from '../../e2e/dashboard/support/ui-text.ts';
 import { DashboardFixture } from '../../e2e/dashboard/support/dashboard-fixture.ts';
 

@@ -1,6 +1,5 @@
 import { nobleBackend, toHex } from '#crypto';
-import { createClient } from '#client/sdk';
-import type { ConnectionInit, PhrClient } from '#client/sdk';
+import { createClient, type ConnectionInit, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { fetchUrl } from '../../unit/sdk/support/fake-responses.ts';

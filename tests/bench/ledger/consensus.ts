@@ -6,10 +6,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { derivePersonKeys, sha256, toHex, utf8 } from '#crypto';
-import type { PersonKeys } from '#crypto';
-import { signTransaction } from '#consensus/ledger';
-import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
+import { derivePersonKeys, sha256, toHex, utf8, type PersonKeys } from '#crypto';
+import { signTransaction, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
 import { createConsensusDriver, LedgerApplication, systemClock } from '#node/runtime';
 import { openJournal, openLedgerStore } from '#storage';
 import { withSignatureCache } from '../../../node/consensus/signature-cache.ts';

@@ -10,13 +10,21 @@ import {
   sha256,
   signTagged,
   utf8,
+  type Backend,
+  type PersonKeys,
 } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { bitmapOf, hashHeader, quorum, voteBytes } from '#consensus';
-import type { Block, CommitCertificate } from '#consensus';
-import { chainIdOf, decodeGenesis, readNextSequence, signTransaction, storedHashOf } from '#consensus/ledger';
-import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
+import { bitmapOf, hashHeader, quorum, voteBytes, type Block, type CommitCertificate } from '#consensus';
+import {
+  chainIdOf,
+  decodeGenesis,
+  readNextSequence,
+  signTransaction,
+  storedHashOf,
+  type Bodies,
+  type Transaction,
+  type TransactionKind,
+} from '#consensus/ledger';
 import { LedgerApplication } from '#node/runtime';
 import { openLedgerStore } from '#storage';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';

@@ -7,8 +7,7 @@ import { getHeapSpaceStatistics } from 'node:v8';
 import type { StateChange } from '#consensus/ledger';
 import { StateStore } from '#node/runtime';
 import { openLedgerStore } from '#storage';
-import { statePlot } from './state-size-plot.ts';
-import type { StateMeasurements } from './state-size-plot.ts';
+import { statePlot, type StateMeasurements } from './state-size-plot.ts';
 
 /**
  * What the state of a ledger costs by its size: start, memory, blocks and proofs, for 10^5 keys and each number that is given.

@@ -2,8 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { derivePersonKeys, sha256, utf8 } from '#crypto';
-import type { PersonKeys } from '#crypto';
+import { derivePersonKeys, sha256, utf8, type PersonKeys } from '#crypto';
 import { decodeBlock } from '#consensus';
 import {
   decodeGenesis,
@@ -11,10 +10,9 @@ import {
   readRecoverySharing,
   readSharing,
   stateKeys,
+  type TransactionKind,
 } from '#consensus/ledger';
-import type { TransactionKind } from '#consensus/ledger';
-import { createClient } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { createClient, type PhrClient } from '#client/sdk';
 import { openLedgerStore } from '#storage';
 import { addNode, voteUntilDecided } from '../../../scripts/devnet/commands/add-node.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
@@ -24,8 +22,7 @@ import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { inspectNodes } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
-import { openRaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
-import type { RaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
+import { openRaceFixture, type RaceFixture } from '../../e2e/support/revocation-race-fixture.ts';
 
 /**
  * How long a network takes to share grants and deposits again, over node processes on loopback:

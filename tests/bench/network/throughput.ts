@@ -32,11 +32,10 @@ import { genesisFile } from '../../../scripts/devnet/prepare.ts';
 import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
-import { admitPatients, backend } from '../../e2e/support/transaction-sender.ts';
+import { admitPatients, backend, type TransactionSender } from '../../e2e/support/transaction-sender.ts';
 import { EtcdCluster, etcdVersion } from './etcd.ts';
 import { leanFetch } from './lean-fetch.ts';
 import { devnetCpuSeconds } from './cpu-time.ts';
-import type { TransactionSender } from '../../e2e/support/transaction-sender.ts';
 
 const SECONDS = Number(process.argv[2] ?? 15);
 const NODES = Number(process.argv[3] ?? 4);

@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Blockstore } from 'interface-blockstore';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { linkOf } from '#crypto';
-import type { CID } from '#crypto';
+import { linkOf, type CID } from '#crypto';
 
 export async function readAll(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];

@@ -2,8 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MemoryBlockstore } from 'blockstore-core';
-import { openBlockstore } from '#storage';
-import type { DurableBlockstore } from '#storage';
+import { openBlockstore, type DurableBlockstore } from '#storage';
 import { blockstoreContract } from './blockstore-contract.ts';
 
 let directory = '';

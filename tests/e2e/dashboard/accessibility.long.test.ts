@@ -5,8 +5,7 @@ import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '#node/runtime';
 import { FakeServices } from '../../unit/dashboard/fake-services.ts';
-import { startTestDashboard } from '../../unit/dashboard/harness.ts';
-import type { TestDashboard } from '../../unit/dashboard/harness.ts';
+import { startTestDashboard, type TestDashboard } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { launchChromium } from './support/chromium.ts';
 

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, fromBase64Url, fromHex, nobleBackend, rootFromRecoveryCode } from '#crypto';
 import { eventually } from '../../unit/dashboard/harness.ts';
 import {
+  axeViolations,
   DashboardFixture,
   navigateInApp,
-  axeViolations,
   openStartPage,
   signInWithForm,
 } from './support/dashboard-fixture.ts';

@@ -2,14 +2,13 @@ import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { emptyProfile, isLedgerRefusal } from '#client/sdk';
-import type { PhrClient, UploadRecord } from '#client/sdk';
+import { emptyProfile, isLedgerRefusal, type PhrClient, type UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
 import { wearableReadings } from '../../unit/sdk/support/clinic.ts';
 import {
+  axeViolations,
   DashboardFixture,
   navigateInApp,
-  axeViolations,
   signInWithForm,
 } from './support/dashboard-fixture.ts';
 import { press, typeInto } from './support/keyboard.ts';

@@ -3,9 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { eventually, startTestDashboard } from '../../unit/dashboard/harness.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
-import { openPatientFixture, PATIENT_PASSPHRASE } from './support/patient-fixture.ts';
-import type { PatientFixture } from './support/patient-fixture.ts';
-import { HOME_BYTES_MAX, HOME_SOURCES, BundleGraph } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
+import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
+import { BundleGraph, HOME_BYTES_MAX, HOME_SOURCES } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
 import { uiText } from './support/ui-text.ts';
 
 let all: PatientFixture;

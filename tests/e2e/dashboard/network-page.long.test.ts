@@ -2,16 +2,15 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createDashboard } from '#dashboard';
-import type { DashboardClock } from '#dashboard';
-import { FakeServices, backend, hexOf, personOf } from '../../unit/dashboard/fake-services.ts';
+import { createDashboard, type DashboardClock } from '#dashboard';
+import { backend, FakeServices, hexOf, personOf } from '../../unit/dashboard/fake-services.ts';
 import {
   eventually,
   recordingLogger,
-  startTestDashboard,
   signatureOver,
+  startTestDashboard,
+  type TestDashboard,
 } from '../../unit/dashboard/harness.ts';
-import type { TestDashboard } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { findChromium, launchChromium } from './support/chromium.ts';
 import { measureContrast } from './support/contrast.ts';

@@ -4,8 +4,7 @@ import { derivePersonKeys, nobleBackend, toHex } from '#crypto';
 import { encodeGenesis } from '#consensus/ledger';
 import { encodeDeviceAnswer, readEnrolmentCode, verifyAudit } from '#client/sdk';
 import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
-import { openPatientFixture } from './support/patient-fixture.ts';
-import type { PatientFixture } from './support/patient-fixture.ts';
+import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
 import { keyboardUser, press } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 

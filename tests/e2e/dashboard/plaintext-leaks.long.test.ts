@@ -14,12 +14,14 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import type { PhrClient } from '#client/sdk';
-import { emptyProfile } from '#client/sdk';
-import { startCapture } from '../../../scripts/devnet/canary/capture.ts';
-import type { PacketCapture } from '../../../scripts/devnet/canary/capture.ts';
-import { generateCanaries, findNeedles, encodedNeedles } from '../../../scripts/devnet/canary/needles.ts';
-import type { NeedleMatch } from '../../../scripts/devnet/canary/needles.ts';
+import { emptyProfile, type PhrClient } from '#client/sdk';
+import { startCapture, type PacketCapture } from '../../../scripts/devnet/canary/capture.ts';
+import {
+  encodedNeedles,
+  findNeedles,
+  generateCanaries,
+  type NeedleMatch,
+} from '../../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory, scanFile } from '../../../scripts/devnet/canary/scan-files.ts';
 import { scanMemory } from '../../../scripts/devnet/canary/scan-memory.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';

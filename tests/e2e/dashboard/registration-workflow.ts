@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClinicFixture } from './support/clinic-fixture.ts';
-import { navigateAndWait, JOURNEY_PASSPHRASE } from './support/journey-steps.ts';
-import { pressKeyOn, keyboardUser } from './support/keyboard.ts';
+import { JOURNEY_PASSPHRASE, navigateAndWait } from './support/journey-steps.ts';
+import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
 /** Somebody applies, forgets her passphrase and loses everything, without a mouse. Each test goes on from the one before. */

@@ -5,7 +5,7 @@ import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts
 import { STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
 import type { ClinicFixture } from './support/clinic-fixture.ts';
 import { navigateAndWait } from './support/journey-steps.ts';
-import { pressKeyOn, keyboardUser } from './support/keyboard.ts';
+import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
 let world: ClinicFixture;

@@ -5,20 +5,19 @@ import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts
 import { STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
 import { ClinicFixture } from './support/clinic-fixture.ts';
 import { navigateAndWait } from './support/journey-steps.ts';
-import { findParameters, VISITORS, routeVisits } from './support/route-visits.ts';
-import type { RouteVisit } from './support/route-visits.ts';
+import { findParameters, routeVisits, VISITORS, type RouteVisit } from './support/route-visits.ts';
 import { findUntranslatedText } from './support/untranslated-text.ts';
 import { describeRoleWorkflows } from './role-workflows.ts';
 import {
-  findWrappedLabels,
   AXE_COLOUR_RULES,
-  DESK,
-  forcedColourViolations,
   axeRuleViolations,
-  setLayoutWidth,
-  PHONE,
-  switchLanguage,
+  DESK,
   findOverflow,
+  findWrappedLabels,
+  forcedColourViolations,
+  PHONE,
+  setLayoutWidth,
+  switchLanguage,
   WALL,
 } from './support/page-checks.ts';
 import { describeRegistrationWorkflow } from './registration-workflow.ts';

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MEMBERS_TRUST_MS } from '#client/sdk';
 import { addNode } from '../../../scripts/devnet/commands/add-node.ts';
 import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts';
-import { applyAsPatient, signInToHome, JOURNEY_PASSPHRASE, press } from './support/journey-steps.ts';
+import { applyAsPatient, JOURNEY_PASSPHRASE, press, signInToHome } from './support/journey-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 let world: DashboardFixture;

@@ -9,9 +9,8 @@ import { letterPdf } from '../../../scripts/devnet/scenario/clinic-documents.ts'
 import { poll } from '../../../scripts/devnet/poll.ts';
 import { WAIT_MS } from '../../tier.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
-import { openPatientFixture, PATIENT_PASSPHRASE } from './support/patient-fixture.ts';
-import type { PatientFixture } from './support/patient-fixture.ts';
-import { pressKeyOn, keyboardUser } from './support/keyboard.ts';
+import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
+import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
 /** Three parts of 16 blocks. */

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../../dashboard/app/router/all-routes.ts';
 import { eventually } from '../../unit/dashboard/harness.ts';
 import { navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
-import { XSS_CORPUS, XssFixture, XSS_PASSPHRASE, xssPayload } from './support/xss-fixture.ts';
+import { XSS_CORPUS, XSS_PASSPHRASE, XssFixture, xssPayload } from './support/xss-fixture.ts';
 import { uiText } from './support/ui-text.ts';
 
 let all: XssFixture;

@@ -1,20 +1,25 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { derivePersonKeys, deriveNodeKeys, sha256, toHex, utf8 } from '#crypto';
-import type { Backend, NodeKeys, PersonKeys } from '#crypto';
+import {
+  deriveNodeKeys,
+  derivePersonKeys,
+  sha256,
+  toHex,
+  utf8,
+  type Backend,
+  type NodeKeys,
+  type PersonKeys,
+} from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { decodeGenesis, stateKeys } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
+import { decodeGenesis, stateKeys, type Genesis } from '#consensus/ledger';
 import { createDashboard } from '#dashboard';
-import { conversionsSchema, createClient } from '#client/sdk';
-import type { NodeStatus, PhrClient, Vault } from '#client/sdk';
+import { conversionsSchema, createClient, type NodeStatus, type PhrClient, type Vault } from '#client/sdk';
 import { loadConfig } from '#node/config';
 import { createLogger, systemClock } from '#node/runtime';
 import { createNode } from '../../../node/node.ts';
 import { nodeFiles, spawnNode } from '../../../scripts/devnet/processes/spawn.ts';
-import { planDevnet } from '../../../scripts/devnet/plan.ts';
-import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
+import { planDevnet, type DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { poll } from '../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { signalProcess, waitForExit } from '../../../scripts/devnet/processes/process-table.ts';

@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
@@ -7,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
-import { statusSchema } from '#client/sdk';
-import type { NodeStatus } from '#client/sdk';
+import { statusSchema, type NodeStatus } from '#client/sdk';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { findChromium, launchChromium } from '../dashboard/support/chromium.ts';
 

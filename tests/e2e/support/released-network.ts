@@ -2,8 +2,7 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,7 +13,7 @@ import { createNativeBackend } from '#crypto/native';
 import { connect } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
-import { stopNodes, startDevnetNode } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { PORTS_PER_NODE } from '../../../scripts/devnet/plan.ts';
 import { requireFreePorts } from '../../../scripts/devnet/ports.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';

@@ -1,10 +1,26 @@
 import { readFileSync } from 'node:fs';
-import { derivePersonKeys, fromHex, sha256, toBase64Url, toHex, utf8 } from '#crypto';
-import type { Backend, PersonKeys } from '#crypto';
+import {
+  derivePersonKeys,
+  fromHex,
+  sha256,
+  toBase64Url,
+  toHex,
+  utf8,
+  type Backend,
+  type PersonKeys,
+} from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { readNonce, signTransaction, stateKeys } from '#consensus/ledger';
-import { API_PREFIX, createClient, errorSchema, purposeCommitment, submittedSchema } from '#client/sdk';
-import type { Hit, PhrClient, Submitted } from '#client/sdk';
+import {
+  API_PREFIX,
+  createClient,
+  errorSchema,
+  purposeCommitment,
+  submittedSchema,
+  type Hit,
+  type PhrClient,
+  type Submitted,
+} from '#client/sdk';
 import {
   CATEGORIES,
   categoryOf,

@@ -1,8 +1,15 @@
-import { derivePersonKeys, deriveNodeKeys, DOMAIN, hash, toBase64Url, toHex, utf8 } from '#crypto';
-import type { PersonKeys } from '#crypto';
+import {
+  deriveNodeKeys,
+  derivePersonKeys,
+  DOMAIN,
+  hash,
+  toBase64Url,
+  toHex,
+  utf8,
+  type PersonKeys,
+} from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { signTransaction } from '#consensus/ledger';
-import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
+import { signTransaction, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
 import { submittedSchema } from '#client/sdk';
 import { Connection } from '../../../client/sdk/connection.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';

@@ -13,8 +13,11 @@ import {
   proposalOf,
   signedBytesOf,
   votesOf,
+  type BlockBody,
+  type Message,
+  type SignedVote,
+  type UnverifiedMessage,
 } from '#consensus/pbft';
-import type { BlockBody, Message, SignedVote, UnverifiedMessage } from '#consensus/pbft';
 import { expect, test } from 'vitest';
 import { fc } from '../../seeded.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
-  CryptoError,
   createSharing,
+  CryptoError,
   decode,
   decodeRecordHeader,
   emergencySecret,

@@ -9,8 +9,9 @@ import {
   readItem,
   restoreState,
   selectTransactions,
+  type BlockContext,
+  type LedgerState,
 } from '#consensus/ledger';
-import type { BlockContext, LedgerState } from '#consensus/ledger';
 import { backend, person, standardConsortium } from '../../unit/ledger/consortium.ts';
 import { naiveRoot } from './naive-map.ts';
 import { fc } from '../../seeded.ts';

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { equalBytes, toHex } from '#crypto';
-import { epochAt, readEpoch, readPerson, readSchedule } from '#consensus/ledger';
-import type { Epoch } from '#consensus/ledger';
+import { epochAt, readEpoch, readPerson, readSchedule, type Epoch } from '#consensus/ledger';
 import { Consortium, INSTITUTIONS, node, person } from '../../unit/ledger/consortium.ts';
 import { fc } from '../../seeded.ts';
 

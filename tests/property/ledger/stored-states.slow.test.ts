@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { concatBytes, sha256, toHex, utf8 } from '#crypto';
-import { LedgerState, StoredStates } from '#consensus/ledger';
-import type { StateChange } from '#consensus/ledger';
+import { LedgerState, StoredStates, type StateChange } from '#consensus/ledger';
 
 /** Draws that follow from the seed. */
 class Draws {

@@ -5,7 +5,7 @@ import { decodeTransaction, signKeyChange } from '#consensus/ledger';
 import { ClientError, deviceAnswer, keysUnderId } from '#client/sdk';
 import { keyringEntryContext } from '../../../client/sdk/keyring/open-keyring.ts';
 import { decodeKeyringContents } from '../../../client/sdk/keyring/contents.ts';
-import { registerAndApprove, NOVEMBER, openClinic, wearableReadings } from '../../unit/sdk/support/clinic.ts';
+import { NOVEMBER, openClinic, registerAndApprove, wearableReadings } from '../../unit/sdk/support/clinic.ts';
 import { anchoredSince, openableWith } from '../../unit/sdk/support/key-snapshots.ts';
 import { allergyFixture, uploadRecordFixture } from '../../unit/dashboard-app/worker/helpers.ts';
 

@@ -3,8 +3,7 @@ import { toHex, utf8 } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient, SearchResult, UploadRecord } from '#client/sdk';
 import { administratorOf, advanceBlocks } from '../../unit/sdk/support/membership-changes.ts';
-import { openClinic } from '../../unit/sdk/support/clinic.ts';
-import type { Clinic } from '../../unit/sdk/support/clinic.ts';
+import { openClinic, type Clinic } from '../../unit/sdk/support/clinic.ts';
 import { fc } from '../../seeded.ts';
 
 const CATEGORIES = ['vital-signs', 'laboratory', 'study-heart'];

@@ -1,7 +1,6 @@
 import { faultBound, quorum } from '#consensus';
 import type { BlockHash, SignedVote, Vote } from '#consensus/pbft';
-import type { Payload, SimBlock, SimMessage } from './bodies.ts';
-import { GENESIS } from './bodies.ts';
+import { GENESIS, type Payload, type SimBlock, type SimMessage } from './bodies.ts';
 import type { World } from './world.ts';
 
 const MEMORY_MAX = 600;

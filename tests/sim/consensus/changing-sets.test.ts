@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { SET_SCENARIOS } from './changing-sets.ts';
-import type { SetScenario } from './changing-sets.ts';
+import { SET_SCENARIOS, type SetScenario } from './changing-sets.ts';
 import type { Faults } from './faults.ts';
 import { runSchedule } from './schedule.ts';
 import { byTier } from '../../tier.ts';

@@ -1,6 +1,5 @@
 import { Random } from './random.ts';
-import { settingsOf } from './settings.ts';
-import type { Byzantine, Settings, SimSet } from './settings.ts';
+import { settingsOf, type Byzantine, type Settings, type SimSet } from './settings.ts';
 
 /** What becomes of the set, beside the faults that the seed chooses. */
 export type SetScenario = (seed: number) => Partial<Settings>;

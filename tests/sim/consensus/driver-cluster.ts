@@ -1,5 +1,4 @@
-import { DOMAIN, encode, equalBytes, hash, sha256, toHex } from '#crypto';
-import type { Backend } from '#crypto';
+import { DOMAIN, encode, equalBytes, hash, sha256, toHex, type Backend } from '#crypto';
 import {
   decodeBlock,
   decodeCertificate,
@@ -13,8 +12,10 @@ import {
   validatorSetOf,
   validatorsHashOf,
   verifyCertificate,
+  type Block,
+  type CommitCertificate,
+  type ValidatorSet,
 } from '#consensus';
-import type { Block, CommitCertificate, ValidatorSet } from '#consensus';
 import { decodeMessage } from '#consensus/pbft';
 import { createConsensusDriver } from '#node/runtime';
 import type { ConsensusApplication, ConsensusDriver, ConsensusPorts } from '../../../node/consensus/ports.ts';

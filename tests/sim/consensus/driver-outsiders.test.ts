@@ -1,5 +1,4 @@
-import { DOMAIN, equalBytes, signTagged, verifyTagged } from '#crypto';
-import type { Backend } from '#crypto';
+import { DOMAIN, equalBytes, signTagged, verifyTagged, type Backend } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
 import {
@@ -11,13 +10,15 @@ import {
   verifyCertificate,
 } from '#consensus';
 import {
+  blockHashOf,
   commitCertificateOf,
   decodeMessage,
   encodeMessage,
   signedBytesOf,
-  blockHashOf,
+  type BlockBody,
+  type SignedVote,
+  type UnverifiedMessage,
 } from '#consensus/pbft';
-import type { SignedVote, UnverifiedMessage, BlockBody } from '#consensus/pbft';
 import { decodePeerMessage, encodePeerMessage } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 

@@ -1,9 +1,8 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
 import { STANDBY_BLOCK_BYTES_MAX } from '../../../node/consensus/standby-validators.ts';
-import { encodeCertificate, encodeBlock, bitmapOf, quorum } from '#consensus';
+import { bitmapOf, encodeBlock, encodeCertificate, hashHeader, quorum, voteBytes } from '#consensus';
 import { DOMAIN, signTagged } from '#crypto';
-import { voteBytes, hashHeader } from '#consensus';
 import { encodePeerMessage } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 import { Random } from './random.ts';

@@ -1,5 +1,4 @@
-import { qbftRules } from '#consensus/pbft';
-import type { JournalRecord, Rules } from '#consensus/pbft';
+import { qbftRules, type JournalRecord, type Rules } from '#consensus/pbft';
 import type { SimBody, SimDecided } from './bodies.ts';
 import type { SimSet } from './settings.ts';
 

@@ -3,8 +3,7 @@ import { createNativeBackend } from '#crypto/native';
 import { DOMAIN, signTagged, toHex } from '#crypto';
 import { bitmapOf, decodeBlock, encodeBlock, encodeCertificate, hashHeader, voteBytes } from '#consensus';
 import type { Fork } from '#node/runtime';
-import { encodePeerMessage } from '../../../node/consensus/messages.ts';
-import type { CertifiedBytes } from '../../../node/consensus/messages.ts';
+import { encodePeerMessage, type CertifiedBytes } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();

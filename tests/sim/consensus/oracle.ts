@@ -1,6 +1,5 @@
 import type { SignedVote } from '#consensus/pbft';
-import { GENESIS } from './bodies.ts';
-import type { Mint, SimDecided, SimMessage } from './bodies.ts';
+import { GENESIS, type Mint, type SimDecided, type SimMessage } from './bodies.ts';
 import type { Replica } from './replica.ts';
 
 /** A broken promise of the protocol. */

@@ -1,7 +1,6 @@
 import { quorum } from '#consensus';
 import type { SignedVote, Vote } from '#consensus/pbft';
-import type { Payload, SimMessage } from './bodies.ts';
-import { GENESIS } from './bodies.ts';
+import { GENESIS, type Payload, type SimMessage } from './bodies.ts';
 import type { World } from './world.ts';
 
 const MESSAGES_KEPT = 24;

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Faults } from './faults.ts';
 import { Random } from './random.ts';
-import { runSchedule } from './schedule.ts';
-import type { Outcome } from './schedule.ts';
+import { runSchedule, type Outcome } from './schedule.ts';
 import type { Byzantine, Settings, SimSet } from './settings.ts';
 import { byTier } from '../../tier.ts';
 

@@ -1,7 +1,24 @@
-import { CatchUp, heightOf, ownMessage, PbftCore } from '#consensus/pbft';
-import type { Draft, Effect, Event, JournalRecord, Outward, Rules, Seat } from '#consensus/pbft';
-import { GENESIS } from './bodies.ts';
-import type { Payload, SimBlock, SimBody, SimDecided, SimMessage } from './bodies.ts';
+import {
+  CatchUp,
+  heightOf,
+  ownMessage,
+  PbftCore,
+  type Draft,
+  type Effect,
+  type Event,
+  type JournalRecord,
+  type Outward,
+  type Rules,
+  type Seat,
+} from '#consensus/pbft';
+import {
+  GENESIS,
+  type Payload,
+  type SimBlock,
+  type SimBody,
+  type SimDecided,
+  type SimMessage,
+} from './bodies.ts';
 import type { World } from './world.ts';
 
 /** One validator: the real core and the real catch-up over a simulated disk that loses what was not synced. */

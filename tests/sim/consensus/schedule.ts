@@ -1,8 +1,6 @@
 import type { Faults } from './faults.ts';
-import { Violation } from './oracle.ts';
-import type { SimSight } from './oracle.ts';
-import { settingsOf } from './settings.ts';
-import type { Settings } from './settings.ts';
+import { Violation, type SimSight } from './oracle.ts';
+import { settingsOf, type Settings } from './settings.ts';
 import { World } from './world.ts';
 
 export interface Outcome {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { SIGHTS } from './oracle.ts';
-import type { SimSight } from './oracle.ts';
+import { SIGHTS, type SimSight } from './oracle.ts';
 import { runSchedule } from './schedule.ts';
 import { byTier } from '../../tier.ts';
 

@@ -1,5 +1,4 @@
-import { faultBound } from '#consensus';
-import type { VoteKind } from '#consensus';
+import { faultBound, type VoteKind } from '#consensus';
 import { Random } from './random.ts';
 
 /** An 'outsider' is no node any more: somebody has its key and votes with it, see `Outsider`. */

@@ -1,10 +1,14 @@
-import { verifyMessage } from '#consensus/pbft';
-import type { Message, Rules, SignedVote } from '#consensus/pbft';
+import { verifyMessage, type Message, type Rules, type SignedVote } from '#consensus/pbft';
 import { Adversary } from './adversary.ts';
-import { Mint } from './bodies.ts';
-import type { Payload, SimBlock, SimBody, SimDecided, SimMessage } from './bodies.ts';
-import { simRules } from './faults.ts';
-import type { Faults } from './faults.ts';
+import {
+  Mint,
+  type Payload,
+  type SimBlock,
+  type SimBody,
+  type SimDecided,
+  type SimMessage,
+} from './bodies.ts';
+import { simRules, type Faults } from './faults.ts';
 import { Outsider } from './outsider.ts';
 import { Oracle, Violation } from './oracle.ts';
 import { Queue } from './queue.ts';

@@ -5,8 +5,11 @@ import { linkOf, utf8 } from '#crypto';
 import { StateStore } from '#node/runtime';
 import { hasBlockFile, openBlockstore, openStatePages } from '#storage';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
-import { restoreBackup, verifyBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
-import type { BackupVerification } from '../../../cli/commands/backup/verify-and-restore.ts';
+import {
+  restoreBackup,
+  verifyBackup,
+  type BackupVerification,
+} from '../../../cli/commands/backup/verify-and-restore.ts';
 import { checkChain } from '../../../cli/commands/check/chain.ts';
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
 import { backend } from '../ledger/consortium.ts';

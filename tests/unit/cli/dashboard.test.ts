@@ -5,8 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DIST } from '../../../dashboard/assets.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { createBuildManifest } from '../../../dashboard/build-manifest.ts';
-import { startTestDashboard } from '../dashboard/harness.ts';
-import type { TestDashboard } from '../dashboard/harness.ts';
+import { startTestDashboard, type TestDashboard } from '../dashboard/harness.ts';
 import { phr } from './run-phr.ts';
 
 let served: TestDashboard;

@@ -3,14 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nobleBackend, toHex, utf8 } from '#crypto';
-import { verifyEmergencyReceipt } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { verifyEmergencyReceipt, type PhrClient } from '#client/sdk';
 import { importBundle } from '#client/clinical';
 import { runEmergencySubcommand } from '../../../cli/commands/emergency.ts';
 import { emptyImportReport, runImport } from '../../../cli/commands/import/run.ts';
 import { allergyFixture, uploadRecordFixture } from '../dashboard-app/worker/helpers.ts';
-import { openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-emergency-'));

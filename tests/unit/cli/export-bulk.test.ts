@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { writeBulkFolder } from '../../../cli/commands/export/bulk-data.ts';
-import { SYNTHEA_BUNDLES, readBundleEntries } from '../clinical/synthea.ts';
+import { readBundleEntries, SYNTHEA_BUNDLES } from '../clinical/synthea.ts';
 import { phr } from './run-phr.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'phr-bulk-'));

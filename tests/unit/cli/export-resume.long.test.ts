@@ -6,8 +6,7 @@ import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { CallOptions, PhrClient, Progress } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { ExportSpool } from '../../../cli/commands/export/spool.ts';
-import { CLINIC_MONTHS as months, openClinic, wearableReadings } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { CLINIC_MONTHS as months, openClinic, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
 import { runExportIn } from './run-export.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-export-'));

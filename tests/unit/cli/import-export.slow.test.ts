@@ -6,14 +6,21 @@ import { importBundle, monthsBetween, parseBundle } from '#client/clinical';
 import { toHex } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { writeFileAtomically } from '../../../cli/commands/export/run.ts';
-import type { ExportFormat, ExportReport, ExportRun } from '../../../cli/commands/export/run.ts';
-import { emptyImportReport, readImportCheckpoint, runImport } from '../../../cli/commands/import/run.ts';
-import type { ImportProgress } from '../../../cli/commands/import/run.ts';
-import { ProgressDisplay, formatProgressLine } from '../../../cli/terminal/progress.ts';
-import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
-import { SYNTHEA_BUNDLES, readBundleEntries } from '../clinical/synthea.ts';
+import {
+  writeFileAtomically,
+  type ExportFormat,
+  type ExportReport,
+  type ExportRun,
+} from '../../../cli/commands/export/run.ts';
+import {
+  emptyImportReport,
+  readImportCheckpoint,
+  runImport,
+  type ImportProgress,
+} from '../../../cli/commands/import/run.ts';
+import { formatProgressLine, ProgressDisplay } from '../../../cli/terminal/progress.ts';
+import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
+import { readBundleEntries, SYNTHEA_BUNDLES } from '../clinical/synthea.ts';
 import { runExportIn } from './run-export.ts';
 import { phr } from './run-phr.ts';
 

@@ -2,12 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { emptyProfile, OWNER_RECORD } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { emptyProfile, OWNER_RECORD, type PhrClient } from '#client/sdk';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
-import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-ask-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -4,19 +4,18 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   buildPatientBanner,
+  createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   importBundle,
   importCsv,
-  renderPhraseInline,
   monthsBetween,
   parseResource,
-  createRecordContext,
+  renderPhraseInline,
 } from '#client/clinical';
 import { toHex } from '#crypto';
 import { ImportJournal, undoImport } from '../../../cli/commands/import/undo-journal.ts';
 import { emptyImportReport, runImport } from '../../../cli/commands/import/run.ts';
-import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-undo-'));
 afterAll(() => rmSync(folder, { recursive: true }));

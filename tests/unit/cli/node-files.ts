@@ -1,8 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dataLayout, loadConfig } from '#node/config';
-import { openLedgerStore } from '#storage';
-import type { LedgerStore, StateRow } from '#storage';
+import { openLedgerStore, type LedgerStore, type StateRow } from '#storage';
 import { createNodeKeyFile } from '../../../node/node-key.ts';
 import type { FakeNetwork } from '../sdk/support/fake-network.ts';
 

@@ -6,8 +6,7 @@ import { derivePersonKeys, nobleBackend } from '#crypto';
 import { decodeGenesis } from '#consensus/ledger';
 import { loadConfig, NodeKeyError, readNodeKeyFile } from '#node/config';
 import { lockDirectory, openJournal, openLedgerStore } from '#storage';
-import { checkNode, readNodeStartInputs, exitCodeForFindings } from '#cli';
-import type { StartNode } from '#cli';
+import { checkNode, exitCodeForFindings, readNodeStartInputs, type StartNode } from '#cli';
 import { publicKeysToText } from '../../../cli/membership/institution-entry.ts';
 import { phr } from './run-phr.ts';
 

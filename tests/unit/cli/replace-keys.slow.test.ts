@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { FakeAccountNode } from '../sdk/support/account-node.ts';
-import { openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
 
 const cwd = mkdtempSync(join(tmpdir(), 'phr-replace-keys-'));

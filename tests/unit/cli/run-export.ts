@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { runExport } from '../../../cli/commands/export/run.ts';
-import type { ExportReport, ExportRun } from '../../../cli/commands/export/run.ts';
+import { runExport, type ExportReport, type ExportRun } from '../../../cli/commands/export/run.ts';
 import { ExportSpool } from '../../../cli/commands/export/spool.ts';
 
 /** An export with its spool in a folder, which stays when the export fails. */

@@ -1,5 +1,4 @@
-import { runCli } from '#cli';
-import type { CliIo, StartNode } from '#cli';
+import { runCli, type CliIo, type StartNode } from '#cli';
 
 const noNode: StartNode = () => Promise.reject(new Error('no node in this test'));
 /** Runs one command line and collects what it says. */

@@ -2,12 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { EXIT } from '../../../cli/command.ts';
-import type { CliIo, Command } from '../../../cli/command.ts';
+import { EXIT, type CliIo, type Command } from '../../../cli/command.ts';
 import { runCommandLine } from '../../../cli/command-line.ts';
 import { phrCommandLine } from '../../../cli/program.ts';
 import { createProgressDisplay, formatProgressLine } from '../../../cli/terminal/progress.ts';
-import { wrapHelp, wrapLine, wrapUsage, usageTokens } from '../../../cli/terminal/text.ts';
+import { usageTokens, wrapHelp, wrapLine, wrapUsage } from '../../../cli/terminal/text.ts';
 import { phr } from './run-phr.ts';
 
 const { commands } = phrCommandLine(() => Promise.reject(new Error('no node in this test')));

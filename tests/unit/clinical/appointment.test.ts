@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { toAppointmentEntry, appointmentResource, cancelledAppointment } from '#client/clinical';
+import { appointmentResource, cancelledAppointment, toAppointmentEntry } from '#client/clinical';
 import { requireValidResource } from '../../../client/fhir/write/resource-draft.ts';
 
 const by = { id: 'a1', subject: 'Patient/1', now: '2026-12-24T08:00:00Z' };

@@ -19,8 +19,12 @@ import {
   STEPS,
   TEMPERATURE,
   WEIGHT,
+  type Authored,
+  type encodeResource,
+  type GrantFacts,
+  type Resource,
+  type VitalSignsObservation,
 } from '#client/clinical';
-import type { encodeResource, Authored, GrantFacts, Resource, VitalSignsObservation } from '#client/clinical';
 
 const subject = 'Patient/maria';
 const context = { id: 'reading-1', subject, effective: '2026-11-22T08:30:00+01:00', performer: subject };

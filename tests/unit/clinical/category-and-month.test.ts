@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { categoryOf, clinicalMonthOf, monthsBetween } from '#client/clinical';
-import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
+import { readBundleEntries, SYNTHEA_BUNDLES } from './synthea.ts';
 
 const tally = (values: readonly string[]): Record<string, number> => {
   const counts: Record<string, number> = {};

@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { bundleOf, exportForResearch, ndjsonOf, parseBundle, safeHarborFindings } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import {
+  bundleOf,
+  exportForResearch,
+  ndjsonOf,
+  parseBundle,
+  safeHarborFindings,
+  type Resource,
+} from '#client/clinical';
 import { fhirPackageErrors } from './fhir-validators.ts';
-import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
+import { readBundleEntries, SYNTHEA_BUNDLES } from './synthea.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);

@@ -8,19 +8,19 @@ import {
   encodeSummary,
   RESOURCE_SCHEMAS,
   UCUM,
+  type Resource,
 } from '#client/clinical';
-import type { Resource } from '#client/clinical';
 import {
   AUDIT_CONTEXT,
-  AUTHORED_RESOURCES,
   AUTHORED_READINGS,
-  SAMPLE_GRANT_FACTS,
-  SAMPLE_AUDIT_FACTS,
+  AUTHORED_RESOURCES,
   AUTHORED_START_MS,
+  SAMPLE_AUDIT_FACTS,
+  SAMPLE_GRANT_FACTS,
   sampleSummaryBundle,
   SUMMARY_INIT,
 } from './authored-resources.ts';
-import { HL7_EXAMPLES, fhirPackageErrors, medplumErrors } from './fhir-validators.ts';
+import { fhirPackageErrors, HL7_EXAMPLES, medplumErrors } from './fhir-validators.ts';
 
 const written = (bytes: Uint8Array): Resource => JSON.parse(new TextDecoder().decode(bytes)) as Resource;
 const resources: Resource[] = [

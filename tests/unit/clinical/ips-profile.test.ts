@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import { encodeSummary, linkSummaryEntries, SummaryCollector } from '#client/clinical';
-import type { Resource } from '#client/clinical';
-import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
+import { encodeSummary, linkSummaryEntries, SummaryCollector, type Resource } from '#client/clinical';
+import { readBundleEntries, SYNTHEA_BUNDLES } from './synthea.ts';
 
 /**
  * What the profiles Bundle-uv-ips, Composition-uv-ips, Patient-uv-ips and those of the entries demand

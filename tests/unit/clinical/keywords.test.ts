@@ -3,16 +3,16 @@ import { describe, expect, it } from 'vitest';
 import {
   categoryOf,
   clinicalMonthOf,
-  keywordsOf,
   displayResource,
   KEYWORDS_MAX,
+  keywordsOf,
   searchableWords,
   searchKeywordsOf,
   searchTermsOf,
   similarWords,
   wordsOf,
 } from '#client/clinical';
-import { SYNTHEA_BUNDLES, readBundleEntries } from './synthea.ts';
+import { readBundleEntries, SYNTHEA_BUNDLES } from './synthea.ts';
 
 const LOINC = 'http://loinc.org';
 const context = { category: 'vital-signs', month: '2026-11' };

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { cohortTable, exportForResearch, safeHarborFindings } from '#client/clinical';
-import type { Resource } from '#client/clinical';
+import { cohortTable, exportForResearch, safeHarborFindings, type Resource } from '#client/clinical';
 
 const exported = async (resources: readonly Resource[], dates?: 'moved') => {
   const lines: string[] = [];

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { parseBundle } from '#client/clinical';
-import type { BundleEntry } from '#client/clinical';
+import { parseBundle, type BundleEntry } from '#client/clinical';
 
 const folder = new URL('../../fixtures/fhir/', import.meta.url);
 

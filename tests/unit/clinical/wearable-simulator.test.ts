@@ -6,8 +6,8 @@ import {
   RecordsError,
   simulateWearable,
   vitalSignsSchema,
+  type VitalSignsObservation,
 } from '#client/clinical';
-import type { VitalSignsObservation } from '#client/clinical';
 
 const init = {
   seed: 7,

@@ -20,8 +20,10 @@ import {
   validatorsHashOf,
   verifyCertificate,
   voteBytes,
+  type Block,
+  type CommitCertificate,
+  type Header,
 } from '#consensus';
-import type { Block, CommitCertificate, Header } from '#consensus';
 import { describe, expect, test } from 'vitest';
 
 const bytes = (n: number): Uint8Array => sha256(new Uint8Array([n]));

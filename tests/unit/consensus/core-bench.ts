@@ -1,15 +1,17 @@
-import { ownMessage, PbftCore, qbftRules } from '#consensus/pbft';
-import type {
-  BlockHash,
-  CoreInit,
-  Effect,
-  Event,
-  JournalRecord,
-  Message,
-  Proposal,
-  SignedVote,
-  UnverifiedMessage,
-  Vote,
+import {
+  ownMessage,
+  PbftCore,
+  qbftRules,
+  type BlockHash,
+  type CoreInit,
+  type Effect,
+  type Event,
+  type JournalRecord,
+  type Message,
+  type Proposal,
+  type SignedVote,
+  type UnverifiedMessage,
+  type Vote,
 } from '#consensus/pbft';
 
 /** Helpers to speak to one core directly: validator 0 of 4, at height 4, where round r belongs to validator r mod 4. */

@@ -8,8 +8,8 @@ import {
   prepare,
   prepares,
   proposal,
-  RULES,
   roundChange,
+  RULES,
   vote,
 } from './core-bench.ts';
 

@@ -1,7 +1,6 @@
 import { ristretto255_oprf } from '@noble/curves/ed25519.js';
 import { describe, expect, it } from 'vitest';
-import { fromHex, hash, DOMAIN, nobleBackend, toHex, utf8 } from '#crypto';
-import type { Backend } from '#crypto';
+import { DOMAIN, fromHex, hash, nobleBackend, toHex, utf8, type Backend } from '#crypto';
 import {
   blindIdentity,
   deriveIdentityKeys,
@@ -9,8 +8,8 @@ import {
   identityInput,
   identityTags,
   witnessedTag,
+  type IdentityKeys,
 } from '#crypto/identity';
-import type { IdentityKeys } from '#crypto/identity';
 import { createNativeBackend } from '#crypto/native';
 import { bytesOf } from './fixtures.ts';
 

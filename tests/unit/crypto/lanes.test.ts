@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   delegateCompartment,
+  DOMAIN,
   equalBytes,
   hash,
   keywordKey,
@@ -13,7 +14,6 @@ import {
   utf8,
   verifyRecordHeader,
   writerKit,
-  DOMAIN,
 } from '#crypto';
 import {
   alice,

@@ -6,13 +6,13 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { loadAssets } from '../../../dashboard/assets.ts';
 import {
+  healthWhenDisconnected,
+  institutionStatus,
   networkHealth,
   phaseText,
   shortHash,
-  healthWhenDisconnected,
-  institutionStatus,
 } from '../../../dashboard/app/pages/network/health.ts';
-import { relativeTimeText, clockText, timeText } from '../../../dashboard/app/i18n/format.ts';
+import { clockText, relativeTimeText, timeText } from '../../../dashboard/app/i18n/format.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { FakeServices } from './fake-services.ts';
 import { startTestDashboard } from './harness.ts';

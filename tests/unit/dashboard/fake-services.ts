@@ -1,19 +1,18 @@
-import { linkOf, nobleBackend, sha256, utf8 } from '#crypto';
-import type { CID } from '#crypto';
+import { linkOf, nobleBackend, sha256, utf8, type CID } from '#crypto';
 import type { BlockEvent, NodeStatus } from '#client/sdk';
 import type { RecordedRefusal } from '#node/proxy';
-import { ServiceError } from '#node/services';
-import type {
-  LedgerAccount,
-  CertifiedHead,
-  NotificationTarget,
-  DirectoryResult,
-  DirectoryQuery,
-  HardeningAnswer,
-  IdentityAnswers,
-  NodeServices,
-  RecordedBackup,
-  ServiceEvent,
+import {
+  ServiceError,
+  type CertifiedHead,
+  type DirectoryQuery,
+  type DirectoryResult,
+  type HardeningAnswer,
+  type IdentityAnswers,
+  type LedgerAccount,
+  type NodeServices,
+  type NotificationTarget,
+  type RecordedBackup,
+  type ServiceEvent,
 } from '#node/services';
 
 export interface Person {

@@ -1,7 +1,6 @@
 import { decode } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
-import { PassphraseHardener, signHostStatement } from '#node/services';
-import type { HardeningAnswer } from '#node/services';
+import { PassphraseHardener, signHostStatement, type HardeningAnswer } from '#node/services';
 import type { FakeNetwork } from '../sdk/support/fake-network.ts';
 import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import { backend, FakeServices } from './fake-services.ts';

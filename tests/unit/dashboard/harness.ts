@@ -1,17 +1,15 @@
-import { request as httpRequest } from 'node:http';
-import type { IncomingHttpHeaders } from 'node:http';
+import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { expect } from 'vitest';
-import { createDashboard } from '#dashboard';
-import type {
-  DashboardClock,
-  Dashboard,
-  DashboardLimits,
-  DashboardOptions,
-  DashboardLogger,
+import {
+  createDashboard,
+  type Dashboard,
+  type DashboardClock,
+  type DashboardLimits,
+  type DashboardLogger,
+  type DashboardOptions,
 } from '#dashboard';
 import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, utf8 } from '#crypto';
-import { FakeServices, backend } from './fake-services.ts';
-import type { Person } from './fake-services.ts';
+import { backend, FakeServices, type Person } from './fake-services.ts';
 
 /** Waits for a claim to come true; on a busy machine that may take its time. */
 export function eventually<T>(read: () => T) {

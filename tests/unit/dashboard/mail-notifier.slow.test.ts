@@ -7,10 +7,8 @@ import type { NotificationTarget } from '#node/services';
 import { CODE_LIFETIME_MS, CODES_PER_HOUR } from '../../../dashboard/mail/address-verification.ts';
 import { MAIL_DIGEST_DELAY_MS } from '../../../dashboard/mail/mail-notifier.ts';
 import { createSelfSealer } from '../../../node/backup/self-sealed-box.ts';
-import { backend, FakeServices, idOf, personOf } from './fake-services.ts';
-import type { Person } from './fake-services.ts';
-import { eventually, startTestDashboard } from './harness.ts';
-import type { TestResponse, TestDashboard } from './harness.ts';
+import { backend, FakeServices, idOf, personOf, type Person } from './fake-services.ts';
+import { eventually, startTestDashboard, type TestDashboard, type TestResponse } from './harness.ts';
 import { SmtpServer } from './smtp-server.ts';
 
 const maria = personOf('maria');

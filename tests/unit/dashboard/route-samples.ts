@@ -1,9 +1,7 @@
 import { encode, linkOf, utf8 } from '#crypto';
 import { API_PREFIX, ROUTES, STORE_CONTENT_TYPE } from '#client/sdk';
-import type { FakeServices } from './fake-services.ts';
-import { hexOf } from './fake-services.ts';
-import { transactionOf } from './harness.ts';
-import type { TestRequest } from './harness.ts';
+import { hexOf, type FakeServices } from './fake-services.ts';
+import { transactionOf, type TestRequest } from './harness.ts';
 
 export type Route = (typeof ROUTES)[number];
 

@@ -1,11 +1,9 @@
-import { request } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { request, type IncomingMessage } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
 import { blockEventSchema, statusSchema } from '#client/sdk';
-import { SSE_HEARTBEAT_MS, RECENT_BLOCKS_MAX } from '../../../dashboard/server-sent-events.ts';
+import { RECENT_BLOCKS_MAX, SSE_HEARTBEAT_MS } from '../../../dashboard/server-sent-events.ts';
 import { idOf, personOf } from './fake-services.ts';
-import { eventually, startTestDashboard } from './harness.ts';
-import type { TestDashboard } from './harness.ts';
+import { eventually, startTestDashboard, type TestDashboard } from './harness.ts';
 
 const running: TestDashboard[] = [];
 

@@ -1,11 +1,16 @@
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { createDashboard, DashboardError } from '#dashboard';
-import type { DashboardOptions } from '#dashboard';
+import { createDashboard, DashboardError, type DashboardOptions } from '#dashboard';
 import { ServiceError } from '#node/services';
-import { FakeServices, backend, hexOf, personOf } from './fake-services.ts';
-import { ManualClock, eventually, recordingLogger, startTestDashboard, transactionOf } from './harness.ts';
-import type { TestDashboard } from './harness.ts';
+import { backend, FakeServices, hexOf, personOf } from './fake-services.ts';
+import {
+  eventually,
+  ManualClock,
+  recordingLogger,
+  startTestDashboard,
+  transactionOf,
+  type TestDashboard,
+} from './harness.ts';
 
 const maria = personOf('maria');
 const running: TestDashboard[] = [];

@@ -1,5 +1,4 @@
-import { createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
 
 /** What the server does with the next mails. */
 export type SmtpBehavior = 'takes' | 'is-busy' | 'hangs-up';

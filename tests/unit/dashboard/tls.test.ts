@@ -2,12 +2,10 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect } from 'node:tls';
-import type { TLSSocket } from 'node:tls';
+import { connect, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { tlsFiles } from '../tls-files.ts';
-import { eventually, startTestDashboard } from './harness.ts';
-import type { TestDashboard } from './harness.ts';
+import { eventually, startTestDashboard, type TestDashboard } from './harness.ts';
 
 const FIXTURES = tlsFiles();
 const NAME = 'phr.hospital.example';

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { sendOverLoopback, startCapture } from '../../../scripts/devnet/canary/capture.ts';
 import {
-  generateCanaries,
-  findNeedles,
   encodedNeedles,
+  findNeedles,
+  generateCanaries,
   windowOverlap,
 } from '../../../scripts/devnet/canary/needles.ts';
 import { scanDirectory, scanFile } from '../../../scripts/devnet/canary/scan-files.ts';

@@ -6,16 +6,15 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseBundle } from '#client/clinical';
 import { digestsOfBundle, digestsOfLoinc } from '../../../scripts/devnet/demo/expected-digests.ts';
-import { outcomeText, playSteps, DEMO_STEPS } from '../../../scripts/devnet/demo/run.ts';
+import { DEMO_STEPS, outcomeText, playSteps } from '../../../scripts/devnet/demo/run.ts';
 import {
-  assertThat,
   assertEqual,
   assertSameItems,
+  assertThat,
   DemoAssertionError,
+  type DemoStep,
 } from '../../../scripts/devnet/demo/step.ts';
-import type { DemoStep } from '../../../scripts/devnet/demo/step.ts';
-import { MARIA_BUNDLE, TOM_BUNDLE } from '../../../scripts/devnet/demo/context.ts';
-import type { DemoContext } from '../../../scripts/devnet/demo/context.ts';
+import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from '../../../scripts/devnet/demo/context.ts';
 
 const world = { signal: new AbortController().signal } as DemoContext;
 const step = (number: number, needs: number[], run: () => Promise<string>): DemoStep => ({

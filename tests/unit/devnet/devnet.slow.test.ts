@@ -10,7 +10,7 @@ import { signalNode, startDevnetNode, stopNodes } from '../../../scripts/devnet/
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { planDevnet, plannedPorts } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort, requireFreePorts } from '../../../scripts/devnet/ports.ts';
-import { genesisFile, devnetGenesis, prepareDevnet, removeDevnet } from '../../../scripts/devnet/prepare.ts';
+import { devnetGenesis, genesisFile, prepareDevnet, removeDevnet } from '../../../scripts/devnet/prepare.ts';
 import {
   identifyProcess,
   processState,

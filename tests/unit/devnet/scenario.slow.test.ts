@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
-import { seededAccounts, accountTable } from '../../../scripts/devnet/scenario/accounts.ts';
+import { accountTable, seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
 import { generateChart } from '../../../scripts/devnet/scenario/clinic-chart.ts';
 import { generateDocuments } from '../../../scripts/devnet/scenario/clinic-documents.ts';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';

@@ -7,13 +7,13 @@ import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { createAuditQueueDirectory } from '../../../cli/commands/fhir/audit-queue.ts';
 import { until } from '../../until.ts';
-import { registerAndApprove, failureCode, openClinic } from '../sdk/support/clinic.ts';
+import { failureCode, openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
 import {
-  createRouterCaller,
-  fhirUploadRecord,
   catchFhirError,
-  responseResources,
+  createRouterCaller,
   createTestRouter,
+  fhirUploadRecord,
+  responseResources,
 } from './router-fixture.ts';
 
 const HOUR_MS = 3_600_000;

@@ -3,8 +3,13 @@ import fhirclient from 'fhirclient';
 import { Client as KitClient } from 'fhir-kit-client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { FhirServer } from '#client/fhir';
-import { openFhirFixture, fhirUploadRecord } from './router-fixture.ts';
-import type { FhirFixture, TestResource, TestBundle } from './router-fixture.ts';
+import {
+  fhirUploadRecord,
+  openFhirFixture,
+  type FhirFixture,
+  type TestBundle,
+  type TestResource,
+} from './router-fixture.ts';
 
 /** The clients that programs for other servers are written with, as they come from the registry. */
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';

@@ -5,7 +5,7 @@ import { derivePersonKeys } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
 import { runCli } from '#cli';
 import { ENROLLED_SCOPES, EnrolledAccount, FhirRouter } from '#client/fhir';
-import { selectAllRecords, openClinic } from '../sdk/support/clinic.ts';
+import { openClinic, selectAllRecords } from '../sdk/support/clinic.ts';
 import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture } from '../gateway/gateway-fixture.ts';
 import { createRouterCaller, responseEntries } from './router-fixture.ts';

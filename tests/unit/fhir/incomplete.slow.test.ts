@@ -1,14 +1,15 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { shareWithBob, writeUnderLostKey } from '../sdk/support/search-gaps.ts';
 import {
-  createRouterCaller,
-  openFhirFixture,
-  fhirUploadRecord,
   catchFhirError,
-  responseResources,
+  createRouterCaller,
   createTestRouter,
+  fhirUploadRecord,
+  openFhirFixture,
+  responseResources,
+  type FhirFixture,
+  type FhirTestResponse,
 } from './router-fixture.ts';
-import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 
 const allergy = (text: string) =>
   fhirUploadRecord({ resourceType: 'AllergyIntolerance', code: { text }, recordedDate: '2026-11-02' });

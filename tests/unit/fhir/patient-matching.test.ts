@@ -2,14 +2,15 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { registerAndApprove } from '../sdk/support/clinic.ts';
 import {
-  createRouterCaller,
-  responseEntries,
-  openFhirFixture,
-  fhirUploadRecord,
   catchFhirError,
+  createRouterCaller,
   createTestRouter,
+  fhirUploadRecord,
+  openFhirFixture,
+  responseEntries,
+  type FhirFixture,
+  type FhirTestResponse,
 } from './router-fixture.ts';
-import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 
 const FAMILY = { system: 'urn:insurance', value: 'F-1' };
 const number = (value: string) => ({ system: 'urn:hospital', value });

@@ -1,9 +1,14 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { derivePersonKeys, rootFromRecoveryCode, toHex } from '#crypto';
-import { PatientRegistration, PersonAccount, FhirRouter } from '#client/fhir';
-import type { RegisteredPatient } from '#client/fhir';
-import { createRouterCaller, responseEntries, openFhirFixture, catchFhirError } from './router-fixture.ts';
-import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
+import { FhirRouter, PatientRegistration, PersonAccount, type RegisteredPatient } from '#client/fhir';
+import {
+  catchFhirError,
+  createRouterCaller,
+  openFhirFixture,
+  responseEntries,
+  type FhirFixture,
+  type FhirTestResponse,
+} from './router-fixture.ts';
 
 const JOHN = {
   resourceType: 'Patient',

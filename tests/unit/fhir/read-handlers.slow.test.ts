@@ -2,14 +2,15 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { FhirError } from '#client/fhir';
 import {
   createRouterCaller,
-  responseEntries,
+  createTestRouter,
+  fhirUploadRecord,
   lunaRecords,
   openFhirFixture,
-  fhirUploadRecord,
+  responseEntries,
   responseResources,
-  createTestRouter,
+  type FhirFixture,
+  type FhirTestResponse,
 } from './router-fixture.ts';
-import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 import { until } from '../../until.ts';
 
 const LABORATORY = 'http://terminology.hl7.org/CodeSystem/observation-category';

@@ -2,10 +2,8 @@ import { readFileSync } from 'node:fs';
 import { toHex } from '#crypto';
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf, parseBundle } from '#client/clinical';
-import { AccessScopes, FhirError, PersonAccount, FhirRouter } from '#client/fhir';
-import type { FhirRouterInit } from '#client/fhir';
-import { openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { AccessScopes, FhirError, FhirRouter, PersonAccount, type FhirRouterInit } from '#client/fhir';
+import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 
 const LUNA = new URL(
   '../../fixtures/fhir/Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json',

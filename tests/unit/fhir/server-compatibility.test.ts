@@ -2,14 +2,16 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { registerAndApprove } from '../sdk/support/clinic.ts';
 import {
-  createRouterCaller,
-  openFhirFixture,
-  fhirUploadRecord,
   catchFhirError,
-  responseResources,
+  createRouterCaller,
   createTestRouter,
+  fhirUploadRecord,
+  openFhirFixture,
+  responseResources,
+  type FhirFixture,
+  type FhirTestResponse,
+  type TestBundle,
 } from './router-fixture.ts';
-import type { FhirTestResponse, FhirFixture, TestBundle } from './router-fixture.ts';
 
 const NUMBER = { system: 'urn:hospital', value: 'MRN-7' };
 const glucose = (value: number, more = {}) => ({

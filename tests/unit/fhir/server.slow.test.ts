@@ -1,13 +1,11 @@
 import { createHash } from 'node:crypto';
-import { createLocalJWKSet, exportJWK, generateKeyPair, jwtVerify, SignJWT } from 'jose';
-import type { JSONWebKeySet } from 'jose';
+import { createLocalJWKSet, exportJWK, generateKeyPair, jwtVerify, SignJWT, type JSONWebKeySet } from 'jose';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { convertFhirXml } from '#client/clinical';
 import { FhirServer, parseRegisteredClients } from '#client/fhir';
 import { until } from '../../until.ts';
-import { openFhirFixture, fhirUploadRecord } from './router-fixture.ts';
-import type { FhirFixture, TestBundle } from './router-fixture.ts';
+import { fhirUploadRecord, openFhirFixture, type FhirFixture, type TestBundle } from './router-fixture.ts';
 
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const RESULT = {

@@ -2,10 +2,15 @@ import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { AccessScopes, FhirServer, parseRegisteredClients } from '#client/fhir';
-import type { FhirRouter } from '#client/fhir';
-import { createRouterCaller, openFhirFixture, fhirUploadRecord, createTestRouter } from './router-fixture.ts';
-import type { FhirFixture, TestBundle } from './router-fixture.ts';
+import { AccessScopes, FhirServer, parseRegisteredClients, type FhirRouter } from '#client/fhir';
+import {
+  createRouterCaller,
+  createTestRouter,
+  fhirUploadRecord,
+  openFhirFixture,
+  type FhirFixture,
+  type TestBundle,
+} from './router-fixture.ts';
 import { until } from '../../until.ts';
 
 const GUIDE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';

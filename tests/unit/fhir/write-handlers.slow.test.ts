@@ -1,15 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
-  createRouterCaller,
-  responseEntries,
-  openFhirFixture,
-  fhirUploadRecord,
   catchFhirError,
-  responseResources,
+  createRouterCaller,
   createTestRouter,
+  fhirUploadRecord,
+  openFhirFixture,
+  responseEntries,
+  responseResources,
+  type FhirFixture,
+  type FhirTestResponse,
 } from './router-fixture.ts';
-import type { FhirTestResponse, FhirFixture } from './router-fixture.ts';
 
 const NUMBER = { system: 'urn:hospital', value: 'MRN-7' };
 const glucose = (value: number, more = {}) => ({

@@ -1,16 +1,15 @@
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
-import { QueueDatabase } from '#client/gateway';
-import type { Gateway } from '#client/gateway';
+import { QueueDatabase, type Gateway } from '#client/gateway';
 import { ViewerPresence } from '../../../node/services/viewer-presence.ts';
 import { until } from '../../until.ts';
 import {
   expectedPulseLines,
   GATEWAY_NOW_MS,
+  GatewayFixture,
   pulseReadings,
   readBack,
-  GatewayFixture,
 } from './gateway-fixture.ts';
 
 const MINUTE_MS = 60_000;

@@ -14,7 +14,7 @@ import {
 } from '#client/sdk';
 import { enrolGateway, openGatewayEnrolment } from '#client/gateway';
 import { FakeNetwork } from '../sdk/support/fake-network.ts';
-import { GATEWAY_NOW_MS, GATEWAY_FIXTURE_PASSPHRASE } from './gateway-fixture.ts';
+import { GATEWAY_FIXTURE_PASSPHRASE, GATEWAY_NOW_MS } from './gateway-fixture.ts';
 
 const backend = await createNativeBackend();
 const network = new FakeNetwork(backend);

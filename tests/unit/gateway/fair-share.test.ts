@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sha256 } from '#crypto';
 import {
   DiskCipher,
-  Intake,
   EnrolmentQueue,
+  Intake,
   QueueDatabase,
   RoundRobin,
   SourceRateLimiter,

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { linkOf } from '#crypto';
-import { streamObservation } from '../../../client/gateway/upload/stream.ts';
-import type { StreamObject } from '../../../client/gateway/upload/stream.ts';
+import { streamObservation, type StreamObject } from '../../../client/gateway/upload/stream.ts';
 import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts';
 
 const START_MS = Date.UTC(2026, 10, 22, 8);

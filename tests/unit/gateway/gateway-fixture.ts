@@ -2,13 +2,18 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toHex } from '#crypto';
-import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
-import { enrolGateway, Gateway, openGatewayEnrolment, SourceSecrets } from '#client/gateway';
-import type { EnrolmentEvent, GatewayInit } from '#client/gateway';
+import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer, type PhrClient } from '#client/sdk';
+import {
+  enrolGateway,
+  Gateway,
+  openGatewayEnrolment,
+  SourceSecrets,
+  type EnrolmentEvent,
+  type GatewayEnrolment,
+  type GatewayInit,
+} from '#client/gateway';
 import { decodeSamples, type encodeSamples } from '#client/clinical';
-import type { GatewayEnrolment } from '#client/gateway';
-import { registerAndApprove, openClinic } from '../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
 import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import type { FakeNetwork } from '../sdk/support/fake-network.ts';
 

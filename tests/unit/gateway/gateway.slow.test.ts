@@ -3,20 +3,18 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { SHORT_TAG_BYTES, utf8 } from '#crypto';
 import { decodeBlock } from '#consensus';
-import { decodeTransaction } from '#consensus/ledger';
-import type { DecodedTransaction } from '#consensus/ledger';
+import { decodeTransaction, type DecodedTransaction } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import type { Gateway } from '#client/gateway';
-import { createGatewayClient } from '#client/gateway';
-import { registerAndApprove, failureCode } from '../sdk/support/clinic.ts';
+import { createGatewayClient, type Gateway } from '#client/gateway';
+import { failureCode, registerAndApprove } from '../sdk/support/clinic.ts';
 import { frontRunAnchors } from '../sdk/support/front-runner.ts';
 import { DEVICE_RECORDS_MAX } from '../../../client/sdk/search/record-log.ts';
 import {
   expectedPulseLines,
   GATEWAY_NOW_MS,
+  GatewayFixture,
   pulseReadings,
   readBack,
-  GatewayFixture,
 } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 

@@ -1,15 +1,14 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import {
-  DiskCipher,
-  GatewayError,
   DEVICE_MESSAGE_BYTES_MAX,
+  DiskCipher,
   EnrolmentQueue,
+  GatewayError,
   QueueDatabase,
 } from '#client/gateway';
-import { overHttp, overMqtt } from './transports.ts';
-import type { DeviceTransport } from './transports.ts';
-import { expectedPulseLines, pulseReadings, readBack, GatewayFixture } from './gateway-fixture.ts';
+import { overHttp, overMqtt, type DeviceTransport } from './transports.ts';
+import { expectedPulseLines, GatewayFixture, pulseReadings, readBack } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 /** What a device may send at once, in its largest messages. */

@@ -1,26 +1,23 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { createServer } from 'node:net';
-import type { Server } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 import { Aedes } from 'aedes';
-import { connectAsync } from 'mqtt';
-import type { MqttClient } from 'mqtt';
+import { connectAsync, type MqttClient } from 'mqtt';
 import {
-  GatewayError,
+  authenticateMqttMessage,
   DEVICE_MESSAGE_BYTES_MAX,
+  GatewayError,
   MESSAGE_READINGS_MAX,
   readingsTopic,
-  authenticateMqttMessage,
+  type Gateway,
 } from '#client/gateway';
-import type { Gateway } from '#client/gateway';
 import {
   expectedPulseLines,
   GATEWAY_NOW_MS,
+  GatewayFixture,
   pulseReadings,
   readBack,
-  GatewayFixture,
+  type IntakeTestResponse,
 } from './gateway-fixture.ts';
-import type { IntakeTestResponse } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const YEAR_MS = 365 * 24 * 3_600_000;

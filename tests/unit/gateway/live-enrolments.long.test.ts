@@ -2,14 +2,13 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toBase64Url } from '#crypto';
-import { listEnrolments, openEnrolments, withdrawEnrolment } from '#client/gateway';
-import type { Gateway } from '#client/gateway';
+import { listEnrolments, openEnrolments, withdrawEnrolment, type Gateway } from '#client/gateway';
 import {
   expectedPulseLines,
   GATEWAY_FIXTURE_PASSPHRASE,
+  GatewayFixture,
   pulseReadings,
   readBack,
-  GatewayFixture,
 } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 

@@ -1,25 +1,24 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Aedes } from 'aedes';
 import { connectAsync } from 'mqtt';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import {
+  authenticateMqttMessage,
   listEnrolments,
   openEnrolments,
   readingsTopic,
-  authenticateMqttMessage,
   withdrawEnrolment,
+  type Gateway,
 } from '#client/gateway';
-import type { Gateway } from '#client/gateway';
 import {
   expectedPulseLines,
   GATEWAY_FIXTURE_PASSPHRASE,
+  GatewayFixture,
   pulseReadings,
   readBack,
-  GatewayFixture,
 } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 

@@ -2,8 +2,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { MEMBERS_TRUST_MS } from '#client/sdk';
 import { openEnrolments } from '#client/gateway';
 import { until } from '../../until.ts';
-import { fifthNode, admitFifthNode } from '../sdk/support/membership-changes.ts';
-import { GATEWAY_FIXTURE_PASSPHRASE, pulseReadings, GatewayFixture } from './gateway-fixture.ts';
+import { admitFifthNode, fifthNode } from '../sdk/support/membership-changes.ts';
+import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture, pulseReadings } from './gateway-fixture.ts';
 
 it('a gateway takes the fingerprint of changed members once, and remembers them over a restart', async () => {
   const ward = await GatewayFixture.open();

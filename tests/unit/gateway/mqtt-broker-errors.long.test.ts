@@ -1,9 +1,7 @@
-import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
-import { Aedes } from 'aedes';
-import type { Client } from 'aedes';
+import { createServer, type AddressInfo, type Server } from 'node:net';
+import { Aedes, type Client } from 'aedes';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { pulseReadings, readBack, GatewayFixture } from './gateway-fixture.ts';
+import { GatewayFixture, pulseReadings, readBack } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 let ward: GatewayFixture;

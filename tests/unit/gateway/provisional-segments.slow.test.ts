@@ -12,9 +12,9 @@ import { until } from '../../until.ts';
 import {
   expectedPulseLines,
   GATEWAY_NOW_MS,
+  GatewayFixture,
   pulseReadings,
   readBack,
-  GatewayFixture,
 } from './gateway-fixture.ts';
 
 const DAY_MS = 24 * 3_600_000;

@@ -1,9 +1,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SourceEpochs, SourceSecrets } from '#client/gateway';
-import type { Gateway } from '#client/gateway';
-import { pulseReadings, GatewayFixture } from './gateway-fixture.ts';
+import { SourceEpochs, SourceSecrets, type Gateway } from '#client/gateway';
+import { GatewayFixture, pulseReadings } from './gateway-fixture.ts';
 
 describe('the secret of a lost wearable', () => {
   let ward: GatewayFixture;

@@ -6,13 +6,15 @@ import { nobleBackend, sha256 } from '#crypto';
 import { decodeSamples, encodeSamples, vitalSignOf } from '#client/clinical';
 import {
   DiskCipher,
-  GatewayClock,
   EnrolmentQueue,
+  flagReading,
+  GatewayClock,
   QueueDatabase,
+  READING_AHEAD_MS_MAX,
+  READING_BEHIND_MS_MAX,
   Segmenter,
   simulateSource,
 } from '#client/gateway';
-import { READING_AHEAD_MS_MAX, READING_BEHIND_MS_MAX, flagReading } from '#client/gateway';
 import { fc } from '../../seeded.ts';
 
 const HEART_RATE = vitalSignOf('8867-4')!;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { GATEWAY_NOW_MS, pulseReadings, readBack, GatewayFixture } from './gateway-fixture.ts';
+import { GATEWAY_NOW_MS, GatewayFixture, pulseReadings, readBack } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const SOURCES = ['watch-1', 'watch-2', 'bed'];

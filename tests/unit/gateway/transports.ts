@@ -1,10 +1,14 @@
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { Aedes } from 'aedes';
 import { connectAsync } from 'mqtt';
-import { answersTopic, readingsTopic, authenticateMqttMessage } from '#client/gateway';
-import type { Gateway, GatewayInit } from '#client/gateway';
-import type { IntakeTestResponse, GatewayFixture } from './gateway-fixture.ts';
+import {
+  answersTopic,
+  authenticateMqttMessage,
+  readingsTopic,
+  type Gateway,
+  type GatewayInit,
+} from '#client/gateway';
+import type { GatewayFixture, IntakeTestResponse } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 /** One way from a device to a gateway. */

@@ -12,11 +12,16 @@ import {
   selectTransactions,
   validatorsOf,
 } from '#consensus/ledger';
-import { encodeEvidence } from '#consensus/pbft';
-import type { SignedVote } from '#consensus/pbft';
+import { encodeEvidence, type SignedVote } from '#consensus/pbft';
 import { ProxyFixture } from '../node/proxy/proxy-fixture.ts';
-import { backend, id32, node, standardConsortium } from './consortium.ts';
-import type { Consortium, InstitutionName } from './consortium.ts';
+import {
+  backend,
+  id32,
+  node,
+  standardConsortium,
+  type Consortium,
+  type InstitutionName,
+} from './consortium.ts';
 
 let chain: Consortium;
 beforeEach(() => {

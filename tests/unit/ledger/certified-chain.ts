@@ -11,10 +11,10 @@ import {
   validatorSetOf,
   validatorsHashOf,
   voteBytes,
+  type Header,
+  type ValidatorSet,
 } from '#consensus';
-import type { Header, ValidatorSet } from '#consensus';
-import { chainIdOf } from '#consensus/ledger';
-import type { Genesis, SetChange } from '#consensus/ledger';
+import { chainIdOf, type Genesis, type SetChange } from '#consensus/ledger';
 import { backend, node } from './consortium.ts';
 
 /** A set of institutions by name, from a height on. */

@@ -1,6 +1,6 @@
 import {
-  derivePersonKeys,
   deriveNodeKeys,
+  derivePersonKeys,
   DOMAIN,
   linkOf,
   recordIdOf,
@@ -8,8 +8,10 @@ import {
   signTagged,
   toHex,
   utf8,
+  type CID,
+  type NodeKeys,
+  type PersonKeys,
 } from '#crypto';
-import type { CID, NodeKeys, PersonKeys } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import {
   applyTransactions,
@@ -30,17 +32,15 @@ import {
   signTransaction,
   storedHashOf,
   TransactionDecoder,
-} from '#consensus/ledger';
-import type {
-  Applied,
-  BlockContext,
-  Bodies,
-  Genesis,
-  LedgerState,
-  PersonRole,
-  StoredRecord,
-  Transaction,
-  TransactionKind,
+  type Applied,
+  type BlockContext,
+  type Bodies,
+  type Genesis,
+  type LedgerState,
+  type PersonRole,
+  type StoredRecord,
+  type Transaction,
+  type TransactionKind,
 } from '#consensus/ledger';
 import { depositBody } from './deposit-body.ts';
 

@@ -9,13 +9,13 @@ import {
   LedgerError,
   readPerson,
   selectTransactions,
+  STATE,
   TRANSACTION_BYTES_MAX,
   TRANSACTION_KINDS,
   TransactionDecoder,
   VerifiedCache,
-  STATE,
+  type DecodedTransaction,
 } from '#consensus/ledger';
-import type { DecodedTransaction } from '#consensus/ledger';
 import { remembering } from '../../../consensus/ledger/schema/entry.ts';
 import { backend, Consortium, genesisOf, person, standardConsortium } from './consortium.ts';
 

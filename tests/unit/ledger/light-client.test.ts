@@ -10,8 +10,9 @@ import {
   txRootOf,
   validatorsHashOf,
   voteBytes,
+  type CommitCertificate,
+  type Header,
 } from '#consensus';
-import type { CommitCertificate, Header } from '#consensus';
 import {
   decodeGenesis,
   encodeGenesis,

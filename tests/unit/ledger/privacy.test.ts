@@ -10,8 +10,13 @@ import {
   REPORT_ACTIONS,
   TRANSACTION_KINDS,
 } from '#consensus/ledger';
-import { registerAndApprove, selectAllRecords, NOVEMBER, openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import {
+  NOVEMBER,
+  openClinic,
+  registerAndApprove,
+  selectAllRecords,
+  type Clinic,
+} from '../sdk/support/clinic.ts';
 import { verifyAudit } from '#client/sdk';
 import { AUDIT_FORMATS, countAudit, renderAudit } from '../../../cli/commands/audit/render.ts';
 

@@ -2,8 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { equalBytes, toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { bodyMatchesHeader, decodeBlock, encodeHeader, hashHeader } from '#consensus';
-import type { Block } from '#consensus';
+import { bodyMatchesHeader, decodeBlock, encodeHeader, hashHeader, type Block } from '#consensus';
 import {
   applyTransactions,
   chainIdOf,
@@ -14,11 +13,11 @@ import {
   RULES_KNOWN,
   rulesAt,
   TRANSACTION_KINDS,
+  ValidatorHistory,
   validatorsAt,
   validatorsHashAt,
-  ValidatorHistory,
+  type LedgerState,
 } from '#consensus/ledger';
-import type { LedgerState } from '#consensus/ledger';
 import { decodeChain } from '../../vectors/chains/recorded-chain.ts';
 
 /**

@@ -7,8 +7,8 @@ import {
   personConcerned,
   stateKeys,
   TRANSACTION_KINDS,
+  type Bodies,
 } from '#consensus/ledger';
-import type { Bodies } from '#consensus/ledger';
 import { kind as declare } from '../../../consensus/ledger/schema/kind.ts';
 import { linkShape, listShape } from '../../../consensus/ledger/shape.ts';
 import { id32, link, person } from './consortium.ts';

@@ -1,8 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { LedgerError, ValidatorHistory, verifyHead } from '#consensus/ledger';
-import type { SetChange } from '#consensus/ledger';
-import { CertifiedChain, setOf } from './certified-chain.ts';
-import type { Head, NamedSet } from './certified-chain.ts';
+import { LedgerError, ValidatorHistory, verifyHead, type SetChange } from '#consensus/ledger';
+import { CertifiedChain, setOf, type Head, type NamedSet } from './certified-chain.ts';
 import { backend, genesisOf } from './consortium.ts';
 
 const genesis = genesisOf();

@@ -1,11 +1,20 @@
 import { expect, test } from 'vitest';
 import { toHex } from '#crypto';
-import { KINDS, MOVE_WINDOW_MS, TRANSACTION_KINDS } from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
-import { node, person, standardConsortium } from './consortium.ts';
-import type { Consortium } from './consortium.ts';
-import { ACTORS, bodyOf, newestScene, createMatrixFixture } from './permissions/matrix-fixture.ts';
-import type { MatrixFixture } from './permissions/matrix-fixture.ts';
+import {
+  KINDS,
+  MOVE_WINDOW_MS,
+  TRANSACTION_KINDS,
+  type Bodies,
+  type TransactionKind,
+} from '#consensus/ledger';
+import { node, person, standardConsortium, type Consortium } from './consortium.ts';
+import {
+  ACTORS,
+  bodyOf,
+  createMatrixFixture,
+  newestScene,
+  type MatrixFixture,
+} from './permissions/matrix-fixture.ts';
 
 const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
 

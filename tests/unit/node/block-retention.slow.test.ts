@@ -11,15 +11,14 @@ import {
   sha256,
   toHex,
   utf8,
+  type CID,
 } from '#crypto';
-import type { CID } from '#crypto';
 import { decodeTransaction, genesisState } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { bodyBlocks } from '#node/network';
 import { BlockReferences, BlockRetention, ServingGate, systemClock } from '#node/runtime';
 import { openBlockstore, openLedgerStore } from '#storage';
-import { registerAndApprove, openClinic, wearableReadings } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
 import { genesisOf } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 

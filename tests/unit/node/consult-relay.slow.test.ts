@@ -4,16 +4,19 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode, equalBytes, fromBase64Url, sha256, toHex, utf8 } from '#crypto';
 import { readAuditCount } from '#consensus/ledger';
-import { ADVICE_BOX_BYTES_MAX, ADVICE_LENGTH_MAX, ADVICE_NOTES_MAX, API_PREFIX } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import {
+  ADVICE_BOX_BYTES_MAX,
+  ADVICE_LENGTH_MAX,
+  ADVICE_NOTES_MAX,
+  API_PREFIX,
+  type PhrClient,
+} from '#client/sdk';
 import { ConsultRelay, ServiceError } from '#node/services';
-import { openLedgerStore } from '#storage';
-import type { LedgerStore } from '#storage';
+import { openLedgerStore, type LedgerStore } from '#storage';
 import { consultHandlers } from '../../../dashboard/api/consult-handlers.ts';
 import { CONSULT_NOTES_PER_HOUR } from '../../../node/services/consult-relay.ts';
 import { CONSULT_RETENTION_MS } from '../../../node/services/consult-store.ts';
-import { registerAndApprove, failureCode, NOVEMBER, openClinic } from '../sdk/support/clinic.ts';
-import type { Clinic } from '../sdk/support/clinic.ts';
+import { failureCode, NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 import { refusalResponse } from '../sdk/support/fake-responses.ts';
 
 const DAY_MS = 86_400_000;

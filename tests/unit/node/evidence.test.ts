@@ -8,18 +8,18 @@ import {
   evidenceHashOf,
   hashHeader,
   voteBytes,
+  type Block,
+  type CommitCertificate,
+  type Header,
 } from '#consensus';
-import type { Block, CommitCertificate, Header } from '#consensus';
 import { encodeGenesis, encodeNodeEvidence, readCount, validatorsOf } from '#consensus/ledger';
-import { encodeEvidence } from '#consensus/pbft';
-import type { SignedVote } from '#consensus/pbft';
+import { encodeEvidence, type SignedVote } from '#consensus/pbft';
 import { verifyTwoCertificates } from '#client/sdk';
 import { LedgerApplication } from '#node/runtime';
 import { openLedgerStore } from '#storage';
 import { EVIDENCE_PER_NODE_MAX } from '../../../node/evidence/evidence-pool.ts';
 import { EvidenceRelay } from '../../../node/evidence/evidence-relay.ts';
-import { backend, Consortium, id32, node, START_MS } from '../ledger/consortium.ts';
-import type { InstitutionName } from '../ledger/consortium.ts';
+import { backend, Consortium, id32, node, START_MS, type InstitutionName } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const { genesis, chainId } = new Consortium();

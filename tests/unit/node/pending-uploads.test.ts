@@ -1,10 +1,8 @@
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { linkOf, sha256, toHex, utf8 } from '#crypto';
-import type { CID } from '#crypto';
+import { linkOf, sha256, toHex, utf8, type CID } from '#crypto';
 import { BlockReferences, PENDING_UPLOAD_TTL_MS, PendingUploads } from '#node/runtime';
-import { openLedgerStore } from '#storage';
-import type { LedgerStore } from '#storage';
+import { openLedgerStore, type LedgerStore } from '#storage';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };

@@ -1,9 +1,7 @@
 import { cpSync } from 'node:fs';
-import { bitmapOf, hashHeader, voteBytes } from '#consensus';
-import type { Block, CommitCertificate } from '#consensus';
+import { bitmapOf, hashHeader, voteBytes, type Block, type CommitCertificate } from '#consensus';
 import { LedgerApplication } from '#node/runtime';
-import { openLedgerStore } from '#storage';
-import type { LedgerStore } from '#storage';
+import { openLedgerStore, type LedgerStore } from '#storage';
 import { DOMAIN, equalBytes, signTagged, toHex } from '#crypto';
 import { expect } from 'vitest';
 import { backend, Consortium, INSTITUTIONS, node, START_MS } from '../ledger/consortium.ts';

@@ -1,6 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { openClinic } from './support/clinic.ts';
-import type { Clinic } from './support/clinic.ts';
+import { openClinic, type Clinic } from './support/clinic.ts';
 
 describe('the methods of a client’s parts', () => {
   let clinic: Clinic;

@@ -3,15 +3,15 @@ import { derivePersonKeys, toHex } from '#crypto';
 import { readKeyring, stateKeys } from '#consensus/ledger';
 import { deviceAnswer, verifyAudit } from '#client/sdk';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   NOVEMBER,
   openClinic,
-  wearableReadings,
+  registerAndApprove,
   resourceTexts,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
 } from './support/clinic.ts';
-import type { Clinic } from './support/clinic.ts';
 
 const HOUR_MS = 3_600_000;
 

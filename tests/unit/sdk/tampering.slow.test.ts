@@ -8,8 +8,8 @@ import {
   nobleBackend,
   sha256,
   signTagged,
-  toHex,
   toBase64Url,
+  toHex,
 } from '#crypto';
 import { encodeCertificate, encodeHeader } from '#consensus';
 import { nodesOf, readIndex, readRecord, stateKeys } from '#consensus/ledger';
@@ -17,21 +17,22 @@ import {
   ClientError,
   decodeProxyAnswer,
   encodeProxyAnswer,
+  encodeTwoCertificates,
   verifyAudit,
   verifyFalseConversion,
   verifyTwoCertificates,
-  encodeTwoCertificates,
+  type Hit,
+  type ProxyAnswerItem,
 } from '#client/sdk';
-import type { Hit, ProxyAnswerItem } from '#client/sdk';
 import {
-  selectAllRecords,
   failureCode,
   NOVEMBER,
   openClinic,
-  wearableReadings,
   resourceTexts,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
 } from './support/clinic.ts';
-import type { Clinic } from './support/clinic.ts';
 import type { StateAnswer } from './support/fake-responses.ts';
 
 describe('a node that lies', () => {

@@ -1,13 +1,19 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { fdatasync, writeSync } from 'node:fs';
+import {
+  appendFileSync,
+  fdatasync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { linkOf, toHex } from '#crypto';
-import type { CID } from '#crypto';
-import { openBlockstore } from '#storage';
-import type { BlockStore, JournalDisk } from '#storage';
+import { linkOf, toHex, type CID } from '#crypto';
+import { openBlockstore, type BlockStore, type JournalDisk } from '#storage';
 import { scratchDirectory } from './scratch-directory.ts';
 
 function blocks(count: number, length = 700): { cid: CID; bytes: Uint8Array }[] {

@@ -13,8 +13,7 @@ import { CID } from 'multiformats/cid';
 import { create as createDigest } from 'multiformats/hashes/digest';
 import { describe, expect, it } from 'vitest';
 import { linkOf, toHex } from '#crypto';
-import { BLOCK_BYTES_MAX, openBlockstore, StorageError } from '#storage';
-import type { DurableBlockstore } from '#storage';
+import { BLOCK_BYTES_MAX, openBlockstore, StorageError, type DurableBlockstore } from '#storage';
 import { scratchDirectory } from './scratch-directory.ts';
 
 function block(length = 5000): { cid: CID; bytes: Uint8Array } {

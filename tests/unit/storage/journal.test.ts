@@ -14,8 +14,7 @@ import promises from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { openJournal, StorageError } from '#storage';
-import type { JournalDisk } from '#storage';
+import { openJournal, StorageError, type JournalDisk } from '#storage';
 import { scanJournal } from '../../../storage/journal-format.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 

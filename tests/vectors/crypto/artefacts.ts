@@ -1,28 +1,4 @@
-import {
-  combine,
-  convert,
-  createGrant,
-  decodeRecordHeader,
-  deriveCompartment,
-  deriveNodeKeys,
-  derivePersonKeys,
-  encode,
-  keywordKey,
-  laneIndexKey,
-  linkOf,
-  normaliseKeyword,
-  openShares,
-  openTerms,
-  recoveryCodeOf,
-  sealBox,
-  sealRecord,
-  searchTag,
-  sha256,
-  toHex,
-  utf8,
-  writerKit,
-  type Backend,
-} from '#crypto';
+import { combine, convert, createGrant, decodeRecordHeader, deriveCompartment, deriveNodeKeys, derivePersonKeys, encode, keywordKey, laneIndexKey, linkOf, normaliseKeyword, openShares, openTerms, recoveryCodeOf, sealBox, sealRecord, searchTag, sha256, toHex, utf8, writerKit, type Backend } from '#crypto';
 import { bytesOf, CHAIN, deterministic } from '../../unit/crypto/fixtures.ts';
 
 /** A long artefact stands for itself by its SHA-256. */

@@ -1,8 +1,8 @@
-import { writeFile, mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findWycheproof, aptSources } from '../../../scripts/wycheproof.ts';
+import { aptSources, findWycheproof } from '../../../scripts/wycheproof.ts';
 import { runSuite, suiteFile, SUITES, type Suite } from './wycheproof-suites.ts';
 
 const folder = findWycheproof();

@@ -1,8 +1,6 @@
-import { at, lookupOwn, isObject, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { vitalSignOf } from '../../vitals/vital-sign-codes.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import type { DisplayMessageKey } from '../english.ts';
 
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';

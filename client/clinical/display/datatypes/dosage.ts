@@ -1,9 +1,7 @@
-import { at, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { conceptCodes, nonEmptyText, conceptName, conceptNames, bodySitePhrase } from './codeable-concept.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { bodySitePhrase, conceptCodes, conceptName, conceptNames, nonEmptyText } from './codeable-concept.ts';
 import { decimalOf } from './decimal.ts';
-import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import { timingText } from './timing.ts';
 import { choiceText, quantityText, ratioText } from './value.ts';
 

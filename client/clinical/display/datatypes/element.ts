@@ -1,9 +1,7 @@
-import { isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { conceptCodes, nonEmptyText, conceptName } from './codeable-concept.ts';
+import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
+import { conceptCodes, conceptName, nonEmptyText } from './codeable-concept.ts';
 import { currentNameOf } from './person.ts';
-import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { DisplayTime } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 import { choiceText, fhirPeriodText, quantityText, ratioText } from './value.ts';

@@ -1,5 +1,4 @@
-import { at, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { nonEmptyText } from './codeable-concept.ts';
 
 const LENGTH_MAX = 4_000;

@@ -1,10 +1,8 @@
-import { at, lookupOwn, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { firstConceptCode, conceptCodes, nonEmptyText } from './codeable-concept.ts';
+import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { conceptCodes, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../english.ts';
-import { joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 
 const DAY_MS = 86_400_000;
 /** By which she is called today before what she was called once (HumanName.use is a modifier). */

@@ -1,11 +1,9 @@
-import { at, lookupOwn, isObject, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { firstConceptCode, conceptCodes, nonEmptyText, conceptName } from './codeable-concept.ts';
+import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { conceptCodes, conceptName, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { decimalOf, decimalText } from './decimal.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import { choiceText, fhirPeriodText, quantityText } from './value.ts';
 
 const once = (period: number, periodUnit: string): JsonObject => ({ frequency: 1, period, periodUnit });

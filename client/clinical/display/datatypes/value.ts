@@ -1,9 +1,7 @@
-import { lookupOwn, isObject, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { nonEmptyText, conceptName, stripSemanticTag } from './codeable-concept.ts';
+import { isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { conceptName, nonEmptyText, stripSemanticTag } from './codeable-concept.ts';
 import { decimalOf, decimalText } from './decimal.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 
 /** UCUM as people write it. */
 const UNITS: Readonly<Record<string, string>> = {

@@ -1,13 +1,10 @@
-import { at, codingsOf, isObject, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, codingsOf, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { convertUnit, measuredSignOf, ucumOf } from '../../vitals/units.ts';
-import { LOINC } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { LOINC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { normalRangeForAge } from './normal-ranges.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { isEmptyPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, type Phrase } from '../phrase.ts';
 import type { ResultFlag } from '../types.ts';
 
 /** Whose value it is, as far as limits depend on it. */

@@ -1,17 +1,21 @@
-import { codingsOf, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { codingsOf, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { ucumOf } from '../../vitals/units.ts';
 import { LOINC, OBSERVATION_CATEGORY } from '../../vitals/vital-sign-codes.ts';
 import { wordsOf } from '../../search/tokenizer.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
-import { referenceRanges, flagsOfPart, vitalSignOfPart } from './flags.ts';
-import type { ReferenceRange } from './flags.ts';
+import { flagsOfPart, referenceRanges, vitalSignOfPart, type ReferenceRange } from './flags.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { observationTitle } from '../resources/observation.ts';
 import type { Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
-import { comparatorBound, isTargetValue, measurementOf } from './series.ts';
-import type { Measurement, SeriesReading, SeriesRecord } from './series.ts';
+import {
+  comparatorBound,
+  isTargetValue,
+  measurementOf,
+  type Measurement,
+  type SeriesReading,
+  type SeriesRecord,
+} from './series.ts';
 import { quantityText, quantityUnitText } from '../datatypes/value.ts';
 
 export interface LabResultPoint extends SeriesReading {

@@ -4,8 +4,8 @@ import {
   HEART_RATE,
   RESPIRATION,
   SYSTOLIC,
+  type VitalSign,
 } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 
 type Limits = readonly [low: number, high: number];
 /** Up to this age in years, exclusive. */

@@ -1,5 +1,4 @@
-import { at, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { vitalSignOfPart } from './flags.ts';

@@ -1,20 +1,16 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { decodeSamples } from '../../vitals/sampled-data.ts';
 import { convertUnit, ucumOf } from '../../vitals/units.ts';
-import { DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { DIASTOLIC, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
-import { flagsOfPart, flagsByNormalRange, vitalSignOfPart } from './flags.ts';
-import type { PatientDemographics } from './flags.ts';
+import { flagsByNormalRange, flagsOfPart, vitalSignOfPart, type PatientDemographics } from './flags.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { demographicsAtMeasurement } from '../resources/observation.ts';
 import { gatewayQualityFlags, isPlausible } from './plausibility.ts';
 import { otherSubject } from '../display-resource.ts';
 import type { ResultFlag } from '../types.ts';
-import { isEnteredInError, createRecordContext } from '../record-context.ts';
-import type { RecordContext } from '../record-context.ts';
+import { createRecordContext, isEnteredInError, type RecordContext } from '../record-context.ts';
 import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
 
 /** System of the ids with which one record names another of this network. */

@@ -1,11 +1,9 @@
-import { objectsOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { firstConceptCode, conceptCodes, conceptName, conceptNames } from '../datatypes/codeable-concept.ts';
+import { objectsOf, type JsonObject } from '../../resource.ts';
+import { conceptCodes, conceptName, conceptNames, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../summary/absence.ts';
 import { asRecordedDate } from './condition.ts';
 import { displayTimeAt } from '../datatypes/element.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import type { DisplayRule } from './rule.ts';
 
 const SEVERITY = ['mild', 'moderate', 'severe'];

@@ -1,12 +1,11 @@
-import { lookupOwn } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { lookupOwn, type JsonObject } from '../../resource.ts';
 import {
-  firstConceptCode,
+  bodySitePhrase,
   conceptExtensions,
   conceptName,
   conceptNames,
+  firstConceptCode,
   lateralityPhrase,
-  bodySitePhrase,
 } from '../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../summary/absence.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';

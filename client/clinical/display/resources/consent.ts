@@ -1,18 +1,15 @@
-import { at, objectsOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, objectsOf, type JsonObject } from '../../resource.ts';
 import {
-  firstConceptCode,
   conceptCodes,
-  nonEmptyText,
   conceptName,
   conceptNames,
+  firstConceptCode,
+  nonEmptyText,
 } from '../datatypes/codeable-concept.ts';
-import { statusFields, endIfExpired } from './rule.ts';
-import type { DisplayDraft, DisplayRule } from './rule.ts';
-import { referenceText, displayTimeAt } from '../datatypes/element.ts';
+import { endIfExpired, statusFields, type DisplayDraft, type DisplayRule } from './rule.ts';
+import { displayTimeAt, referenceText } from '../datatypes/element.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
-import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 
 /** What is refused and what is allowed: an exception inside a provision says the opposite of what stands around it. */

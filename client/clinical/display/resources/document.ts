@@ -1,13 +1,10 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { nonEmptyText, conceptName, conceptNames } from '../datatypes/codeable-concept.ts';
-import { statusFields } from './rule.ts';
-import type { DisplayRule } from './rule.ts';
-import { phrasesAt, referenceText, displayTimeAt } from '../datatypes/element.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
+import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-concept.ts';
+import { statusFields, type DisplayRule } from './rule.ts';
+import { displayTimeAt, phrasesAt, referenceText } from '../datatypes/element.ts';
 import { narrativeText, sectionTexts } from '../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResult } from './observation.ts';
-import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
 import { choiceText } from '../datatypes/value.ts';

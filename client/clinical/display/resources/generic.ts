@@ -1,20 +1,23 @@
-import { lookupOwn, resourceTypeOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { lookupOwn, resourceTypeOf, type JsonObject } from '../../resource.ts';
 import { absenceStatement } from '../summary/absence.ts';
 import { bodySitePhrase } from '../datatypes/codeable-concept.ts';
-import { statusFields, statusReasonPhrase, endIfExpired } from './rule.ts';
-import type { DisplayDraft, DisplayRule } from './rule.ts';
 import {
-  phrasesAt,
+  endIfExpired,
+  statusFields,
+  statusReasonPhrase,
+  type DisplayDraft,
+  type DisplayRule,
+} from './rule.ts';
+import {
+  displayTimeAt,
   firstPhraseAt,
   isUnknownSystemCode,
-  displayTimeAt,
+  phrasesAt,
   resourceTypeText,
 } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
-import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { DisplayKind } from '../types.ts';
 
 /** Where a type that needs no rule of its own has its name, what belongs to it, and its time: members, best first. */

@@ -1,22 +1,19 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { absenceStatement } from '../summary/absence.ts';
 import {
-  firstConceptCode,
-  nonEmptyText,
+  bodySitePhrase,
   conceptName,
   conceptNames,
-  bodySitePhrase,
+  firstConceptCode,
+  nonEmptyText,
 } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { dosageText } from '../datatypes/dosage.ts';
-import { statusFields, statusReasonPhrase } from './rule.ts';
-import type { DisplayDraft, DisplayRule } from './rule.ts';
-import { phrasesAt, isUnknownSystemCode, referenceText, displayTimeAt } from '../datatypes/element.ts';
+import { statusFields, statusReasonPhrase, type DisplayDraft, type DisplayRule } from './rule.ts';
+import { displayTimeAt, isUnknownSystemCode, phrasesAt, referenceText } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { decimalOf, decimalText } from '../datatypes/decimal.ts';
-import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { DisplayTime } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 import { NICTIZ_CYCLICAL_SCHEDULE, NICTIZ_STOP_TYPE } from '../status.ts';

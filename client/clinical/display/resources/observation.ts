@@ -1,22 +1,22 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { decodeSamples } from '../../vitals/sampled-data.ts';
 import { BLOOD_PRESSURE_PANEL, DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
-import { conceptCodes, nonEmptyText, conceptName, bodySitePhrase } from '../datatypes/codeable-concept.ts';
+import { bodySitePhrase, conceptCodes, conceptName, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
-import { statusFields } from './rule.ts';
-import type { DisplayRule } from './rule.ts';
+import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
-import { interpretationFindings, flagsOfPart, vitalSignOfPart } from '../measurements/flags.ts';
-import type { PatientDemographics } from '../measurements/flags.ts';
+import {
+  flagsOfPart,
+  interpretationFindings,
+  vitalSignOfPart,
+  type PatientDemographics,
+} from '../measurements/flags.ts';
 import { decimalOf, decimalText } from '../datatypes/decimal.ts';
 import { ageOf } from '../datatypes/person.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
-import type { ResultFlag, DisplayPart } from '../types.ts';
-import { isEnteredInError } from '../record-context.ts';
-import type { RecordContext } from '../record-context.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import type { DisplayPart, ResultFlag } from '../types.ts';
+import { isEnteredInError, type RecordContext } from '../record-context.ts';
 import { isImplausible } from '../measurements/plausibility.ts';
 import { absentText, choiceText, quantityUnitText, unitText } from '../datatypes/value.ts';
 

@@ -1,20 +1,23 @@
-import { objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import {
-  firstConceptCode,
+  bodySitePhrase,
   conceptName,
   conceptNames,
+  firstConceptCode,
   lateralityPhrase,
-  bodySitePhrase,
 } from '../datatypes/codeable-concept.ts';
-import { statusFields, statusReasonPhrase, endIfExpired } from './rule.ts';
-import type { DisplayDraft, DisplayRule } from './rule.ts';
+import {
+  endIfExpired,
+  statusFields,
+  statusReasonPhrase,
+  type DisplayDraft,
+  type DisplayRule,
+} from './rule.ts';
 import { orderIsForbidden } from './medication.ts';
-import { phrasesAt, firstPhraseAt, displayTimeAt } from '../datatypes/element.ts';
+import { displayTimeAt, firstPhraseAt, phrasesAt } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { decimalText } from '../datatypes/decimal.ts';
-import { uniquePhrases, isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
 import { statusRuleOf } from '../status.ts';

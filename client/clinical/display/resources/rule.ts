@@ -1,10 +1,8 @@
-import { objectsOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { objectsOf, type JsonObject } from '../../resource.ts';
 import { conceptNames } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
-import { joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
-import type { ResourceDisplay, DisplayKind } from '../types.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import type { DisplayKind, ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
 

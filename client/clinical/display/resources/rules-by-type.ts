@@ -1,7 +1,14 @@
-import { at, lookupOwn, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import {
+  at,
+  isObject,
+  lookupOwn,
+  objectsOf,
+  resourceTypeOf,
+  textOf,
+  type JsonObject,
+} from '../../resource.ts';
 import { allergyRule } from './allergy.ts';
-import { firstConceptCode, conceptName, conceptNames } from '../datatypes/codeable-concept.ts';
+import { conceptName, conceptNames, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { conditionRule } from './condition.ts';
 import { consentRule } from './consent.ts';
 import {
@@ -12,8 +19,7 @@ import {
   questionnaireRule,
   reportRule,
 } from './document.ts';
-import { statusFields } from './rule.ts';
-import type { DisplayRule } from './rule.ts';
+import { statusFields, type DisplayRule } from './rule.ts';
 import {
   administrationRule,
   dispenseRule,
@@ -22,7 +28,7 @@ import {
   medicationRule,
   medicationStatementRule,
 } from './medication.ts';
-import { phrasesAt, displayTimeAt } from '../datatypes/element.ts';
+import { displayTimeAt, phrasesAt } from '../datatypes/element.ts';
 import { genericRule } from './generic.ts';
 import { observationRule } from './observation.ts';
 import { lensRule, nutritionRule, orderRule, procedureRule } from './order.ts';

@@ -1,8 +1,6 @@
-import { codingsOf, resourceTypeOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { firstConceptCode, conceptName } from '../datatypes/codeable-concept.ts';
-import { isEmptyPhrase, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { codingsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
+import { conceptName, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';
 
 /**
  * A resource that is no entry but a word about a whole section: that there is nothing, or that nobody knows.

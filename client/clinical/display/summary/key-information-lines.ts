@@ -1,9 +1,7 @@
 import type { DisplayMessageKey } from '../english.ts';
-import { absencePhrase } from './key-information.ts';
-import type { KeyInformationGroup, KeyInformationSectionId } from './key-information.ts';
+import { absencePhrase, type KeyInformationGroup, type KeyInformationSectionId } from './key-information.ts';
 import { headPhrase, timePhrase, valuePhrase } from '../line.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import type { ResourceDisplay } from '../types.ts';
 
 /** Words that say what a section says already. */

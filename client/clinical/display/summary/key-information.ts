@@ -1,23 +1,27 @@
-import { at, codingsOf, isObject, objectsOf, resourceTypeOf } from '../../resource.ts';
-import type { JsonObject, Resource } from '../../resource.ts';
-import { absenceStatement } from './absence.ts';
-import type { AbsenceStatement } from './absence.ts';
+import {
+  at,
+  codingsOf,
+  isObject,
+  objectsOf,
+  resourceTypeOf,
+  type JsonObject,
+  type Resource,
+} from '../../resource.ts';
+import { absenceStatement, type AbsenceStatement } from './absence.ts';
 import { allergyRiskRank } from '../resources/allergy.ts';
 import {
-  firstConceptCode,
   conceptCodes,
   conceptName,
+  firstConceptCode,
   RED_CELL_ANTIBODIES,
 } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import type { DisplayMessageKey } from '../english.ts';
-import { isEmptyPhrase, keyedPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
-import { otherSubject, displayResource } from '../display-resource.ts';
+import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';
+import { displayResource, otherSubject } from '../display-resource.ts';
 import type { ResourceDisplay } from '../types.ts';
-import { isEnteredInError } from '../record-context.ts';
+import { isEnteredInError, type RecordContext } from '../record-context.ts';
 import { hasAntibody, isRedCellAntibody } from './red-cell-antibody.ts';
-import type { RecordContext } from '../record-context.ts';
 import { hasKnownOwnModifiers, hasOnlyKnownModifiers } from '../status.ts';
 
 /** The key information of a person: what holds whatever its date, in the order in which a doctor in a hurry needs it. */

@@ -1,14 +1,17 @@
 import { categoryOf } from '../../category.ts';
-import { resourceTypeOf } from '../../resource.ts';
-import type { Resource } from '../../resource.ts';
+import { resourceTypeOf, type Resource } from '../../resource.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import type { DisplayMessages } from '../english.ts';
-import { keyInformationSectionFor, buildKeyInformation } from './key-information.ts';
-import type { KeyInformationGroup, KeyInformationSectionId } from './key-information.ts';
+import {
+  buildKeyInformation,
+  keyInformationSectionFor,
+  type KeyInformationGroup,
+  type KeyInformationSectionId,
+} from './key-information.ts';
 import { keyInformationPhrases } from './key-information-lines.ts';
 import { renderDisplayLine } from '../line-text.ts';
 import { renderPhraseInline } from '../render-phrase.ts';
-import { otherSubject, displayResource } from '../display-resource.ts';
+import { displayResource, otherSubject } from '../display-resource.ts';
 import type { ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 

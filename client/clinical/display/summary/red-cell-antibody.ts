@@ -1,7 +1,6 @@
 import type { JsonObject } from '../../resource.ts';
 import { conceptCodes, conceptName, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
-import { isEmptyPhrase } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { isEmptyPhrase, type Phrase } from '../phrase.ts';
 import type { ResourceDisplay } from '../types.ts';
 
 const NAMED =

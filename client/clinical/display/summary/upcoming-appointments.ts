@@ -1,10 +1,8 @@
-import { objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
-import type { JsonObject, Resource } from '../../resource.ts';
+import { objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { valuePhrase } from '../line.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { joinPhrases } from '../phrase.ts';
-import type { Phrase } from '../phrase.ts';
+import { joinPhrases, type Phrase } from '../phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import type { RecordContext } from '../record-context.ts';
 

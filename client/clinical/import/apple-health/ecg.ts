@@ -4,7 +4,7 @@ import { decodeTextStream } from '../streams/text-decoding.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
 import { digest64 } from '../digest-set.ts';
 import type { ByteCounter } from '../deduplicate.ts';
-import { toFhirDateTime, parseTimeCell } from '../table/parse-time.ts';
+import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { parseNumberCell } from '../table/parse-value.ts';
 
 /** Half a minute at 512 a second takes 150 KB; ten times as much is no electrocardiogram of a watch. */

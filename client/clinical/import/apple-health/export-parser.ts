@@ -1,5 +1,4 @@
-import { SaxesParser } from 'saxes';
-import type { SaxesTagPlain } from 'saxes';
+import { SaxesParser, type SaxesTagPlain } from 'saxes';
 import { measure } from '../../vitals/measure.ts';
 import { RecordsError } from '../../records-error.ts';
 import {
@@ -12,17 +11,16 @@ import {
   STEPS,
   TEMPERATURE,
   WEIGHT,
+  type VitalSign,
 } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { BloodPressurePairer } from './blood-pressure.ts';
 import { StepSourceByMinute } from './step-deduplication.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import { observationItem } from '../observation-item.ts';
-import type { ByteSource, ParsedItem, ImportItem, ImportOptions } from '../import-item.ts';
+import type { ByteSource, ImportItem, ImportOptions, ParsedItem } from '../import-item.ts';
 import { WarningCounter } from '../warning-counter.ts';
-import { deduplicate } from '../deduplicate.ts';
-import type { ByteCounter } from '../deduplicate.ts';
-import { toFhirDateTime, parseTimeCell } from '../table/parse-time.ts';
+import { deduplicate, type ByteCounter } from '../deduplicate.ts';
+import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
 /** More text than any element of an export has between two tags: beyond it the file is no export. */

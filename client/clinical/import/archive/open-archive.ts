@@ -1,15 +1,13 @@
 import { RecordsError } from '../../records-error.ts';
 import { ByteReader, readSlices } from '../streams/byte-reader.ts';
 import { detectFormat } from '../detect-format.ts';
-import { parseFile } from '../parse-file.ts';
-import type { OpenRecordsOptions } from '../parse-file.ts';
+import { parseFile, type OpenRecordsOptions } from '../parse-file.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
 import { WarningCounter } from '../warning-counter.ts';
 import { peek } from '../streams/peek.ts';
 import type { ByteCounter } from '../deduplicate.ts';
 import { StepSourceByDay } from '../table/step-deduplication.ts';
-import { unzip, verifyZip } from './zip.ts';
-import type { ZipEntry } from './zip.ts';
+import { unzip, verifyZip, type ZipEntry } from './zip.ts';
 
 /** What systems put beside people's files. */
 const SYSTEM_FILES = /(?:^|\/)(?:\._|__MACOSX\/|\.DS_Store$|desktop\.ini$)/i;

@@ -1,7 +1,6 @@
 import { RESOURCE_BYTES_MAX } from '../../parse-bundle.ts';
 import { toBase64 } from '../../fhir/attachment.ts';
-import { encodeResource } from '../../fhir/encode-resource.ts';
-import type { Authored } from '../../fhir/encode-resource.ts';
+import { encodeResource, type Authored } from '../../fhir/encode-resource.ts';
 import { RecordsError } from '../../records-error.ts';
 import { extractCdaNarrative, parseHl7Date } from './narrative.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';

@@ -1,5 +1,4 @@
-import { at, isObject, objectsOf, textOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
+import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import type { RejectCode } from '../import-item.ts';
 
 /** `DELETE`, or the answer to one: http://hl7.org/fhir/R4/http.html#delete. */

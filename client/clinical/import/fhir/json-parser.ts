@@ -4,16 +4,19 @@ import {
   parseResource,
   RESOURCE_BYTES_MAX,
 } from '../../parse-bundle.ts';
-import { jsonElements, findJsonMember, jsonValueSpan, jsonMemberStart } from '../../json-span.ts';
-import type { JsonSpan } from '../../json-span.ts';
+import {
+  findJsonMember,
+  jsonElements,
+  jsonMemberStart,
+  jsonValueSpan,
+  type JsonSpan,
+} from '../../json-span.ts';
 import { RecordsError } from '../../records-error.ts';
-import { isObject } from '../../resource.ts';
-import type { Resource } from '../../resource.ts';
-import { hasNextPage, bundleEntryRejections } from './bundle-entries.ts';
+import { isObject, type Resource } from '../../resource.ts';
+import { bundleEntryRejections, hasNextPage } from './bundle-entries.ts';
 import { readByteLines } from '../streams/byte-lines.ts';
-import type { ByteSource, ParsedItem, ImportItem, ImportOptions, RejectCode } from '../import-item.ts';
-import { deduplicate } from '../deduplicate.ts';
-import type { ByteCounter } from '../deduplicate.ts';
+import type { ByteSource, ImportItem, ImportOptions, ParsedItem, RejectCode } from '../import-item.ts';
+import { deduplicate, type ByteCounter } from '../deduplicate.ts';
 import { deletedResource } from '../retraction.ts';
 
 const REASONS: Readonly<Record<string, RejectCode>> = {

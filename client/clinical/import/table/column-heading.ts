@@ -1,7 +1,6 @@
 import { knownUnit } from '../../vitals/units.ts';
 import { GLUCOSE } from '../../vitals/vital-sign-codes.ts';
-import { isAggregateHeading, columnRoleFor } from './column-names.ts';
-import type { ColumnRole } from './column-names.ts';
+import { columnRoleFor, isAggregateHeading, type ColumnRole } from './column-names.ts';
 
 /** What the heading of a column says. */
 export interface ColumnHeading {

@@ -10,8 +10,8 @@ import {
   SYSTOLIC,
   TEMPERATURE,
   WEIGHT,
+  type VitalSign,
 } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 
 /** What a column holds. `pressure` is `121/79` in one cell; `kind` names the measure of `value` in every row. */
 export type ColumnRole =

@@ -1,12 +1,15 @@
 import { RecordsError } from '../../records-error.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
-import type { ByteSource, ParsedItem, ImportAnswers, ImportItem, ImportOptions } from '../import-item.ts';
-import { deduplicate } from '../deduplicate.ts';
-import type { ByteCounter } from '../deduplicate.ts';
-import { parseHeaderRow, isHeaderRow, isMeasureColumn, isUnrelatedHeaderRow } from './layout.ts';
-import type { ImportColumn } from './layout.ts';
-import { CsvRowReader } from './csv-rows.ts';
-import type { CsvRow } from './csv-rows.ts';
+import type { ByteSource, ImportAnswers, ImportItem, ImportOptions, ParsedItem } from '../import-item.ts';
+import { deduplicate, type ByteCounter } from '../deduplicate.ts';
+import {
+  isHeaderRow,
+  isMeasureColumn,
+  isUnrelatedHeaderRow,
+  parseHeaderRow,
+  type ImportColumn,
+} from './layout.ts';
+import { CsvRowReader, type CsvRow } from './csv-rows.ts';
 import { TableSection } from './section.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
 import { parseTimeCell } from './parse-time.ts';

@@ -1,9 +1,7 @@
 import Papa from 'papaparse';
-import { isObject, objectsOf } from '../../resource.ts';
-import type { JsonObject } from '../../resource.ts';
-import { parseCsv } from './csv-parser.ts';
-import type { TableImportOptions } from './csv-parser.ts';
-import { readAllBytes, parseFhirJson } from '../fhir/json-parser.ts';
+import { isObject, objectsOf, type JsonObject } from '../../resource.ts';
+import { parseCsv, type TableImportOptions } from './csv-parser.ts';
+import { parseFhirJson, readAllBytes } from '../fhir/json-parser.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
 import type { ByteCounter } from '../deduplicate.ts';
 

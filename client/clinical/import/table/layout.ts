@@ -1,18 +1,24 @@
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
 import { minorUnit } from './compound-units.ts';
-import { DIASTOLIC, RESPIRATION, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { DIASTOLIC, RESPIRATION, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import type { ImportAnswers } from '../import-item.ts';
-import { parseHeading, normalizeHeading } from './column-heading.ts';
-import type { ColumnHeading } from './column-heading.ts';
-import { timeColumnRank, columnRoleFor, DEVICE_TABLE_FORMATS } from './column-names.ts';
-import type { ColumnRole, DeviceTableFormat } from './column-names.ts';
-import { isBlankCell, inferDecimalMark, parseQuantityCell, inferUnit } from './parse-value.ts';
-import type { DecimalMark } from './parse-value.ts';
-import { inferDateOrder, parseTimeCell } from './parse-time.ts';
-import type { DateOrder, TimeCell } from './parse-time.ts';
-import { resolveTimeZoneInput, parseTimeZone } from './time-zone.ts';
-import type { ImportTimeZone } from './time-zone.ts';
+import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
+import {
+  columnRoleFor,
+  DEVICE_TABLE_FORMATS,
+  timeColumnRank,
+  type ColumnRole,
+  type DeviceTableFormat,
+} from './column-names.ts';
+import {
+  inferDecimalMark,
+  inferUnit,
+  isBlankCell,
+  parseQuantityCell,
+  type DecimalMark,
+} from './parse-value.ts';
+import { inferDateOrder, parseTimeCell, type DateOrder, type TimeCell } from './parse-time.ts';
+import { parseTimeZone, resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
 
 export interface ImportColumn extends ColumnHeading {
   readonly index: number;

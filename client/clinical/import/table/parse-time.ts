@@ -1,5 +1,4 @@
-import { utcOffsetAtLocalTime, formatUtcOffset, parseTimeZone } from './time-zone.ts';
-import type { ImportTimeZone } from './time-zone.ts';
+import { formatUtcOffset, parseTimeZone, utcOffsetAtLocalTime, type ImportTimeZone } from './time-zone.ts';
 
 /** Which of the numbers of `03/04/2026` is the day. */
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;

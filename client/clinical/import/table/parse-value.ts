@@ -1,7 +1,6 @@
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
 import { minorUnit } from './compound-units.ts';
-import { STEPS } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { STEPS, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 
 /** What parts whole from fraction in a table, where its numbers show it. */
 export type DecimalMark = '.' | ',';

@@ -1,29 +1,31 @@
 import { measure, measureBloodPressure } from '../../vitals/measure.ts';
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
 import { minorUnit } from './compound-units.ts';
-import { DIASTOLIC, STEPS, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { DIASTOLIC, STEPS, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import type { TableImportOptions } from './csv-parser.ts';
 import { observationItem } from '../observation-item.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { WarningCounter } from '../warning-counter.ts';
 import {
-  SPREADSHEET_EPOCHS,
-  parseSerialDate,
+  formatSerialDate,
   inferSpreadsheetEpoch,
   isSerialDate,
-  formatSerialDate,
+  parseSerialDate,
+  SPREADSHEET_EPOCHS,
+  type SpreadsheetEpoch,
 } from './serial-date.ts';
-import type { SpreadsheetEpoch } from './serial-date.ts';
 import { parseHeading } from './column-heading.ts';
-import { inferTableLayout, pressurePairs } from './layout.ts';
-import type { ImportColumn, TableLayout, MeasureColumn } from './layout.ts';
+import {
+  inferTableLayout,
+  pressurePairs,
+  type ImportColumn,
+  type MeasureColumn,
+  type TableLayout,
+} from './layout.ts';
 import type { CsvRow } from './csv-rows.ts';
 import { StepSourceByDay } from './step-deduplication.ts';
-import { isBlankCell, parseQuantityCell, commonUnits } from './parse-value.ts';
-import type { CellQuantity } from './parse-value.ts';
-import { toFhirDateTime, parseTimeCell } from './parse-time.ts';
-import type { TimeCell } from './parse-time.ts';
+import { commonUnits, isBlankCell, parseQuantityCell, type CellQuantity } from './parse-value.ts';
+import { parseTimeCell, toFhirDateTime, type TimeCell } from './parse-time.ts';
 import { parseTimeZone } from './time-zone.ts';
 
 /** Rows that are looked at before the first is read: they show the order of dates, the decimal mark and the units. */

@@ -1,5 +1,4 @@
-import { formatSerialDate } from './serial-date.ts';
-import type { SpreadsheetEpoch } from './serial-date.ts';
+import { formatSerialDate, type SpreadsheetEpoch } from './serial-date.ts';
 
 /** How the number in a cell is shown. */
 export interface CellFormat {

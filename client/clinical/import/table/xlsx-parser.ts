@@ -1,10 +1,9 @@
 import { RecordsError } from '../../records-error.ts';
-import { parseCsv } from './csv-parser.ts';
-import type { TableImportOptions } from './csv-parser.ts';
+import { parseCsv, type TableImportOptions } from './csv-parser.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
 import { WarningCounter } from '../warning-counter.ts';
 import type { ByteCounter } from '../deduplicate.ts';
-import { WORKBOOK_PART_BYTES_MAX, Workbook, WORKBOOK_BYTES_MAX } from './xlsx-workbook.ts';
+import { Workbook, WORKBOOK_BYTES_MAX, WORKBOOK_PART_BYTES_MAX } from './xlsx-workbook.ts';
 import { verifyZip } from '../archive/zip.ts';
 
 async function bytesOf(source: ByteSource, reading: ByteCounter): Promise<Uint8Array> {

@@ -1,9 +1,8 @@
 import { unzipSync } from 'fflate';
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../../records-error.ts';
-import { workbookCellText, readCellFormats } from './xlsx-cells.ts';
+import { readCellFormats, workbookCellText, type CellFormat } from './xlsx-cells.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
-import type { CellFormat } from './xlsx-cells.ts';
 
 /** Packed and unpacked; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;

@@ -1,5 +1,4 @@
-import { HintAndError } from './field.tsx';
-import type { FieldProps } from './field.tsx';
+import { HintAndError, type FieldProps } from './field.tsx';
 import { findFieldError } from './form.tsx';
 
 export interface ChoiceOption<V extends string> {

@@ -1,6 +1,5 @@
 import { dateText, minuteText } from '../../i18n/format.ts';
-import { fieldAriaProps, FieldWrapper } from './field.tsx';
-import type { FieldProps } from './field.tsx';
+import { fieldAriaProps, FieldWrapper, type FieldProps } from './field.tsx';
 
 /** A day as it was typed, with its month in letters: a browser shows the field in an order of its own. */
 function longDateText(value: string, withTime: boolean): string {

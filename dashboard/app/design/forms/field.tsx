@@ -1,8 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
-import { findFieldError } from './form.tsx';
-import type { FieldError } from './form.tsx';
+import { findFieldError, type FieldError } from './form.tsx';
 
 export interface FieldProps {
   /** Also the id: a problem of this name is shown here. */

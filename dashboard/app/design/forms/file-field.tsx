@@ -1,5 +1,4 @@
-import { fieldAriaProps, FieldWrapper } from './field.tsx';
-import type { FieldProps } from './field.tsx';
+import { fieldAriaProps, FieldWrapper, type FieldProps } from './field.tsx';
 
 export function FileField(
   props: FieldProps & { accept?: string; isMultiple?: boolean; onChoose: (files: File[]) => void },

@@ -1,5 +1,4 @@
-import { fieldAriaProps, FieldWrapper } from './field.tsx';
-import type { FieldProps } from './field.tsx';
+import { fieldAriaProps, FieldWrapper, type FieldProps } from './field.tsx';
 
 export function SelectField<V extends string>(
   props: FieldProps & {

@@ -1,5 +1,4 @@
-import { fieldAriaProps, FieldWrapper } from './field.tsx';
-import type { FieldProps } from './field.tsx';
+import { fieldAriaProps, FieldWrapper, type FieldProps } from './field.tsx';
 
 export function TextArea(
   props: FieldProps & { value: string; onInput: (value: string) => void; rows?: number; lengthMax?: number },

@@ -2,10 +2,8 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
-import { ErrorSummary } from './form.tsx';
-import type { FieldError } from './form.tsx';
-import { SummaryList } from '../summary-list.tsx';
-import type { SummaryRow } from '../summary-list.tsx';
+import { ErrorSummary, type FieldError } from './form.tsx';
+import { SummaryList, type SummaryRow } from '../summary-list.tsx';
 
 /** One question of a wizard. */
 export interface WizardStep<V> {

@@ -3,8 +3,15 @@ import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { clockText, dateText, numberText } from '../../i18n/format.ts';
 import { bidiIsolate, t } from '../../i18n/translate.ts';
-import { timeAxisRange, plotColumns, plotTimeText, withGaps, withUnit } from './plot-series.ts';
-import type { PlotLine, PlotSeries } from './plot-series.ts';
+import {
+  plotColumns,
+  plotTimeText,
+  timeAxisRange,
+  withGaps,
+  withUnit,
+  type PlotLine,
+  type PlotSeries,
+} from './plot-series.ts';
 
 const DAY_S = 86_400;
 

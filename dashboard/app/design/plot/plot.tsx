@@ -9,8 +9,7 @@ import { Literal, Time } from '../literal.tsx';
 import { Loading } from '../loading.tsx';
 import { aggregateIntoBands, plotResolution, zoomSeries } from './plot-bands.ts';
 import { minMax } from './min-max.ts';
-import { plotTimeText, withUnit } from './plot-series.ts';
-import type { PlotLine, PlotSeries } from './plot-series.ts';
+import { plotTimeText, withUnit, type PlotLine, type PlotSeries } from './plot-series.ts';
 import { Table } from '../table.tsx';
 
 type Frame = readonly [number, number];

@@ -1,4 +1,4 @@
-import type { Translation, Catalogue } from '../types.ts';
+import type { Catalogue, Translation } from '../types.ts';
 import type { errorsEn as en } from '../en/errors.ts';
 
 const OUR_MISTAKE = 'لا تتفق هذه الصفحة والشبكة على طريقة كتابة تغيير كهذا.';

@@ -1,5 +1,4 @@
-import { Literal, Link, Panel, SummaryList } from '../../design/index.ts';
-import type { SummaryRow } from '../../design/index.ts';
+import { Link, Literal, Panel, SummaryList, type SummaryRow } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DirectoryPerson } from '../../worker/directory.ts';
 import { t } from '../../i18n/translate.ts';

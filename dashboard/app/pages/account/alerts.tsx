@@ -7,8 +7,7 @@ import { useConfirmation } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/alert-calls.ts';
 import type { Alert } from '../../worker/account/alerts.ts';
 import { t } from '../../i18n/translate.ts';
-import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
-import type { Proposal } from '../common/decision.tsx';
+import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 

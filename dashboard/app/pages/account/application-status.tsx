@@ -2,9 +2,9 @@ import { useEffect } from 'preact/hooks';
 import {
   Button,
   CopyCode,
-  Literal,
   ErrorMessage,
   Link,
+  Literal,
   Notice,
   Page as Frame,
   SummaryList,

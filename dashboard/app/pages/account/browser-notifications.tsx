@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { Button, Panel } from '../../design/index.ts';
-import { setNotificationsEnabled, notificationsEnabled } from '../../state/notifications.ts';
+import { notificationsEnabled, setNotificationsEnabled } from '../../state/notifications.ts';
 import { t } from '../../i18n/translate.ts';
 
 /** Whether this browser says that something waits, asked for by a button and never by itself. */

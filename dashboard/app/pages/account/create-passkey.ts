@@ -1,11 +1,11 @@
 import {
-  runWebAuthnCeremony,
-  requestPasskey,
-  randomChallenge,
   copyAndWipe,
   PASSKEY_TIMEOUT_MS,
+  randomChallenge,
+  requestPasskey,
+  runWebAuthnCeremony,
+  type PasskeyOutcome,
 } from './webauthn.ts';
-import type { PasskeyOutcome } from './webauthn.ts';
 
 /** COSE: Ed25519, ECDSA with P-256, RSA. */
 const ALGORITHMS = [-8, -7, -257];

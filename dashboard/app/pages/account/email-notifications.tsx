@@ -2,14 +2,14 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CheckboxesField,
-  Literal,
   ErrorMessage,
   Form,
+  Literal,
   Notice,
   Panel,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';

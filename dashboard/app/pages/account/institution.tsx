@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import {
-  CommitNotice,
   Button,
-  Literal,
+  CommitNotice,
   EmptyState,
+  Literal,
   Notice,
   Page as Frame,
   Panel,

@@ -1,10 +1,21 @@
-import { Literal, ErrorMessage, Notice, ProgressBar, RadiosField, FormWizard } from '../../design/index.ts';
-import type { WizardStep } from '../../design/index.ts';
+import {
+  ErrorMessage,
+  FormWizard,
+  Literal,
+  Notice,
+  ProgressBar,
+  RadiosField,
+  type WizardStep,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { emptyRegistration, patientSteps, registrationProfile } from '../public/register-steps.tsx';
-import type { RegistrationValues } from '../public/register-steps.tsx';
+import {
+  emptyRegistration,
+  patientSteps,
+  registrationProfile,
+  type RegistrationValues,
+} from '../public/register-steps.tsx';
 
 type View = OutputOf<'patient.institution'>;
 type MoveRequest = RegistrationValues & { home: string };

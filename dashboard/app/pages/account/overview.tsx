@@ -1,4 +1,4 @@
-import { CopyCode, Literal, Link, Page as Frame, Panel, SummaryList, Tag } from '../../design/index.ts';
+import { CopyCode, Link, Literal, Page as Frame, Panel, SummaryList, Tag } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { LanguageSwitcher } from '../../shell/language-switcher.tsx';
 import { t } from '../../i18n/translate.ts';

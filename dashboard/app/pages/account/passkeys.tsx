@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Literal,
   Dialog,
   EmptyState,
   ErrorMessage,
   Form,
   Link,
+  Literal,
   Notice,
   Page as Frame,
   Panel,

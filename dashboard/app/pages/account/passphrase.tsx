@@ -2,18 +2,17 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   ErrorMessage,
+  FocusOnMount,
   Form,
   Loading,
   Notice,
-  FocusOnMount,
   Page as Frame,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { newAccountProblems, PassphraseFields } from '../public/passphrase-fields.tsx';
-import type { NewAccountValues } from '../public/passphrase-fields.tsx';
+import { newAccountProblems, PassphraseFields, type NewAccountValues } from '../public/passphrase-fields.tsx';
 import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { CallResult } from '../common/call-result.tsx';

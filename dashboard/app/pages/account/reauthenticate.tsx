@@ -1,6 +1,13 @@
 import { useState } from 'preact/hooks';
-import { Button, ErrorMessage, Form, Loading, Notice, TextField } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import {
+  Button,
+  ErrorMessage,
+  Form,
+  Loading,
+  Notice,
+  TextField,
+  type FieldError,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys } from './webauthn.ts';

@@ -2,10 +2,10 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   ErrorMessage,
+  FocusOnMount,
   Form,
   Loading,
   Notice,
-  FocusOnMount,
   Page as Frame,
   Panel,
   TextField,

@@ -1,6 +1,14 @@
 import { useState } from 'preact/hooks';
-import { Button, CheckboxesField, CopyCode, Literal, Heading, Notice, QrCode } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import {
+  Button,
+  CheckboxesField,
+  CopyCode,
+  Heading,
+  Literal,
+  Notice,
+  QrCode,
+  type FieldError,
+} from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import './recovery-sheet.css';
 

@@ -1,25 +1,23 @@
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
-  Literal,
+  FocusOnMount,
   Form,
   Link,
+  Literal,
   Notice,
-  FocusOnMount,
   Page as Frame,
   ProgressBar,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { redirectAfterSignIn } from '../public/after-sign-in.ts';
-import { newAccountProblems, PassphraseFields } from '../public/passphrase-fields.tsx';
-import type { NewAccountValues } from '../public/passphrase-fields.tsx';
+import { newAccountProblems, PassphraseFields, type NewAccountValues } from '../public/passphrase-fields.tsx';
 import { AccessReviewPanel } from './access-review.tsx';
 import { RecoverySheet } from './recovery-sheet.tsx';
-import { takePendingReplacement } from './pending-replacement.ts';
-import type { PendingReplacement } from './pending-replacement.ts';
+import { takePendingReplacement, type PendingReplacement } from './pending-replacement.ts';
 
 /** The page can take the account over and has no lock, so it forgets the codes when it is left alone. */
 const ABANDONED_MS = 15 * 60_000;

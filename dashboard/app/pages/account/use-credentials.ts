@@ -1,5 +1,4 @@
-import { useCall } from '../../state/use-call.ts';
-import type { CallState } from '../../state/use-call.ts';
+import { useCall, type CallState } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 
 type Wraps = OutputOf<'account.wraps'>;

@@ -4,24 +4,24 @@ import {
   CommitStatus,
   EmptyState,
   ErrorMessage,
+  FocusOnMount,
   Form,
   Link,
   Notice,
-  FocusOnMount,
   Page as Frame,
   RadiosField,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { listText, currentLocale } from '../../i18n/locale.ts';
+import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
-import { ActorName, actorLabel } from './actor-name.tsx';
+import { actorLabel, ActorName } from './actor-name.tsx';
 import { matchesName } from '../../i18n/name-match.ts';
 
 type Doctor = OutputOf<'administrator.doctors'>[number];

@@ -1,12 +1,11 @@
 import { useState } from 'preact/hooks';
-import { Button, Table } from '../../design/index.ts';
-import type { DataTableColumn } from '../../design/index.ts';
+import { Button, Table, type DataTableColumn } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { StatusTag } from './status-tag.tsx';
-import { ActorName, actorLabel } from './actor-name.tsx';
+import { actorLabel, ActorName } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.person'>['care'][number];
 

@@ -1,7 +1,7 @@
 import {
   CopyCode,
-  Literal,
   EmptyState,
+  Literal,
   Notice,
   Page as Frame,
   Panel,
@@ -11,7 +11,7 @@ import {
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { relativeTimeText, numberText } from '../../i18n/format.ts';
+import { numberText, relativeTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { fileSizeText } from '../../i18n/file-size.ts';

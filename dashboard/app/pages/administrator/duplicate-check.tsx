@@ -1,13 +1,20 @@
 import { useState } from 'preact/hooks';
-import { Button, ErrorMessage, Form, Link, Notice, Panel, ProgressBar } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import {
+  Button,
+  ErrorMessage,
+  Form,
+  Link,
+  Notice,
+  Panel,
+  ProgressBar,
+  type FieldError,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { IdentityFields, missingIdentityErrors } from '../common/identity-fields.tsx';
-import type { IdentityValues } from '../common/identity-fields.tsx';
+import { IdentityFields, missingIdentityErrors, type IdentityValues } from '../common/identity-fields.tsx';
 import { ActorName } from './actor-name.tsx';
 
 type Detail = Pick<OutputOf<'administrator.move'>, 'id' | 'profile'>;

@@ -4,7 +4,7 @@ import { currentPath } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { EmergencyList } from '../common/emergency-list.tsx';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
 /** Emergency accesses to vouch for, end and judge: those in which the institution has a part, and for an auditor all. */

@@ -4,8 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { t } from '../../i18n/translate.ts';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
-import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
-import type { Proposal } from '../common/decision.tsx';
+import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { actorLabel } from './actor-name.tsx';
 

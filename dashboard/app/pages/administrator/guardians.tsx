@@ -1,4 +1,4 @@
-import { CommitNotice, Button, Page as Frame, Panel, Table } from '../../design/index.ts';
+import { Button, CommitNotice, Page as Frame, Panel, Table } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
@@ -6,11 +6,10 @@ import { t } from '../../i18n/translate.ts';
 import { GuardianshipTag } from '../common/guardianship-tag.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { ProposeGuardian } from './propose-guardian.tsx';
-import { useConfirmation } from '../../state/use-confirmation.ts';
-import type { ConfirmationState } from '../../state/use-confirmation.ts';
+import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
-import { ActorName, actorLabel } from './actor-name.tsx';
+import { actorLabel, ActorName } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.guardianships'>['lines'][number];
 interface PendingAction {

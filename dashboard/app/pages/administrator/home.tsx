@@ -1,4 +1,4 @@
-import { Literal, Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
+import { Link, Literal, Notice, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';

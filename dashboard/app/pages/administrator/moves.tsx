@@ -1,4 +1,4 @@
-import { Literal, Link, Page as Frame, Panel, Table, Time } from '../../design/index.ts';
+import { Link, Literal, Page as Frame, Panel, Table, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';

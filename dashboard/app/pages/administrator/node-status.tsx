@@ -1,16 +1,16 @@
 import type { NodeStatus } from '#client/sdk';
 import {
   CopyCode,
-  Literal,
   Link,
+  Literal,
   Page as Frame,
   Panel,
   SummaryList,
   Table,
   Tag,
   Time,
+  type SummaryRow,
 } from '../../design/index.ts';
-import type { SummaryRow } from '../../design/index.ts';
 import { networkStatus } from '../../state/network.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { CommitNotice, Button, Literal, ErrorMessage, Table, Time } from '../../design/index.ts';
+import { Button, CommitNotice, ErrorMessage, Literal, Table, Time } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';

@@ -1,9 +1,9 @@
 import '../common/common.css';
 import { useState } from 'preact/hooks';
 import {
-  Literal,
   EmptyState,
   Link,
+  Literal,
   Page as Frame,
   SelectField,
   Table,
@@ -13,10 +13,10 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { t } from '../../i18n/translate.ts';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { roleText, StatusTag } from './status-tag.tsx';
-import { ActorName, actorLabel } from './actor-name.tsx';
+import { actorLabel, ActorName } from './actor-name.tsx';
 import { currentQuery } from '../../router/location.ts';
 import { dateText } from '../../i18n/format.ts';
 

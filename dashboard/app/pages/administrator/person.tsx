@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import {
-  CommitNotice,
   Button,
+  CommitNotice,
   ErrorMessage,
   Link,
   Notice,

@@ -1,5 +1,4 @@
-import { CopyCode, Literal, Time } from '../../design/index.ts';
-import type { SummaryRow } from '../../design/index.ts';
+import { CopyCode, Literal, Time, type SummaryRow } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';

@@ -3,13 +3,13 @@ import {
   Button,
   DateField,
   ErrorMessage,
+  fieldErrorIf,
   Form,
   Panel,
-  fieldErrorIf,
   SelectField,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';

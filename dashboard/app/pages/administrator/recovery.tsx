@@ -2,11 +2,11 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CommitStatus,
-  Literal,
   ErrorMessage,
   FileField,
-  Notice,
   FocusOnMount,
+  Literal,
+  Notice,
   Page as Frame,
   Panel,
   SummaryList,

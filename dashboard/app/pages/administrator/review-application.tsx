@@ -4,26 +4,25 @@ import {
   Button,
   CommitStatus,
   ErrorMessage,
+  fieldErrorIf,
+  FocusOnMount,
   Form,
   Link,
   Notice,
-  FocusOnMount,
   Page as Frame,
   Panel,
-  fieldErrorIf,
   RadiosField,
   SummaryList,
   TextArea,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { DuplicateCheck, useDuplicateCheck } from './duplicate-check.tsx';
-import type { DuplicateCheckState } from './duplicate-check.tsx';
+import { DuplicateCheck, useDuplicateCheck, type DuplicateCheckState } from './duplicate-check.tsx';
 import { personPageName, profileRows } from './profile-rows.tsx';
 
 type Detail = OutputOf<'administrator.person'>;

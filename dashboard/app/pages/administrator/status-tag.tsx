@@ -1,5 +1,4 @@
-import { Tag } from '../../design/index.ts';
-import type { Tone } from '../../design/index.ts';
+import { Tag, type Tone } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 
 const TONES = {

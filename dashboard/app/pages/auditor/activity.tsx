@@ -1,21 +1,21 @@
 import {
-  Literal,
   EmptyState,
   Link,
+  Literal,
   Notice,
   Page as Frame,
   ProofStatus,
   Table,
   Tag,
   Time,
+  type DataTableColumn,
 } from '../../design/index.ts';
-import type { DataTableColumn } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { ActorName, actorLabel } from '../administrator/actor-name.tsx';
+import { actorLabel, ActorName } from '../administrator/actor-name.tsx';
 
 type Activity = OutputOf<'auditor.activity'>['people'][number];
 

@@ -1,18 +1,24 @@
 import { useState } from 'preact/hooks';
-import { Button, EmptyState, Page as Frame, ProofStatus, Table, Time } from '../../design/index.ts';
-import type { DataTableColumn } from '../../design/index.ts';
+import {
+  Button,
+  EmptyState,
+  Page as Frame,
+  ProofStatus,
+  Table,
+  Time,
+  type DataTableColumn,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { transactionKindText } from '../common/transaction-kind-text.ts';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { toEventFilter, filterFormFromQuery, stashFilterForm } from './filter.ts';
-import type { FilterForm } from './filter.ts';
+import { filterFormFromQuery, stashFilterForm, toEventFilter, type FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { EventCount } from './event-count.tsx';
 import { ActorName } from '../administrator/actor-name.tsx';
-import { navigate, currentQuery } from '../../router/location.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
 
 type EventPage = OutputOf<'auditor.events'>;
 type Older = EventPage['next'];

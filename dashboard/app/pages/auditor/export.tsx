@@ -12,7 +12,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { toEventFilter, takeStashedFilterForm } from './filter.ts';
+import { takeStashedFilterForm, toEventFilter } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { EventCount } from './event-count.tsx';
 

@@ -2,8 +2,7 @@ import '../common/common.css';
 import { CheckboxesField, DateField, RadiosField, SelectField, TextField } from '../../design/index.ts';
 import { networkStatus } from '../../state/network.ts';
 import { t } from '../../i18n/translate.ts';
-import { FILTER_GROUPS } from './filter.ts';
-import type { FilterForm } from './filter.ts';
+import { FILTER_GROUPS, type FilterForm } from './filter.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
 
 /** Which events: by kind, by whom they concern, by institution and day. Nothing chosen means everything. */

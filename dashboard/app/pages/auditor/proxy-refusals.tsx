@@ -1,4 +1,4 @@
-import { Literal, EmptyState, Notice, Page as Frame, Table, Time } from '../../design/index.ts';
+import { EmptyState, Literal, Notice, Page as Frame, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';

@@ -1,5 +1,4 @@
-import { routeFactory } from '../../router/route.ts';
-import type { PageRoute } from '../../router/route.ts';
+import { routeFactory, type PageRoute } from '../../router/route.ts';
 
 const page = routeFactory('auditor');
 

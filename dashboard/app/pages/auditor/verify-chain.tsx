@@ -3,10 +3,10 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CopyCode,
-  Literal,
   ErrorMessage,
-  Notice,
   FocusOnMount,
+  Literal,
+  Notice,
   Page as Frame,
   Panel,
   ProgressBar,

@@ -1,7 +1,13 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { Button, Dialog, fieldErrorIf, TextArea } from '../../design/index.ts';
-import type { ButtonKind, FieldError } from '../../design/index.ts';
+import {
+  Button,
+  Dialog,
+  fieldErrorIf,
+  TextArea,
+  type ButtonKind,
+  type FieldError,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';

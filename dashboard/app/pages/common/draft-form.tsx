@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { ComponentChildren } from 'preact';
-import { Button, DraftNotice, ErrorSummary } from '../../design/index.ts';
-import type { ButtonKind, FieldError } from '../../design/index.ts';
+import { Button, DraftNotice, ErrorSummary, type ButtonKind, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';

@@ -1,19 +1,20 @@
 import './common.css';
 import {
-  CommitNotice,
   Button,
-  Literal,
+  CommitNotice,
   EmptyState,
+  Literal,
   Panel,
   SummaryList,
   Tag,
   Time,
+  type SummaryRow,
+  type Tone,
 } from '../../design/index.ts';
-import type { SummaryRow, Tone } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { ActorName, actorLabel } from '../administrator/actor-name.tsx';
+import { actorLabel, ActorName } from '../administrator/actor-name.tsx';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from './confirm-dialog.tsx';
 import { dateText } from '../../i18n/format.ts';

@@ -1,5 +1,4 @@
-import { Tag } from '../../design/index.ts';
-import type { Tone } from '../../design/index.ts';
+import { Tag, type Tone } from '../../design/index.ts';
 import type { GuardianshipState } from '../../worker/guardianships.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';

@@ -1,5 +1,4 @@
-import { DateField, TextField } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import { DateField, TextField, type FieldError } from '../../design/index.ts';
 
 const FIELDS = ['family', 'given', 'birthDate'] as const;
 type Field = (typeof FIELDS)[number];

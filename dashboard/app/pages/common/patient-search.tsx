@@ -1,13 +1,19 @@
 import './common.css';
 import { useRef, useState } from 'preact/hooks';
-import { Button, Literal, EmptyState, ErrorMessage, Panel, ProgressBar } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import {
+  Button,
+  EmptyState,
+  ErrorMessage,
+  Literal,
+  Panel,
+  ProgressBar,
+  type FieldError,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { IdentityFields, missingIdentityErrors } from './identity-fields.tsx';
-import type { IdentityValues } from './identity-fields.tsx';
+import { IdentityFields, missingIdentityErrors, type IdentityValues } from './identity-fields.tsx';
 
 /** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
 export function PatientSearch({ onFound }: { onFound: (patient: { id: string; name: string }) => void }) {

@@ -1,16 +1,16 @@
 import { useMemo, useState } from 'preact/hooks';
 import {
   CommitStatus,
-  Literal,
   EmptyState,
+  FormWizard,
   Link,
+  Literal,
   Notice,
   Page as Frame,
   SelectField,
-  FormWizard,
+  type WizardStep,
 } from '../../design/index.ts';
-import type { WizardStep } from '../../design/index.ts';
-import { navigate, currentQuery } from '../../router/location.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
@@ -18,9 +18,8 @@ import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { t } from '../../i18n/translate.ts';
 import { RequestMessage } from '../sharing/request-message.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { defaultShare, withRecipient } from '../sharing/share-values.ts';
-import type { ShareValues } from '../sharing/share-values.ts';
-import { recipientText, toShareInput, shareSteps } from '../sharing/share-steps.tsx';
+import { defaultShare, withRecipient, type ShareValues } from '../sharing/share-values.ts';
+import { recipientText, shareSteps, toShareInput } from '../sharing/share-steps.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 

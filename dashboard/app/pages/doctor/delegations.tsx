@@ -1,10 +1,10 @@
 import '../record/record.css';
 import {
-  CommitNotice,
   Button,
-  Literal,
+  CommitNotice,
   EmptyState,
   Link,
+  Literal,
   Page as Frame,
   Panel,
   Tag,
@@ -17,9 +17,8 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
-import { splitActiveAndPast, RevokeDialog } from '../sharing/revoke-dialog.tsx';
-import { ConsultReplies, useUnreadConsults } from '../messaging/consult.tsx';
-import type { UnreadByShare } from '../messaging/consult.tsx';
+import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
+import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
 
 /** What this doctor shares of her patients, and the way to end it. */
 export function Page() {

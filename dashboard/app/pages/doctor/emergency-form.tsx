@@ -1,17 +1,17 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Literal,
   ErrorSummary,
-  Notice,
   FocusOnMount as Focused,
+  Literal,
+  Notice,
   Panel,
   RadiosField,
   SelectField,
   SummaryList,
   TextArea,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';

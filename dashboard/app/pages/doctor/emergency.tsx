@@ -23,13 +23,13 @@ import type { EmergencyRow } from '../../worker/emergencies.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { ResourceTags, ResourceRow } from '../record/resource-row.tsx';
+import { ResourceRow, ResourceTags } from '../record/resource-row.tsx';
 import { PrintButton, ReceiptsPanel } from '../record/receipts.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 

@@ -1,8 +1,8 @@
 import '../common/link-cards.css';
 import {
-  Literal,
   EmptyState,
   Link,
+  Literal,
   Loading,
   Page as Frame,
   Panel,

@@ -7,8 +7,8 @@ import {
   Page as Frame,
   RadiosField,
   TextArea,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RequestRecipient } from '../../worker/doctor/requests.ts';

@@ -1,7 +1,6 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Button, Literal, TextField } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import { Button, Literal, TextField, type FieldError } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';

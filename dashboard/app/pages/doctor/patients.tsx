@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 import {
-  CommitNotice,
   Button,
-  Literal,
+  CommitNotice,
   EmptyState,
   Link,
+  Literal,
   Notice,
   Page as Frame,
   Table,

@@ -1,10 +1,10 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
-  CommitNotice,
   Button,
-  Literal,
+  CommitNotice,
   Link,
+  Literal,
   Page as Frame,
   Panel,
   SummaryList,
@@ -14,7 +14,7 @@ import {
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorRequest } from '../../worker/doctor/requests.ts';
 import { t } from '../../i18n/translate.ts';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { studyRow } from '../sharing/study-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText } from '../sharing/request-status.ts';

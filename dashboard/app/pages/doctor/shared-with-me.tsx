@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Literal, EmptyState, Link, Page as Frame, Panel, Time } from '../../design/index.ts';
+import { EmptyState, Link, Literal, Page as Frame, Panel, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';

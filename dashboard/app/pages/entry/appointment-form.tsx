@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
-import { DateField, TextArea, TextField } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import { DateField, TextArea, TextField, type FieldError } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';

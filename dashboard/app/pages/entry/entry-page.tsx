@@ -8,8 +8,8 @@ import {
   RadiosField,
   TextArea,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { currentPath, currentQuery } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';

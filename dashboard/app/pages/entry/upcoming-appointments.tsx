@@ -1,4 +1,4 @@
-import { Literal, Link, Panel } from '../../design/index.ts';
+import { Link, Literal, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AppointmentView } from '../../worker/entry/upcoming-appointments.ts';
 import { dateText, dayText, minuteText, partialDateText } from '../../i18n/format.ts';

@@ -6,8 +6,7 @@ import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { MessageThread } from './message-thread.tsx';
-import type { ThreadMessage } from './message-thread.tsx';
+import { MessageThread, type ThreadMessage } from './message-thread.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 

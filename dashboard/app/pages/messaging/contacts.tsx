@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Literal, EmptyState, Link, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
+import { EmptyState, Link, Literal, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';

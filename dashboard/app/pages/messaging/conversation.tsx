@@ -1,8 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Button, EmptyState, Link, Notice, Page as Frame } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
-import { useCall } from '../../state/use-call.ts';
-import type { CallState } from '../../state/use-call.ts';
+import { useCall, type CallState } from '../../state/use-call.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';

@@ -2,12 +2,11 @@ import './network.css';
 import { useEffect, useState } from 'preact/hooks';
 import type { NodeStatus } from '#client/sdk';
 import { Literal } from '../../design/index.ts';
-import { recentBlocks, connectionState, networkStatus } from '../../state/network.ts';
+import { connectionState, networkStatus, recentBlocks } from '../../state/network.ts';
 import { relativeTimeText, timeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { BlocksTable } from './blocks-table.tsx';
-import { networkHealth, phaseText, healthWhenDisconnected } from './health.ts';
-import type { NetworkHealth } from './health.ts';
+import { healthWhenDisconnected, networkHealth, phaseText, type NetworkHealth } from './health.ts';
 import { InstitutionList } from './institutions.tsx';
 
 /** The network as this node sees it, live. */

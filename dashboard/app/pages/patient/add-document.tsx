@@ -1,6 +1,12 @@
 import { useRef, useState } from 'preact/hooks';
-import { Button, DateField, ErrorSummary, FileField, TextField } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import {
+  Button,
+  DateField,
+  ErrorSummary,
+  FileField,
+  TextField,
+  type FieldError,
+} from '../../design/index.ts';
 import { startUpload } from '../../state/uploads.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';

@@ -1,13 +1,19 @@
 import { useState } from 'preact/hooks';
-import { CommitStatus, DateField, Link, Notice, SelectField, TextField } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import {
+  CommitStatus,
+  DateField,
+  Link,
+  Notice,
+  SelectField,
+  TextField,
+  type FieldError,
+} from '../../design/index.ts';
 import type { WriteResult } from '../../worker/record/write-records.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
-import { validateMeasurement, MANUAL_MEASURES } from './validate-measurement.ts';
-import type { MeasurementForm } from './validate-measurement.ts';
+import { MANUAL_MEASURES, validateMeasurement, type MeasurementForm } from './validate-measurement.ts';
 import { localNow, parseTypedNumber, withLocalOffset } from '../common/parse-input.ts';
 
 export function AddMeasurement() {

@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Literal, Link, Notice, Page as Frame, Panel, SummaryList, Time } from '../../design/index.ts';
+import { Link, Literal, Notice, Page as Frame, Panel, SummaryList, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';

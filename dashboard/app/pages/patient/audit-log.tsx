@@ -2,8 +2,8 @@ import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
   Button,
-  Literal,
   EmptyState,
+  Literal,
   Notice,
   Page as Frame,
   Panel,
@@ -22,7 +22,7 @@ import { distinctRecords, groupIntoVisits } from '../../worker/patient/visits.ts
 import { t } from '../../i18n/translate.ts';
 import { auditEntryText, isViewingEntry } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 

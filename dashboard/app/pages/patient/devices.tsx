@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { CommitNotice, Button, Literal, EmptyState, Page as Frame, Panel, Tag } from '../../design/index.ts';
+import { Button, CommitNotice, EmptyState, Literal, Page as Frame, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceRow } from '../../worker/patient/devices.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';

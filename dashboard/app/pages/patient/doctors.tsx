@@ -1,13 +1,12 @@
 import '../record/record.css';
-import { Button, Literal, EmptyState, CommitNotice, Page as Frame, Panel } from '../../design/index.ts';
+import { Button, CommitNotice, EmptyState, Literal, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorRow } from '../../worker/patient/doctors-and-emergency.ts';
 import { dateText } from '../../i18n/format.ts';
-import { listText, currentLocale } from '../../i18n/locale.ts';
+import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { useConfirmation } from '../../state/use-confirmation.ts';
-import type { ConfirmationState } from '../../state/use-confirmation.ts';
+import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
 

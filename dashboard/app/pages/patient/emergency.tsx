@@ -1,8 +1,8 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
-  CommitNotice,
   Button,
+  CommitNotice,
   ErrorMessage,
   Notice,
   Page as Frame,

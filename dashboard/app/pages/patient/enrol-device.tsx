@@ -2,15 +2,15 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CheckboxesField,
+  CommitNotice,
   CopyCode,
   ErrorSummary,
-  CommitNotice,
   Panel,
   QrCode,
   SelectField,
   TextArea,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';

@@ -1,19 +1,17 @@
 import '../record/record.css';
-import { CommitNotice, Button, Link, Page as Frame, Panel } from '../../design/index.ts';
+import { Button, CommitNotice, Link, Page as Frame, Panel } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { GuardianshipTag, guardianshipEndText } from '../common/guardianship-tag.tsx';
+import { guardianshipEndText, GuardianshipTag } from '../common/guardianship-tag.tsx';
 import { PersonName, shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { useConfirmation } from '../../state/use-confirmation.ts';
-import type { ConfirmationState } from '../../state/use-confirmation.ts';
+import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
-import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
-import type { Proposal } from '../common/decision.tsx';
+import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { ALERTS_PATH } from '../../state/tasks.ts';
 
 type View = OutputOf<'patient.guardians'>;

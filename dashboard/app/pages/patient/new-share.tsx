@@ -1,7 +1,7 @@
 import '../record/record.css';
 import { useMemo, useState } from 'preact/hooks';
-import { CommitStatus, EmptyState, Link, Notice, Page as Frame, FormWizard } from '../../design/index.ts';
-import { navigate, currentQuery } from '../../router/location.ts';
+import { CommitStatus, EmptyState, FormWizard, Link, Notice, Page as Frame } from '../../design/index.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
@@ -9,9 +9,8 @@ import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { RequestMessage } from '../sharing/request-message.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { defaultShare, withRecipient } from '../sharing/share-values.ts';
-import type { ShareValues } from '../sharing/share-values.ts';
-import { recipientText, toShareInput, shareSteps } from '../sharing/share-steps.tsx';
+import { defaultShare, withRecipient, type ShareValues } from '../sharing/share-values.ts';
+import { recipientText, shareSteps, toShareInput } from '../sharing/share-steps.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 
 /** Who, what, why and until when; then all answers to check; then the signature. */

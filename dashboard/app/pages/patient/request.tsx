@@ -1,20 +1,20 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
-  Literal,
-  Link,
   CommitNotice,
+  Link,
+  Literal,
   Page as Frame,
   Panel,
   SummaryList,
   TextArea,
   Time,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { listText, currentLocale } from '../../i18n/locale.ts';
+import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';

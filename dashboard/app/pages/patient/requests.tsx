@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { RequestRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText } from '../sharing/request-status.ts';
 import { personNameText } from '../common/name-text.ts';

@@ -1,9 +1,8 @@
-import { routeFactory } from '../../router/route.ts';
-import type { PageRoute } from '../../router/route.ts';
+import { routeFactory, type PageRoute } from '../../router/route.ts';
 import {
   entryFormRoute,
-  loadMessagesPage,
   loadEncryptedViewPage,
+  loadMessagesPage,
   loadRecordPage,
   loadSeriesPage,
 } from '../record/routes.ts';

@@ -1,9 +1,9 @@
 import '../record/record.css';
 import {
   Button,
+  CommitNotice,
   EmptyState,
   Link,
-  CommitNotice,
   Page as Frame,
   Panel,
   SummaryList,
@@ -19,10 +19,9 @@ import { CallResult } from '../common/call-result.tsx';
 import { sharePeriodText } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { studyRow } from '../sharing/study-row.tsx';
-import { splitActiveAndPast, RevokeDialog } from '../sharing/revoke-dialog.tsx';
+import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { ConsultReplies, useUnreadConsults } from '../messaging/consult.tsx';
-import type { UnreadByShare } from '../messaging/consult.tsx';
+import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
 import { EmergencyAccessNotice } from './home.tsx';
 
 export function Page() {

@@ -3,8 +3,8 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CommitStatus,
-  Literal,
   Link,
+  Literal,
   Notice,
   Page as Frame,
   Panel,

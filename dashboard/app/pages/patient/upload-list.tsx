@@ -2,23 +2,23 @@ import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
   CommitStatus,
-  Literal,
   Dialog,
   ErrorMessage,
   FileField,
   Link,
+  Literal,
   Notice,
   Panel,
 } from '../../design/index.ts';
 import {
-  resumeUploadWithFile,
   discardUpload,
   pauseUpload,
   restoreUploads,
   resumeUpload,
+  resumeUploadWithFile,
   uploads,
+  type DocumentUpload,
 } from '../../state/uploads.ts';
-import type { DocumentUpload } from '../../state/uploads.ts';
 import type { ProgressStep } from '../../worker/rpc/protocol.ts';
 import { fileSizeText } from '../../i18n/file-size.ts';
 import { t } from '../../i18n/translate.ts';

@@ -1,4 +1,4 @@
-import { CopyCode, Literal, Heading, Link, Page as Frame, SummaryList } from '../../design/index.ts';
+import { CopyCode, Heading, Link, Literal, Page as Frame, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';

@@ -1,4 +1,4 @@
-import { navigate, currentQuery } from '../../router/location.ts';
+import { currentQuery, navigate } from '../../router/location.ts';
 import { homePath } from '../../state/session.ts';
 import { safeNextPath } from './next-path.ts';
 import type { UnlockFormResult } from './unlock-form.tsx';

@@ -1,5 +1,4 @@
-import { TextField } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
+import { TextField, type FieldError } from '../../design/index.ts';
 import { networkStatus } from '../../state/network.ts';
 import { t } from '../../i18n/translate.ts';
 import { passphraseProblem } from './passphrase-quality.ts';

@@ -2,20 +2,20 @@ import '../common/link-cards.css';
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
-  Literal,
   DownloadButton,
-  ErrorSummary,
   ErrorMessage,
+  ErrorSummary,
+  FocusOnMount,
   Form,
   Heading,
+  Literal,
   Loading,
   Notice,
-  FocusOnMount,
   Page as Frame,
   SummaryList,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';

@@ -2,15 +2,15 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   ErrorMessage,
+  fieldErrorIf,
+  FocusOnMount,
   Form,
   Loading,
   Notice,
-  FocusOnMount,
   Page as Frame,
-  fieldErrorIf,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { RecoveryCodeResult } from '../../worker/account/key-replacement.ts';

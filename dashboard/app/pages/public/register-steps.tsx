@@ -1,11 +1,16 @@
-import { emptyProfile } from '#client/sdk';
-import type { Profile } from '#client/sdk';
-import { Literal, DateField, fieldErrorIf, RadiosField, TextArea, TextField } from '../../design/index.ts';
-import type { WizardStep } from '../../design/index.ts';
+import { emptyProfile, type Profile } from '#client/sdk';
+import {
+  DateField,
+  fieldErrorIf,
+  Literal,
+  RadiosField,
+  TextArea,
+  TextField,
+  type WizardStep,
+} from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { newAccountProblems, PassphraseFields } from './passphrase-fields.tsx';
-import type { NewAccountValues } from './passphrase-fields.tsx';
+import { newAccountProblems, PassphraseFields, type NewAccountValues } from './passphrase-fields.tsx';
 import type { RegistrationKind } from './register.tsx';
 
 const SEXES = ['female', 'male', 'other', 'unknown'] as const;

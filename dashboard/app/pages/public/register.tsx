@@ -1,14 +1,14 @@
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import {
-  Literal,
   ErrorMessage,
+  FocusOnMount,
+  FormWizard,
+  Literal,
   Loading,
   Notice,
-  FocusOnMount,
   Page as Frame,
   ProgressBar,
-  FormWizard,
 } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { session } from '../../state/session.ts';
@@ -18,17 +18,17 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import {
   clearRegistrationDraft,
-  saveRegistrationDraft,
   loadRegistrationDraft,
+  saveRegistrationDraft,
+  type RegistrationStart,
 } from './registration-draft.ts';
-import type { RegistrationStart } from './registration-draft.ts';
 import {
   emptyRegistration,
   registrationProfile,
   registrationRole,
   registrationSteps,
+  type RegistrationValues,
 } from './register-steps.tsx';
-import type { RegistrationValues } from './register-steps.tsx';
 import { Registered } from './registered.tsx';
 
 export type RegistrationKind = 'patient' | 'professional';

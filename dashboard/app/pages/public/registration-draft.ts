@@ -1,5 +1,4 @@
-import { emptyRegistration, registrationSteps } from './register-steps.tsx';
-import type { RegistrationValues } from './register-steps.tsx';
+import { emptyRegistration, registrationSteps, type RegistrationValues } from './register-steps.tsx';
 import type { RegistrationKind } from './register.tsx';
 
 /** The answers of this tab, locked. */

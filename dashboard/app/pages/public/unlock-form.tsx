@@ -1,14 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
-  ErrorSummary,
   ErrorMessage,
+  ErrorSummary,
+  fieldErrorIf,
   Loading,
   Notice,
-  fieldErrorIf,
   TextField,
+  type FieldError,
 } from '../../design/index.ts';
-import type { FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';

@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import {
-  Literal,
   ErrorMessage,
   FileField,
+  Literal,
   Loading,
   Notice,
   Page as Frame,
   SummaryList,
   Time,
+  type SummaryRow,
 } from '../../design/index.ts';
-import type { SummaryRow } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';

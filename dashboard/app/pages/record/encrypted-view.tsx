@@ -1,5 +1,5 @@
 import './document.css';
-import { Literal, Link, Page as Frame, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
+import { Link, Literal, Page as Frame, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { EncryptedView } from '../../worker/record/record-view.ts';

@@ -1,7 +1,7 @@
 import './key-information.css';
 import { useState } from 'preact/hooks';
 import { Button, Link, Panel } from '../../design/index.ts';
-import type { MissingReason, KeyInformationSectionView } from '../../worker/record/key-information.ts';
+import type { KeyInformationSectionView, MissingReason } from '../../worker/record/key-information.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';

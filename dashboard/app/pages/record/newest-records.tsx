@@ -1,7 +1,6 @@
 import { useRef } from 'preact/hooks';
 import { Notice } from '../../design/index.ts';
-import { useCall } from '../../state/use-call.ts';
-import type { CallState } from '../../state/use-call.ts';
+import { useCall, type CallState } from '../../state/use-call.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import type { ProgressStep } from '../../worker/rpc/protocol.ts';
 import { t } from '../../i18n/translate.ts';

@@ -1,4 +1,4 @@
-import { Button, CommitStatus, Literal, DownloadButton, Notice, Time } from '../../design/index.ts';
+import { Button, CommitStatus, DownloadButton, Literal, Notice, Time } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OpeningReceipts, SharedGrant } from '../../worker/doctor/shared-with-me.ts';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { CommitNotice, Button, Link } from '../../design/index.ts';
+import { Button, CommitNotice, Link } from '../../design/index.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { t } from '../../i18n/translate.ts';

@@ -4,9 +4,9 @@ import './key-information.css';
 import { useEffect, useState } from 'preact/hooks';
 import {
   CommitStatus,
-  Literal,
   DownloadButton,
   Link,
+  Literal,
   Notice,
   Page as Frame,
   Panel,
@@ -25,12 +25,11 @@ import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
-import { resourceTitleText, ResourceTags } from './resource-row.tsx';
+import { ResourceTags, resourceTitleText } from './resource-row.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { BackLink } from './back-link.tsx';
-import { chartLocation } from './chart-location.ts';
-import type { ChartLocation } from './chart-location.ts';
+import { chartLocation, type ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { StoredFileDownload } from './stored-file.tsx';
 import { referenceRangeText } from './measurements/reference-range.ts';

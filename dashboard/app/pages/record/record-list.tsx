@@ -1,6 +1,6 @@
 import './list.css';
 import { useState } from 'preact/hooks';
-import { Button, Literal, EmptyState, ProofStatus, TextField } from '../../design/index.ts';
+import { Button, EmptyState, Literal, ProofStatus, TextField } from '../../design/index.ts';
 import { completeQueryYear } from '#client/clinical';
 import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';

@@ -9,7 +9,7 @@ import { categoryName, measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { ResourceTags, ResourceRow } from './resource-row.tsx';
+import { ResourceRow, ResourceTags } from './resource-row.tsx';
 
 /** Lines by their days; `children` come behind the oldest of them. */
 export function RecordsByDay(props: {

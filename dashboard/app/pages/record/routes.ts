@@ -1,5 +1,4 @@
-import { routeFactory } from '../../router/route.ts';
-import type { PageRoute } from '../../router/route.ts';
+import { routeFactory, type PageRoute } from '../../router/route.ts';
 
 /** What anybody opens of a record that she may read. */
 export const loadRecordPage = () => import('./record-detail.tsx');

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
-import { Literal, EmptyState, Page as Frame, ProofStatus, Table, Time } from '../../design/index.ts';
+import { EmptyState, Literal, Page as Frame, ProofStatus, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
-import { ShowMore, SHOW_MORE_COUNT } from '../common/show-more.tsx';
+import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
 

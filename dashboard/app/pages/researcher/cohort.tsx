@@ -1,5 +1,4 @@
-import { Literal, Table } from '../../design/index.ts';
-import type { DataTableColumn } from '../../design/index.ts';
+import { Literal, Table, type DataTableColumn } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { numberText } from '../../i18n/format.ts';

@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import {
-  Literal,
-  FocusOnMount,
-  Page as Frame,
   fieldErrorIf,
-  RadiosField,
+  FocusOnMount,
   FormWizard,
+  Literal,
+  Page as Frame,
+  RadiosField,
   TextArea,
   TextField,
+  type WizardStep,
 } from '../../design/index.ts';
-import type { WizardStep } from '../../design/index.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';

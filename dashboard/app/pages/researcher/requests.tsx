@@ -1,4 +1,4 @@
-import { Literal, EmptyState, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
+import { EmptyState, Link, Literal, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { PersonName } from '../common/person-name.tsx';

@@ -1,4 +1,4 @@
-import { Literal, EmptyState, Link, Page as Frame, Panel, SummaryList } from '../../design/index.ts';
+import { EmptyState, Link, Literal, Page as Frame, Panel, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';

@@ -3,14 +3,14 @@ import {
   Button,
   DownloadButton,
   ErrorMessage,
-  Notice,
   FocusOnMount,
+  Notice,
   Panel,
   ProgressBar,
   RadiosField,
   SummaryList,
+  type SummaryRow,
 } from '../../design/index.ts';
-import type { SummaryRow } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { numberText } from '../../i18n/format.ts';

@@ -1,15 +1,16 @@
 import {
-  Literal,
   EmptyState,
   Link,
+  Literal,
   Page as Frame,
   Panel,
   SummaryList,
   Table,
   Tag,
   Time,
+  type DataTableColumn,
+  type Tone,
 } from '../../design/index.ts';
-import type { DataTableColumn, Tone } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';

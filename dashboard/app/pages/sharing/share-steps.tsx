@@ -1,21 +1,28 @@
-import { CheckboxesField, DateField, RadiosField, SelectField, TextArea } from '../../design/index.ts';
-import type { FieldError, WizardStep } from '../../design/index.ts';
+import {
+  CheckboxesField,
+  DateField,
+  RadiosField,
+  SelectField,
+  TextArea,
+  type FieldError,
+  type WizardStep,
+} from '../../design/index.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { dateText, partialDateText } from '../../i18n/format.ts';
 import { categoryName, categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { listText, currentLocale } from '../../i18n/locale.ts';
+import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 import { sharePeriodText } from './share-period.ts';
 import {
   countShareCompartments,
-  shareMonths,
   includesCurrentMonth,
   recentMonthOptions,
+  shareMonths,
   withPurpose,
   withRecipient,
+  type ShareValues,
 } from './share-values.ts';
-import type { ShareValues } from './share-values.ts';
 
 const PURPOSES = ['TREAT', 'HRESCH', 'PATRQT', 'FAMRQT'] as const;
 /** Offered in this order; what a person shares most comes first. */

@@ -1,6 +1,5 @@
 import type { Study } from '#client/clinical';
-import { Literal } from '../../design/index.ts';
-import type { SummaryRow } from '../../design/index.ts';
+import { Literal, type SummaryRow } from '../../design/index.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 

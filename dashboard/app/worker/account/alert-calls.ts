@@ -1,13 +1,11 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
-import { ClientError, writeOwnerOnce } from '#client/sdk';
-import type { Submitted } from '#client/sdk';
+import { ClientError, writeOwnerOnce, type Submitted } from '#client/sdk';
 import { callOptions } from '../rpc/call-options.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
 import { patientChartAccess } from '../record/doctor-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
-import { alertsOf, countAlerts } from './alerts.ts';
-import type { Alert } from './alerts.ts';
+import { alertsOf, countAlerts, type Alert } from './alerts.ts';
 
 /** Ids and keys are hex; `person` is whom the decision is about. */
 export type Decision = { person: string } & (

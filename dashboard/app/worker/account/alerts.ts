@@ -1,14 +1,14 @@
 /** Alerts: recoveries, guardianships, erasure requests and suspensions that concern the user or somebody in their care. */
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
+  inChargeKeys,
   OBJECTION_WINDOW_MS,
   objectorKeys,
   objectorsOf,
   readCustodians,
   readDismissed,
-  readerKeys,
-  inChargeKeys,
   readErasureRequests,
+  readerKeys,
   readGuardianships,
   readGuardianshipsAt,
   readPerson,
@@ -19,8 +19,8 @@ import {
   rulesAt,
   stateKeys,
   wasGivenKeys,
+  type Get,
 } from '#consensus/ledger';
-import type { Get } from '#consensus/ledger';
 import { recoveryKeyFingerprint } from '../administrator/fingerprint.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';

@@ -1,14 +1,13 @@
 import { LABEL_LENGTH_MAX } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { findUnsentDrafts } from '../browser-store/drafts.ts';
-import { activateAccount, unlockKeys } from './sign-in.ts';
-import type { UnlockInput } from './sign-in.ts';
+import { activateAccount, unlockKeys, type UnlockInput } from './sign-in.ts';
 import {
-  getAccessReview,
   beginReplacement,
-  unlockWithRecoveryCode,
+  getAccessReview,
   replaceKeysAndSignIn,
   replacementStatus,
+  unlockWithRecoveryCode,
 } from './key-replacement.ts';
 import { cachedNodeStatus } from './node-status.ts';
 import { submitRegistration } from './registration.ts';

@@ -1,5 +1,4 @@
-import type { PhrClient } from '#client/sdk';
-import { ClientError } from '#client/sdk';
+import { ClientError, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The pages that somebody waits for come first. */

@@ -1,12 +1,21 @@
 import { derivePersonKeys, fromHex, rootFromRecoveryCode, toHex } from '#crypto';
-import { keysUnderId, newRecoveryCode, reviewAccess } from '#client/sdk';
-import type { PhrClient, ReplacementObstacle } from '#client/sdk';
+import {
+  keysUnderId,
+  newRecoveryCode,
+  reviewAccess,
+  type PhrClient,
+  type ReplacementObstacle,
+} from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { institutionDisplayName, lookUpPeople } from '../directory.ts';
-import type { DirectoryPerson } from '../directory.ts';
+import { institutionDisplayName, lookUpPeople, type DirectoryPerson } from '../directory.ts';
 import { clearKeyringCache } from '../cache/keyring-cache.ts';
-import { createWorkerClient, activateAccount, unlockKeys, openAccountSession } from './sign-in.ts';
-import type { UnlockResult } from './sign-in.ts';
+import {
+  activateAccount,
+  createWorkerClient,
+  openAccountSession,
+  unlockKeys,
+  type UnlockResult,
+} from './sign-in.ts';
 import { getServingNode } from './serving-node.ts';
 import { wipeKeys } from './state.ts';
 

@@ -1,4 +1,4 @@
-import type { MailPreferences, MailLanguage, MailTopic } from '#client/sdk';
+import type { MailLanguage, MailPreferences, MailTopic } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** What the institution tells the person by e-mail. */

@@ -1,5 +1,4 @@
-import { statusSchema } from '#client/sdk';
-import type { NodeStatus } from '#client/sdk';
+import { statusSchema, type NodeStatus } from '#client/sdk';
 
 let known: NodeStatus | undefined;
 

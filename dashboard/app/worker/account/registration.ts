@@ -1,10 +1,8 @@
 import { derivePersonKeys, fromHex, toHex } from '#crypto';
 import type { PersonRole } from '#consensus/ledger';
-import { isLedgerRefusal } from '#client/sdk';
-import type { Profile } from '#client/sdk';
+import { isLedgerRefusal, type Profile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { createWorkerClient, activateAccount } from './sign-in.ts';
-import type { UnlockResult } from './sign-in.ts';
+import { activateAccount, createWorkerClient, type UnlockResult } from './sign-in.ts';
 import { getServingNode } from './serving-node.ts';
 
 export interface RegistrationInput {

@@ -6,12 +6,11 @@ import {
   unwrapAccount,
   wipe,
   wrapAccount,
+  type AccountSecrets,
 } from '#crypto';
-import type { AccountSecrets } from '#crypto';
 import { ClientError, keysUnderId, wrappingKeySchema } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { activateAccount } from './sign-in.ts';
-import type { UnlockResult } from './sign-in.ts';
+import { activateAccount, type UnlockResult } from './sign-in.ts';
 import { fetchFromNode } from './node-status.ts';
 import { getServingNode } from './serving-node.ts';
 

@@ -1,9 +1,7 @@
 import { fromBase64Url, fromHex, nobleBackend } from '#crypto';
-import { decodeGenesis } from '#consensus/ledger';
-import type { Genesis } from '#consensus/ledger';
-import { genesisSchema, TRUST_NODE } from '#client/sdk';
-import type { AccountNode } from '#client/sdk';
-import { fetchFromNode, cachedNodeStatus } from './node-status.ts';
+import { decodeGenesis, type Genesis } from '#consensus/ledger';
+import { genesisSchema, TRUST_NODE, type AccountNode } from '#client/sdk';
+import { cachedNodeStatus, fetchFromNode } from './node-status.ts';
 
 /** The node that serves this page, and the network that it belongs to. */
 export interface ServingNode extends AccountNode {

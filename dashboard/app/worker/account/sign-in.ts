@@ -1,8 +1,13 @@
-import type { PersonKeys } from '#crypto';
-import { fromHex, toHex } from '#crypto';
+import { fromHex, toHex, type PersonKeys } from '#crypto';
 import type { Person } from '#consensus/ledger';
-import { ClientError, createClient, unlockAccount, withFormerKeys } from '#client/sdk';
-import type { PhrClient, Unlock } from '#client/sdk';
+import {
+  ClientError,
+  createClient,
+  unlockAccount,
+  withFormerKeys,
+  type PhrClient,
+  type Unlock,
+} from '#client/sdk';
 import { loadInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { SessionPerson } from '../rpc/protocol.ts';

@@ -1,5 +1,4 @@
-import { toHex, wipe } from '#crypto';
-import type { PersonKeys } from '#crypto';
+import { toHex, wipe, type PersonKeys } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { SignedIn } from '../rpc/context.ts';
 import { saveVerifiedHeight } from '../browser-store/verified-heights.ts';

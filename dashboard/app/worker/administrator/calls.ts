@@ -4,17 +4,17 @@ import { parseHexId } from '../directory.ts';
 import { applyEmergencyAction, emergencyRows } from '../emergencies.ts';
 import { actOnGuardian, listGuardianships } from './guardians.ts';
 import { getAdministratorHome } from './home.ts';
-import { findIdentityMatches, getMove, listPendingMoves, acceptMove } from './moves.ts';
+import { acceptMove, findIdentityMatches, getMove, listPendingMoves } from './moves.ts';
 import {
-  proposeDoctor,
-  voteOnAccount,
-  listAssignableDoctors,
   endAssignment,
-  listPeople,
   getPerson,
   listApplications,
+  listAssignableDoctors,
+  listPeople,
+  proposeDoctor,
+  voteOnAccount,
 } from './people.ts';
-import { actOnRecovery, disputedRecovery, readRecoveryFile, listRecoveries } from './recovery.ts';
+import { actOnRecovery, disputedRecovery, listRecoveries, readRecoveryFile } from './recovery.ts';
 import { withClient } from '../rpc/with-client.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
 

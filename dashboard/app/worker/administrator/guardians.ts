@@ -1,12 +1,10 @@
 import { equalBytes, toHex } from '#crypto';
-import { guardianKeys, readGuardianshipsAt } from '#consensus/ledger';
-import type { GuardianshipAt } from '#consensus/ledger';
+import { guardianKeys, readGuardianshipsAt, type GuardianshipAt } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
-import { parseHexId, displayName } from '../directory.ts';
-import { guardianshipRows, withGuardianshipNames } from '../guardianships.ts';
-import type { GuardianshipRow } from '../guardianships.ts';
+import { displayName, parseHexId } from '../directory.ts';
+import { guardianshipRows, withGuardianshipNames, type GuardianshipRow } from '../guardianships.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { peopleWithEvent, peopleAt } from './person-rows.ts';
+import { peopleAt, peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
 import { callOptions } from '../rpc/call-options.ts';
 import { blockTimesAt } from '../block-times.ts';

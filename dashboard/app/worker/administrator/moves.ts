@@ -1,13 +1,10 @@
 import { equalBytes, toHex } from '#crypto';
-import { readMove, readRecovery, stateKeys } from '#consensus/ledger';
-import type { Move } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
-import { parseHexId, institutionDisplayName, lookUpNames, displayName } from '../directory.ts';
+import { readMove, readRecovery, stateKeys, type Move } from '#consensus/ledger';
+import { ClientError, type PhrClient } from '#client/sdk';
+import { displayName, institutionDisplayName, lookUpNames, parseHexId } from '../directory.ts';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { applicantRow, appliedAtMs, peopleWithEvent } from './person-rows.ts';
-import type { ApplicantRow } from './person-rows.ts';
+import { applicantRow, appliedAtMs, peopleWithEvent, type ApplicantRow } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
 import { callOptions } from '../rpc/call-options.ts';
 import { blockTimesAt } from '../block-times.ts';

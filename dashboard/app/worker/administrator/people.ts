@@ -1,21 +1,31 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
-import { PERSON_ROLES, readIdentifiers, stateKeys } from '#consensus/ledger';
-import type { PersonRole, TransactionKind } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#client/sdk';
-import type { CallOptions, PhrClient, Profile } from '#client/sdk';
+import {
+  PERSON_ROLES,
+  readIdentifiers,
+  stateKeys,
+  type PersonRole,
+  type TransactionKind,
+} from '#consensus/ledger';
+import { ClientError, mapConcurrently, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import {
-  parseHexId,
   institutionDisplayName,
   listedName,
-  readableProfile,
   lookUpPeople,
+  parseHexId,
+  readableProfile,
+  type DirectoryPerson,
 } from '../directory.ts';
-import type { DirectoryPerson } from '../directory.ts';
 import { allInstitutions } from '../institutions.ts';
 import { recoveryKeyFingerprint } from './fingerprint.ts';
-import { applicantRow, appliedAtMs, peopleAt, personRow } from './person-rows.ts';
-import type { ApplicantRow, PersonRow } from './person-rows.ts';
+import {
+  applicantRow,
+  appliedAtMs,
+  peopleAt,
+  personRow,
+  type ApplicantRow,
+  type PersonRow,
+} from './person-rows.ts';
 import { callOptions } from '../rpc/call-options.ts';
 import { blockTimesAt } from '../block-times.ts';
 

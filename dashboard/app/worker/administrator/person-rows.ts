@@ -1,10 +1,8 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
-import { approvalsNeeded, readPerson, stateKeys } from '#consensus/ledger';
-import type { Person, PersonRole } from '#consensus/ledger';
-import { mapConcurrently } from '#client/sdk';
-import type { CallOptions, PhrClient, Profile } from '#client/sdk';
+import { approvalsNeeded, readPerson, stateKeys, type Person, type PersonRole } from '#consensus/ledger';
+import { mapConcurrently, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { findInstitution } from '../institutions.ts';
-import { institutionDisplayName, displayName, readableProfile } from '../directory.ts';
+import { displayName, institutionDisplayName, readableProfile } from '../directory.ts';
 
 /** Acts that are looked at for the first one of somebody. */
 const FIRST_ACTS = 8;

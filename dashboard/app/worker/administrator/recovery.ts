@@ -1,16 +1,14 @@
-import { equalBytes, fromBase64Url, personIdOf, toHex } from '#crypto';
-import type { PublicKeys } from '#crypto';
+import { equalBytes, fromBase64Url, personIdOf, toHex, type PublicKeys } from '#crypto';
 import {
-  readRecovery as readRecoveryEntry,
   readPerson,
+  readRecovery as readRecoveryEntry,
   readRecoveryDispute,
   stateKeys,
 } from '#consensus/ledger';
 import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
 import type { WorkerContext } from '../rpc/context.ts';
-import { parseHexId, lookUpPeople } from '../directory.ts';
-import type { DirectoryPerson } from '../directory.ts';
+import { lookUpPeople, parseHexId, type DirectoryPerson } from '../directory.ts';
 import { recoveryKeyFingerprint } from './fingerprint.ts';
 import { peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';

@@ -1,6 +1,5 @@
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { proofAtHeight } from '../record/proof.ts';
-import type { ProofView } from '../record/proof.ts';
+import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import { eventRows } from './events.ts';
 import type { DirectoryPerson } from '../directory.ts';
 

@@ -1,7 +1,6 @@
 import { fromHex, toHex } from '#crypto';
 import type { CallOptions, EventRange, LedgerEventPage, LedgerEventSummary, PhrClient } from '#client/sdk';
-import { lookUpPeople } from '../directory.ts';
-import type { DirectoryPerson } from '../directory.ts';
+import { lookUpPeople, type DirectoryPerson } from '../directory.ts';
 import { proofAtHeight } from '../record/proof.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 

@@ -1,11 +1,9 @@
 import { encode, toHex, utf8 } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, PhrClient } from '#client/sdk';
+import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { auditEventsOf, csvCell, encodeResource } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import { allInstitutions } from '../institutions.ts';
-import { allMatchingEvents } from './events.ts';
-import type { EventFilter, EventRow } from './events.ts';
+import { allMatchingEvents, type EventFilter, type EventRow } from './events.ts';
 
 /** A file for the auditor to keep. */
 export interface ExportedFile {

@@ -1,7 +1,6 @@
 import { toHex } from '#crypto';
 import { validatorsOf } from '#consensus/ledger';
-import { ChainReplay, ClientError } from '#client/sdk';
-import type { CallOptions, PhrClient } from '#client/sdk';
+import { ChainReplay, ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 
 /** What a verified chain says of itself, for the page. */
 export interface ChainReport {

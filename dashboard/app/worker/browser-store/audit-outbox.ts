@@ -1,6 +1,5 @@
 import type { ReportStore } from '#client/sdk';
-import { storeRequest } from './database.ts';
-import type { StoredReportRow } from './database.ts';
+import { storeRequest, type StoredReportRow } from './database.ts';
 
 /** Audit lines that wait for the network. They never expire, and signing out leaves them here. */
 export const browserReportStore: ReportStore = {

@@ -1,8 +1,15 @@
-import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8 } from '#crypto';
-import type { DraftKeys, PersonKeys } from '#crypto';
+import {
+  draftKeys,
+  draftSlot,
+  openDraft,
+  sealDraft,
+  toHex,
+  utf8,
+  type DraftKeys,
+  type PersonKeys,
+} from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { storeRequest } from './database.ts';
-import type { StoredDraftRow } from './database.ts';
+import { storeRequest, type StoredDraftRow } from './database.ts';
 
 /** What was typed into a form, by the names of its fields. */
 export type DraftValues = Readonly<Record<string, string>>;

@@ -1,9 +1,7 @@
-import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8 } from '#crypto';
-import type { DraftKeys } from '#crypto';
+import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8, type DraftKeys } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
-import { storeRequest } from './database.ts';
-import type { StoredReadMarksRow } from './database.ts';
+import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
+import { storeRequest, type StoredReadMarksRow } from './database.ts';
 
 /** How far somebody has read what another wrote to her. */
 export interface ReadMark {

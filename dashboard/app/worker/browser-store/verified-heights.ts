@@ -1,7 +1,5 @@
-import { emptyVault } from '#client/sdk';
-import type { MemberTrust, Vault } from '#client/sdk';
-import { storeRequest } from './database.ts';
-import type { StoredHeightRow } from './database.ts';
+import { emptyVault, type MemberTrust, type Vault } from '#client/sdk';
+import { storeRequest, type StoredHeightRow } from './database.ts';
 
 /** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
 export async function loadVault(chain: string): Promise<Vault> {

@@ -1,8 +1,6 @@
-import { draftKeys, draftSlot, openDraft, sealDraft, toHex } from '#crypto';
-import type { DraftKeys, PersonKeys } from '#crypto';
+import { draftKeys, draftSlot, openDraft, sealDraft, toHex, type DraftKeys, type PersonKeys } from '#crypto';
 import type { KeyringCache } from '#client/sdk';
-import { storeRequest } from '../browser-store/database.ts';
-import type { StoredKeyringRow } from '../browser-store/database.ts';
+import { storeRequest, type StoredKeyringRow } from '../browser-store/database.ts';
 
 /** What was opened so long ago is opened anew: patients go, and their keys with them. */
 const KEPT_MS = 30 * 86_400_000;

@@ -1,9 +1,8 @@
 import { equalBytes } from '#crypto';
 import type { ChartAccess } from '../record/chart-access.ts';
-import { saveCachedView, loadCachedView } from './view-cache.ts';
+import { loadCachedView, saveCachedView } from './view-cache.ts';
 import { changeTokens } from './change-tokens.ts';
-import { proofAtHeight } from '../record/proof.ts';
-import type { ProofView } from '../record/proof.ts';
+import { proofAtHeight, type ProofView } from '../record/proof.ts';
 
 /** A part of a page that was made of a whole record. */
 interface Proven {

@@ -4,19 +4,19 @@ import { giveKeys, listPatients } from './patients.ts';
 import { getPatientBanner } from './patient-banner.ts';
 import { addNote } from './notes.ts';
 import {
-  refuseRequestAsDoctor,
-  requestAccess,
   listDoctorRequests,
   listRequestRecipients,
+  refuseRequestAsDoctor,
+  requestAccess,
 } from './requests.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import { createDelegation, listDelegations, revokeDelegation } from './delegations.ts';
 import { findPatient, listKnownPatients } from './known-patients.ts';
-import { watchOpenings, listSharedWithMe, getSharedGrant } from './shared-with-me.ts';
+import { getSharedGrant, listSharedWithMe, watchOpenings } from './shared-with-me.ts';
 import {
-  listDoctorEmergencies,
-  getEmergencyAvailability,
   endEmergencyAsDoctor,
+  getEmergencyAvailability,
+  listDoctorEmergencies,
   openEmergencyAsDoctor,
   requestEmergency,
 } from './emergency.ts';

@@ -1,11 +1,14 @@
 import { toHex } from '#crypto';
 import { lookUpNames } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { revokeShare, groupGrantsIntoShares, loadRecordedTerms } from '../sharing/given-shares.ts';
-import type { GivenShare } from '../sharing/given-shares.ts';
-import { grantAndRecordShare } from '../sharing/grant-share.ts';
-import type { ShareInput } from '../sharing/grant-share.ts';
-import { doctorAssignments, requireInCharge, patientChartAccess } from '../record/doctor-access.ts';
+import {
+  groupGrantsIntoShares,
+  loadRecordedTerms,
+  revokeShare,
+  type GivenShare,
+} from '../sharing/given-shares.ts';
+import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
+import { doctorAssignments, patientChartAccess, requireInCharge } from '../record/doctor-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 
 /** A grant that this doctor gave for one of her patients. */

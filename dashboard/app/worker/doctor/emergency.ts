@@ -3,17 +3,18 @@ import type { EmergencyReason } from '#consensus/ledger';
 import { currentInstitutions } from '../institutions.ts';
 import { parseHexId } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { emergencyRows } from '../emergencies.ts';
-import type { EmergencyRows } from '../emergencies.ts';
+import { emergencyRows, type EmergencyRows } from '../emergencies.ts';
 import { callOptions } from '../rpc/call-options.ts';
-import { patientSummaryView } from '../record/patient-summary.ts';
-import type { SummaryView } from '../record/patient-summary.ts';
-import { buildDisplayContext, parseRecordResource, resourceDisplayView } from '../record/resource-view.ts';
-import type { ResourceDisplayView } from '../record/resource-view.ts';
+import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
+import {
+  buildDisplayContext,
+  parseRecordResource,
+  resourceDisplayView,
+  type ResourceDisplayView,
+} from '../record/resource-view.ts';
 import { resourceSourceText } from '../record/safe-content.ts';
 import { listKnownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
-import { proxyFaults } from './shared-with-me.ts';
-import type { OpeningReceipts } from './shared-with-me.ts';
+import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
 import { encodeEmergencyReason } from '../emergency-reason.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 

@@ -2,10 +2,8 @@ import { equalBytes } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
-import { proofAtHeight } from '../record/proof.ts';
-import type { ProofView } from '../record/proof.ts';
-import { cachedWorkList, workList } from './work-list.ts';
-import type { WorkListRow } from './work-list.ts';
+import { proofAtHeight, type ProofView } from '../record/proof.ts';
+import { cachedWorkList, workList, type WorkListRow } from './work-list.ts';
 
 export interface DoctorHome {
   /** Null until something of it is known. */

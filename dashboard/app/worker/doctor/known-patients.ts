@@ -1,10 +1,8 @@
 import { toHex } from '#crypto';
-import { mapConcurrently } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { mapConcurrently, type PhrClient } from '#client/sdk';
 import { institutionDisplayName, listedName } from '../directory.ts';
-import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
-import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
-import type { PatientIdentityView } from '../record/patient-identity.ts';
+import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
+import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { doctorAssignments, patientChartAccess } from '../record/doctor-access.ts';
 import { receivedShares } from '../sharing/received-shares.ts';

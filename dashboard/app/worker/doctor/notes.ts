@@ -1,11 +1,8 @@
-import { ClientError } from '#client/sdk';
-import type { UploadRecord } from '#client/sdk';
+import { ClientError, type UploadRecord } from '#client/sdk';
 import { attach, clinicalMonthOf, encodeResource, wordsOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { patientReference } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
-import { toUploadRecord, toWriteResult } from '../record/write-records.ts';
-import type { WriteResult } from '../record/write-records.ts';
+import { patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { saveForm } from '../record/save-form.ts';
 import { requireInCharge } from '../record/doctor-access.ts';
 

@@ -1,15 +1,17 @@
 import { equalBytes, toHex } from '#crypto';
 import { readRestartHeight, stateKeys } from '#consensus/ledger';
-import { mapConcurrently } from '#client/sdk';
-import type { KnownValue } from '#client/sdk';
+import { mapConcurrently, type KnownValue } from '#client/sdk';
 import { institutionDisplayName } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
+import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { changeTokens } from '../cache/change-tokens.ts';
-import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
-import type { PatientIdentityView } from '../record/patient-identity.ts';
-import { doctorAssignments, requireInCharge, patientChartAccess } from '../record/doctor-access.ts';
+import {
+  tryLoadPatientIdentity,
+  UNNAMED_PATIENT,
+  type PatientIdentityView,
+} from '../record/patient-identity.ts';
+import { doctorAssignments, patientChartAccess, requireInCharge } from '../record/doctor-access.ts';
 
 /** What several ask for at a time goes in one request. */
 const LINES_CONCURRENT = 48;

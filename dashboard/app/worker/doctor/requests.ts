@@ -2,11 +2,11 @@ import { toHex } from '#crypto';
 import type { GrantRequest, PersonRole } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
-import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
+import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getIncomingRequest } from '../sharing/incoming-requests.ts';
 import { splitStudyMessage } from '../sharing/study-request.ts';
-import { rememberRequestedPatient, namesOfPatients } from './known-patients.ts';
+import { namesOfPatients, rememberRequestedPatient } from './known-patients.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
 export interface DoctorRequest {

@@ -1,14 +1,12 @@
 import { toHex } from '#crypto';
 import type { PhrClient, SharedOpening } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
-import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
+import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
-import { shareState } from '../sharing/given-shares.ts';
-import type { ShareState } from '../sharing/given-shares.ts';
+import { shareState, type ShareState } from '../sharing/given-shares.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
-import { receivedShare, receivedShares } from '../sharing/received-shares.ts';
-import type { ReceivedShare } from '../sharing/received-shares.ts';
+import { receivedShare, receivedShares, type ReceivedShare } from '../sharing/received-shares.ts';
 import { namesOfPatients } from './known-patients.ts';
 import { callOptions } from '../rpc/call-options.ts';
 import { markShareSeen } from './new-shares.ts';

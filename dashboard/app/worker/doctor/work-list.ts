@@ -1,15 +1,18 @@
 import { toHex } from '#crypto';
-import type { Hit, PhrClient } from '#client/sdk';
-import { ClientError } from '#client/sdk';
+import { ClientError, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
+import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { recentMonths } from '../record/find-and-open.ts';
-import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
-import type { PatientIdentityView } from '../record/patient-identity.ts';
+import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
-import { buildRowsIncrementally, isRowCurrent, patientRows, PATIENT_LIST_CACHE_KEY } from './patients.ts';
-import type { PatientRow } from './patients.ts';
+import {
+  buildRowsIncrementally,
+  isRowCurrent,
+  PATIENT_LIST_CACHE_KEY,
+  patientRows,
+  type PatientRow,
+} from './patients.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** What counts as new. */

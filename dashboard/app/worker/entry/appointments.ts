@@ -1,20 +1,18 @@
 import { ClientError } from '#client/sdk';
 import {
-  toAppointmentEntry,
   appointmentResource,
   cancelledAppointment,
   clinicalMonthOf,
+  toAppointmentEntry,
+  type AppointmentEntry,
 } from '#client/clinical';
-import type { AppointmentEntry } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { recordById } from '../record/find-and-open.ts';
 import { saveForm } from '../record/save-form.ts';
-import { requireWriteAccess } from '../record/resolve-access.ts';
-import type { RecordLocator } from '../record/resolve-access.ts';
-import { toUploadRecord, toWriteResult } from '../record/write-records.ts';
-import type { WriteResult } from '../record/write-records.ts';
+import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
+import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { patientReference } from '../record/chart-access.ts';
-import { replaceRecord, openedResource } from './entries.ts';
+import { openedResource, replaceRecord } from './entries.ts';
 
 /** `record`: the one that it changes; empty for a new one. */
 export interface SaveAppointmentInput extends RecordLocator {

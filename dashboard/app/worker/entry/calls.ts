@@ -1,4 +1,4 @@
-import { hasEntries, isSummaryOutdated, readEntry, saveEntry, markEnteredInError } from './entries.ts';
+import { hasEntries, isSummaryOutdated, markEnteredInError, readEntry, saveEntry } from './entries.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 
 /** Key information and appointments that are written by hand, by whoever may. */

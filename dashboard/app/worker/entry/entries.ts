@@ -1,24 +1,22 @@
 import { toHex } from '#crypto';
-import { ClientError, buildNextVersion } from '#client/sdk';
-import type { OpenedRecord } from '#client/sdk';
+import { buildNextVersion, ClientError, type OpenedRecord } from '#client/sdk';
 import {
   encodeResource,
-  toKeyInformationEntry,
+  enteredInErrorCopy,
   keyInformationResource,
   parseResource,
-  enteredInErrorCopy,
+  toKeyInformationEntry,
+  type Authored,
+  type KeyInformationEntry,
+  type Resource,
 } from '#client/clinical';
-import type { Authored, KeyInformationEntry, Resource } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { patientReference } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
-import { toUploadRecord, toWriteResult } from '../record/write-records.ts';
-import type { WriteResult } from '../record/write-records.ts';
+import { patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { openedRecordCache, recordById } from '../record/find-and-open.ts';
 import { saveForm } from '../record/save-form.ts';
 import { loadKeyInformation } from '../record/key-information.ts';
-import { isDoctor, requireWriteAccess } from '../record/resolve-access.ts';
-import type { RecordLocator } from '../record/resolve-access.ts';
+import { isDoctor, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 
 /** `record`: the one that it corrects; empty for a new entry. */
 export interface SaveEntryInput extends RecordLocator {

@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
-import { upcomingAppointments } from '#client/clinical';
-import type { UpcomingAppointment } from '#client/clinical';
+import { upcomingAppointments, type UpcomingAppointment } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { loadDisplayContext } from '../record/key-information.ts';

@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { ConsultThread } from '#client/sdk';
+import { ClientError, type ConsultThread } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** None where the node keeps no such notes: what else waits is still counted. */

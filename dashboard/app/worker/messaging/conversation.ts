@@ -1,6 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { OpenedRecord } from '#client/sdk';
+import { ClientError, type OpenedRecord } from '#client/sdk';
 import {
   encodeResource,
   MESSAGE_LENGTH_MAX,
@@ -9,16 +8,14 @@ import {
   messageTextOf,
   textOf,
   wordsOf,
+  type MessageParty,
 } from '#client/clinical';
-import type { MessageParty } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { parseHexId, lookUpNames } from '../directory.ts';
+import { lookUpNames, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/doctor-access.ts';
-import { saveReadMarks, loadReadMarks } from '../browser-store/read-marks.ts';
-import { ownChartAccess, patientReference } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
-import { toUploadRecord, toWriteResult } from '../record/write-records.ts';
-import type { WriteResult } from '../record/write-records.ts';
+import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
+import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { openHits } from '../record/find-and-open.ts';
 import { saveForm } from '../record/save-form.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';

@@ -1,13 +1,10 @@
 import { equalBytes, toHex } from '#crypto';
-import { readNextSequence, stateKeys } from '#consensus/ledger';
-import type { Assignment } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, Hit, PhrClient } from '#client/sdk';
+import { readNextSequence, stateKeys, type Assignment } from '#consensus/ledger';
+import { ClientError, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { doctorAssignments } from '../record/doctor-access.ts';
-import { saveReadMarks, loadReadMarks } from '../browser-store/read-marks.ts';
-import type { ReadMark } from '../browser-store/read-marks.ts';
+import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
 
 /** A doctor looks through many patients, of whose records the newest part is here for the list of her home. */
 export const UNREAD_WINDOW_MS = 62 * 86_400_000;

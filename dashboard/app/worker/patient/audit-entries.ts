@@ -1,7 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
-import { recordedBy } from '#client/sdk';
-import type { NumberedAuditLine } from '#client/sdk';
+import { recordedBy, type NumberedAuditLine } from '#client/sdk';
 import { institutionDisplayName, lookUpNames } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { addGuardianNames } from './guardians.ts';

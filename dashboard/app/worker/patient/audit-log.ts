@@ -1,14 +1,15 @@
 import { toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { NodeRefusal } from '#client/sdk';
+import { ClientError, type NodeRefusal } from '#client/sdk';
 import { institutionDisplayName, lookUpNames } from '../directory.ts';
-import { proofAtHeight } from '../record/proof.ts';
-import type { ProofView } from '../record/proof.ts';
+import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
-import { loadAuditEntries, describeAuditEntries } from './audit-entries.ts';
-import type { AuditEntryView, AuditEntryPage } from './audit-entries.ts';
+import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import {
+  describeAuditEntries,
+  loadAuditEntries,
+  type AuditEntryPage,
+  type AuditEntryView,
+} from './audit-entries.ts';
 
 /** What this node's proxy refused: the node's word, since it started. */
 export interface RefusalRow {

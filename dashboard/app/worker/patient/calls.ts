@@ -4,32 +4,32 @@ import { addMeasurement } from '../record/write-records.ts';
 import { eraseUnfinishedUpload, setUploadPaused, uploadDocument } from './uploads.ts';
 import { importFile, lastImport, previewImport, undoBrowserImport } from './import.ts';
 import { downloadAll } from './download.ts';
-import { getAuditLog, getAuditEntryProof } from './audit-log.ts';
+import { getAuditEntryProof, getAuditLog } from './audit-log.ts';
 import { exportAuditLog } from './audit-export.ts';
 import {
-  listGrants,
-  refuseRequestAsPatient,
-  getPatientRequest,
-  listPatientRequests,
-  revokePatientShare,
   createShare,
+  getPatientRequest,
+  listGrants,
+  listPatientRequests,
+  refuseRequestAsPatient,
+  revokePatientShare,
 } from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import {
   acceptDoctor,
-  listDoctors,
-  getEmergencySettings,
+  disableEmergencyAccess,
+  enableEmergencyAccess,
   endDoctor,
   endEmergencyAsPatient,
-  enableEmergencyAccess,
-  disableEmergencyAccess,
-  reviewEmergency,
+  getEmergencySettings,
   getEmergencySummary,
+  listDoctors,
+  reviewEmergency,
 } from './doctors-and-emergency.ts';
-import { resignAsGuardian, listGuardians, renewKeys } from './guardians.ts';
-import { requestMove, getInstitution, cancelMove } from './institution.ts';
+import { listGuardians, renewKeys, resignAsGuardian } from './guardians.ts';
+import { cancelMove, getInstitution, requestMove } from './institution.ts';
 import { getSealedStatus, startNewRecord, unsealWithCode, unsealWithDeposit } from './unseal.ts';
-import { listDevices, completeDeviceEnrolment, createDeviceInvitation, revokeDevice } from './devices.ts';
+import { completeDeviceEnrolment, createDeviceInvitation, listDevices, revokeDevice } from './devices.ts';
 
 /** What a patient does with her own record. */
 export const patientCalls = {

@@ -1,7 +1,11 @@
 import { toHex } from '#crypto';
-import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer } from '#client/sdk';
-import { ClientError } from '#client/sdk';
-import type { EnrolmentCode } from '#client/sdk';
+import {
+  ClientError,
+  encodeEnrolmentCode,
+  inviteDevice,
+  readDeviceAnswer,
+  type EnrolmentCode,
+} from '#client/sdk';
 import { monthsBetween } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';

@@ -1,14 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
 import { SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
-import { verdictOf } from '#consensus/ledger';
-import type { EmergencyVerdict } from '#consensus/ledger';
+import { verdictOf, type EmergencyVerdict } from '#consensus/ledger';
 import { tryOpenEmergencyReason } from '../emergencies.ts';
 import { currentInstitutions } from '../institutions.ts';
-import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
+import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
-import { patientSummaryView } from '../record/patient-summary.ts';
-import type { SummaryView } from '../record/patient-summary.ts';
+import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { refreshSummaryInBackground } from '../record/refresh-summary.ts';
 import { ownChartAccess } from '../record/chart-access.ts';

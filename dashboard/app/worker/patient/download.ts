@@ -1,7 +1,5 @@
-import { openAttached } from '#client/sdk';
-import type { AttachedFiles } from '#client/sdk';
-import { bundleOf, exportEntriesOf, INLINE_BYTES_MAX } from '#client/clinical';
-import type { ExportFile } from '#client/clinical';
+import { openAttached, type AttachedFiles } from '#client/sdk';
+import { bundleOf, exportEntriesOf, INLINE_BYTES_MAX, type ExportFile } from '#client/clinical';
 import { findAndOpenRecords } from '../record/find-and-open.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';

@@ -9,15 +9,13 @@ import {
   rulesAt,
   stateKeys,
   wasGivenKeys,
+  type GuardianshipAt,
 } from '#consensus/ledger';
-import type { GuardianshipAt } from '#consensus/ledger';
 import { parseHexId } from '../directory.ts';
-import { guardianshipRows } from '../guardianships.ts';
-import type { GuardianshipRow } from '../guardianships.ts';
+import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { blockTimeAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
+import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 
 /** Who may act for me. */
 export interface GuardianRow extends GuardianshipRow {

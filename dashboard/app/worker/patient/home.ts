@@ -1,16 +1,13 @@
 import { toHex } from '#crypto';
 import { listCountKey, readCount } from '#consensus/ledger';
-import { proofAtHeight } from '../record/proof.ts';
-import type { ProofView } from '../record/proof.ts';
+import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { loadAuditEntries } from './audit-entries.ts';
-import type { AuditEntryView } from './audit-entries.ts';
+import { loadAuditEntries, type AuditEntryView } from './audit-entries.ts';
 import { distinctRecords, groupIntoVisits } from './visits.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
+import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { unreadMessages } from '../messaging/unread.ts';
-import { listConsultThreads, countUnreadConsults } from '../messaging/consult-unread.ts';
+import { countUnreadConsults, listConsultThreads } from '../messaging/consult-unread.ts';
 
 export interface PatientHome {
   proof: ProofView;

@@ -1,19 +1,27 @@
 import { fromHex, toHex } from '#crypto';
-import type {
-  Checkpoint,
-  ImportAnswers,
-  ImportFormat,
-  ImportItem,
-  ImportOverview,
-  OpenedFile,
-  RejectDetails,
+import {
+  importFailure,
+  RecordsError,
+  retractionIn,
+  type Checkpoint,
+  type ImportAnswers,
+  type ImportFormat,
+  type ImportItem,
+  type ImportOverview,
+  type OpenedFile,
+  type RejectDetails,
 } from '#client/clinical';
-import { importFailure, RecordsError, retractionIn } from '#client/clinical';
-import { knownPatients, restoreWithdrawn, withdrawImported, writeOwnerOnce } from '#client/sdk';
-import type { UploadedRecord, UploadRecord } from '#client/sdk';
+import {
+  knownPatients,
+  restoreWithdrawn,
+  withdrawImported,
+  writeOwnerOnce,
+  type UploadedRecord,
+  type UploadRecord,
+} from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { saveCachedView, loadCachedView } from '../cache/view-cache.ts';
+import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { openedRecordCache } from '../record/find-and-open.ts';
 import { tryRefreshSummary } from '../record/refresh-summary.ts';
 import { ownChartAccess, patientReference } from '../record/chart-access.ts';

@@ -1,2 +1,2 @@
 // The readers of import formats are large, so the worker loads them on demand through this module.
-export { openRecords, buildImportOverview } from '#client/clinical';
+export { buildImportOverview, openRecords } from '#client/clinical';

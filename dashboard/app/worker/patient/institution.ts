@@ -1,8 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { readMove, readPerson, readRecovery, stateKeys } from '#consensus/ledger';
-import { ClientError, emptyProfile } from '#client/sdk';
-import type { Profile } from '#client/sdk';
-import { parseHexId, institutionDisplayName, readableProfile } from '../directory.ts';
+import { ClientError, emptyProfile, type Profile } from '#client/sdk';
+import { institutionDisplayName, parseHexId, readableProfile } from '../directory.ts';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';

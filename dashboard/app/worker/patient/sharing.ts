@@ -1,18 +1,19 @@
 import { equalBytes, toHex } from '#crypto';
-import { readPerson, stateKeys } from '#consensus/ledger';
-import type { GrantRequest } from '#consensus/ledger';
+import { readPerson, stateKeys, type GrantRequest } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
-import { parseHexId, institutionDisplayName, lookUpNames, readableProfile } from '../directory.ts';
-import { grantAndRecordShare } from '../sharing/grant-share.ts';
-import type { ShareInput } from '../sharing/grant-share.ts';
+import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
+import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getIncomingRequest } from '../sharing/incoming-requests.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
-import { splitStudyMessage, requestedStudy } from '../sharing/study-request.ts';
-import { revokeShare, groupGrantsIntoShares, loadRecordedTerms } from '../sharing/given-shares.ts';
-import type { GivenShare } from '../sharing/given-shares.ts';
+import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { requestedStudy, splitStudyMessage } from '../sharing/study-request.ts';
+import {
+  groupGrantsIntoShares,
+  loadRecordedTerms,
+  revokeShare,
+  type GivenShare,
+} from '../sharing/given-shares.ts';
 
 /** A grant as the patient sees it. What was granted is known where a copy of it lies in her record. */
 export interface GrantRow extends GivenShare {

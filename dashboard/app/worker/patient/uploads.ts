@@ -1,12 +1,9 @@
 import { toHex } from '#crypto';
-import { blobSource, ClientError, FILE_BYTES_MAX } from '#client/sdk';
-import type { FileProgress, UploadRecord } from '#client/sdk';
+import { blobSource, ClientError, FILE_BYTES_MAX, type FileProgress, type UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess, patientReference } from '../record/chart-access.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
-import type { WriteResult } from '../record/write-records.ts';
-import { addDocument, singleDayPeriod, isInlineDocument } from '../record/write-records.ts';
+import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { addDocument, isInlineDocument, singleDayPeriod, type WriteResult } from '../record/write-records.ts';
 
 const UNNAMED_TYPE = 'application/octet-stream';
 /** A node that is away for longer is left to the person: what is stored stays, and she goes on later. */

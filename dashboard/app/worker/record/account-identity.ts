@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
-import { ownerResource } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { ownerResource, type PhrClient } from '#client/sdk';
 import type { Resource } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 

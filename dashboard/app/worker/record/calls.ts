@@ -1,12 +1,12 @@
 import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
 import { getKeyInformation } from './get-key-information.ts';
 import {
-  getLatestMeasurements,
-  listChartRecords,
-  listNewestRecords,
   getEncryptedView,
+  getLatestMeasurements,
   getRecordView,
   getSeries,
+  listChartRecords,
+  listNewestRecords,
   listRecordsById,
 } from './read-handlers.ts';
 import { getTrend } from './measurements/lab-results.ts';

@@ -1,10 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
-import type { Hit, OpenedRecord, PhrClient, SearchResult } from '#client/sdk';
-import { ClientError } from '#client/sdk';
+import { ClientError, type Hit, type OpenedRecord, type PhrClient, type SearchResult } from '#client/sdk';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
-import { searchProofView } from './proof.ts';
-import type { ProofView } from './proof.ts';
+import { searchProofView, type ProofView } from './proof.ts';
 import { parseHexId } from '../directory.ts';
 
 export interface ChartQuery {

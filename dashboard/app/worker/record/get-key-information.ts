@@ -1,10 +1,13 @@
 import type { WorkerContext } from '../rpc/context.ts';
-import { loadKeyInformation, asStaleView, identityOnlyView } from './key-information.ts';
-import type { KeyInformationView } from './key-information.ts';
+import {
+  asStaleView,
+  identityOnlyView,
+  loadKeyInformation,
+  type KeyInformationView,
+} from './key-information.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 import { cachedRecordView } from '../cache/record-view-cache.ts';
-import { requireReadAccess } from './resolve-access.ts';
-import type { ChartRef } from './resolve-access.ts';
+import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 
 /** The number counts up when its form changes. */
 const CACHE_KEY = { name: 'holds 1', program: import.meta.url };

@@ -1,5 +1,4 @@
-import { isObject } from '#client/clinical';
-import type { JsonObject } from '#client/clinical';
+import { isObject, type JsonObject } from '#client/clinical';
 
 /** JSON of a record's bytes, whoever wrote them; undefined when they are none. */
 export function parseRecordJson(bytes: Uint8Array): JsonObject | undefined {

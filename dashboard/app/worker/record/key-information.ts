@@ -1,22 +1,19 @@
 import { equalBytes, toHex } from '#crypto';
-import type { OpenedRecord } from '#client/sdk';
-import { ClientError, isOwner } from '#client/sdk';
+import { ClientError, isOwner, type OpenedRecord } from '#client/sdk';
 import {
+  buildKeyInformation,
   buildPatientBanner,
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
   keyInformationPhrases,
-  buildKeyInformation,
-} from '#client/clinical';
-import type {
-  PatientBannerData,
-  KeyInformationSectionId,
-  Phrase,
-  RecordContext,
-  Resource,
+  type KeyInformationSectionId,
+  type PatientBannerData,
+  type Phrase,
+  type RecordContext,
+  type Resource,
 } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
-import { openedRecordCache, findAndOpenRecords } from './find-and-open.ts';
+import { findAndOpenRecords, openedRecordCache } from './find-and-open.ts';
 import { identityFromAccount } from './account-identity.ts';
 import type { ProofView } from './proof.ts';
 import { buildDisplayContext, parseRecordResource } from './resource-view.ts';

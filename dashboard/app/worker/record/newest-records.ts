@@ -1,8 +1,7 @@
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext } from './key-information.ts';
-import { recordRows, openExactMatches } from './record-list.ts';
-import type { RecordListInput, RecordListRow } from './record-list.ts';
+import { openExactMatches, recordRows, type RecordListInput, type RecordListRow } from './record-list.ts';
 
 const MONTHS = 3;
 /** As long as two of the months are at least: nothing of this one was anchored before. */

@@ -1,11 +1,9 @@
 import { utf8 } from '#crypto';
-import { ClientError, OWNER_RECORD } from '#client/sdk';
-import type { OpenedRecord, PhrClient } from '#client/sdk';
+import { ClientError, OWNER_RECORD, type OpenedRecord, type PhrClient } from '#client/sdk';
 import { buildPatientBanner } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits } from './find-and-open.ts';
-import { patientIdentity } from './key-information.ts';
-import type { BannerView } from './key-information.ts';
+import { patientIdentity, type BannerView } from './key-information.ts';
 import { buildDisplayContext } from './resource-view.ts';
 
 /** By which a list names a patient. */

@@ -1,10 +1,7 @@
 import type { OpenedRecord } from '#client/sdk';
-import { at, isObject, objectsOf, createRecordContext, textOf } from '#client/clinical';
-import type { Resource } from '#client/clinical';
-import { buildKeyInformationView } from './key-information.ts';
-import type { KeyInformationView } from './key-information.ts';
-import { parseRecordResource, resourceDisplayView } from './resource-view.ts';
-import type { ResourceDisplayView } from './resource-view.ts';
+import { at, createRecordContext, isObject, objectsOf, textOf, type Resource } from '#client/clinical';
+import { buildKeyInformationView, type KeyInformationView } from './key-information.ts';
+import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
 
 /** A patient summary as a page shows it: the key information as of its day, and whatever else its writer put in. */
 export interface SummaryView extends Omit<KeyInformationView, 'proof'> {

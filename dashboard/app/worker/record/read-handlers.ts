@@ -3,23 +3,22 @@ import { seriesOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openHits, recentMonths, recordById } from './find-and-open.ts';
-import { encryptedView, recordView } from './record-view.ts';
-import type { EncryptedView, RecordView } from './record-view.ts';
+import { encryptedView, recordView, type EncryptedView, type RecordView } from './record-view.ts';
 import { loadDisplayContext } from './key-information.ts';
 import { cachedRecordView } from '../cache/record-view-cache.ts';
-import { buildRecordList, recordRows } from './record-list.ts';
-import type { RecordListView, RecordListInput, RecordListRow } from './record-list.ts';
+import {
+  buildRecordList,
+  recordRows,
+  type RecordListInput,
+  type RecordListRow,
+  type RecordListView,
+} from './record-list.ts';
 import { newestRecordRows } from './newest-records.ts';
-import { searchProofView } from './proof.ts';
-import type { ProofView } from './proof.ts';
-import { toSeriesRecord, VITAL_CATEGORIES, latestVitals } from './measurements/vitals.ts';
-import type { VitalView } from './measurements/vitals.ts';
-import { labResultViews } from './measurements/lab-results.ts';
-import type { LabResultView } from './measurements/lab-results.ts';
-import { loadSeriesPlots } from './measurements/series.ts';
-import type { SeriesPage } from './measurements/series.ts';
-import { requireReadAccess } from './resolve-access.ts';
-import type { RecordLocator, ChartRef } from './resolve-access.ts';
+import { searchProofView, type ProofView } from './proof.ts';
+import { latestVitals, toSeriesRecord, VITAL_CATEGORIES, type VitalView } from './measurements/vitals.ts';
+import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
+import { loadSeriesPlots, type SeriesPage } from './measurements/series.ts';
+import { requireReadAccess, type ChartRef, type RecordLocator } from './resolve-access.ts';
 
 const LATEST_MONTHS = 2;
 /** Under a share: some days of a wearable. */

@@ -1,28 +1,25 @@
 import { toHex } from '#crypto';
 import type { Hit, OpenedRecord, PhrClient } from '#client/sdk';
 import {
+  at,
   BLOOD_PRESSURE_PANEL,
   LOINC,
-  PERIOD_ALL,
-  at,
   measuredSignOf,
   objectsOf,
+  PERIOD_ALL,
   textOf,
+  type RecordContext,
+  type Resource,
 } from '#client/clinical';
-import type { RecordContext, Resource } from '#client/clinical';
 import { lookUpNames } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
-import { findHits, openHits, openedRecordCache } from './find-and-open.ts';
+import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
-import { searchProofView } from './proof.ts';
-import type { ProofView } from './proof.ts';
-import { parseRecordResource, resourceDisplayView } from './resource-view.ts';
-import { filterExactMatches, searchChart } from './search.ts';
-import type { SpellingSuggestion } from './search.ts';
-import { labResultViews } from './measurements/lab-results.ts';
-import type { LabResultView } from './measurements/lab-results.ts';
-import type { ResourceDisplayView } from './resource-view.ts';
-import { takeWholeDays, dropPartialDay } from './day-paging.ts';
+import { searchProofView, type ProofView } from './proof.ts';
+import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
+import { filterExactMatches, searchChart, type SpellingSuggestion } from './search.ts';
+import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
+import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 
 /** One record as a list shows it. Ids are hex, times Unix milliseconds. */
 export interface RecordListRow {

@@ -1,22 +1,20 @@
-import type { JsonObject } from '#client/clinical';
 import { decodeRecordHeader, toHex } from '#crypto';
 import type { OpenedRecord } from '#client/sdk';
-import { PERIOD_ALL, objectsOf, textOf } from '#client/clinical';
+import { objectsOf, PERIOD_ALL, textOf, type JsonObject } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords } from './find-and-open.ts';
-import { referencedFile } from './stored-file.ts';
-import type { FileView } from './stored-file.ts';
-import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
-import type { BannerView } from './key-information.ts';
+import { referencedFile, type FileView } from './stored-file.ts';
+import { loadDisplayContext, loadKeyInformation, type BannerView } from './key-information.ts';
 import { parseRecordJson } from './json.ts';
-import { proofAtHeight } from './proof.ts';
-import { patientSummaryView } from './patient-summary.ts';
-import type { SummaryView } from './patient-summary.ts';
-import type { ProofView } from './proof.ts';
-import { parseRecordResource, resourceDisplayView } from './resource-view.ts';
-import type { ResourceDisplayView } from './resource-view.ts';
-import { decodeAttachment, isDisplayableType, resourceSourceText } from './safe-content.ts';
-import type { AttachmentView } from './safe-content.ts';
+import { proofAtHeight, type ProofView } from './proof.ts';
+import { patientSummaryView, type SummaryView } from './patient-summary.ts';
+import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
+import {
+  decodeAttachment,
+  isDisplayableType,
+  resourceSourceText,
+  type AttachmentView,
+} from './safe-content.ts';
 import { institutionDisplayName, lookUpNames } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
 

@@ -1,9 +1,8 @@
 import { equalBytes } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { requireInCharge, patientChartAccess } from './doctor-access.ts';
-import { ownChartAccess } from './chart-access.ts';
-import type { ChartAccess } from './chart-access.ts';
+import { patientChartAccess, requireInCharge } from './doctor-access.ts';
+import { ownChartAccess, type ChartAccess } from './chart-access.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 
 /** Whose record it is, in hex; empty for the reader's own. */

@@ -1,15 +1,19 @@
 import type { OpenedRecord } from '#client/sdk';
 import {
+  createRecordContext,
+  displayResource,
   headPhrase,
   isObject,
   parseJsonKeepingDecimals,
   performerOf,
-  displayResource,
-  createRecordContext,
   timePhrase,
   valuePhrase,
+  type DisplayPart,
+  type Phrase,
+  type RecordContext,
+  type Resource,
+  type ResultFlag,
 } from '#client/clinical';
-import type { ResultFlag, Phrase, DisplayPart, RecordContext, Resource } from '#client/clinical';
 
 /** A resource as a page prints it: phrases become text there, in the language of the page. */
 export interface ResourceDisplayView {

@@ -1,5 +1,4 @@
-import type { PhrClient, UploadedRecord, UploadRecord } from '#client/sdk';
-import type { CallOptions } from '#client/sdk';
+import type { CallOptions, PhrClient, UploadedRecord, UploadRecord } from '#client/sdk';
 
 /** Forms whose records nobody has acknowledged, as long as their keys are here. */
 const open = new WeakMap<PhrClient, Map<string, readonly UploadRecord[]>>();

@@ -1,9 +1,8 @@
 import { toHex } from '#crypto';
 import type { Hit, OpenedRecord } from '#client/sdk';
-import { isInRangesOf, splitQueryWords, searchableWords, similarWords } from '#client/clinical';
+import { isInRangesOf, searchableWords, similarWords, splitQueryWords } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
-import { findHits, openHits, openedRecordCache } from './find-and-open.ts';
-import type { ChartQuery, ChartHits } from './find-and-open.ts';
+import { findHits, openedRecordCache, openHits, type ChartHits, type ChartQuery } from './find-and-open.ts';
 import { keyInformationRecords } from './key-information.ts';
 import { parseRecordResource } from './resource-view.ts';
 

@@ -1,8 +1,6 @@
-import type { JsonObject } from '#client/clinical';
-import { at, numberOf, textOf } from '#client/clinical';
+import { at, numberOf, textOf, type JsonObject } from '#client/clinical';
 import { fromHex } from '#crypto';
-import { fileInUrl } from '#client/sdk';
-import type { StoredFile } from '#client/sdk';
+import { fileInUrl, type StoredFile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 const PATIENCE_MS = 5 * 60_000;

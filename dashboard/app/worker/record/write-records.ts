@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
-import type { UploadedRecord, UploadRecord } from '#client/sdk';
-import { ClientError } from '#client/sdk';
+import { ClientError, type UploadedRecord, type UploadRecord } from '#client/sdk';
 import {
   attach,
   categoryOf,
@@ -15,8 +14,7 @@ import {
 import { currentInstitutions } from '../institutions.ts';
 import { saveForm } from './save-form.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess, patientReference } from './chart-access.ts';
-import type { ChartAccess } from './chart-access.ts';
+import { ownChartAccess, patientReference, type ChartAccess } from './chart-access.ts';
 
 /** What became of something that was written. */
 export interface WriteResult {

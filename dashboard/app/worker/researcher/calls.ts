@@ -1,7 +1,7 @@
 import { withClient } from '../rpc/with-client.ts';
 import { listResearcherAccesses } from './audit-log.ts';
 import { exportStudy } from './export.ts';
-import { sendStudyRequest, listSentRequests } from './requests.ts';
+import { listSentRequests, sendStudyRequest } from './requests.ts';
 import { listStudies } from './studies.ts';
 
 /** What a researcher's pages ask of the worker. */

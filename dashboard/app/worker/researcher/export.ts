@@ -1,8 +1,12 @@
 import { fromHex, toHex } from '#crypto';
-import type { CallOptions, OpenedRecord, PhrClient } from '#client/sdk';
-import { ClientError } from '#client/sdk';
-import { cohortTable, exportForResearch, parseResource } from '#client/clinical';
-import type { CohortRow, Resource } from '#client/clinical';
+import { ClientError, type CallOptions, type OpenedRecord, type PhrClient } from '#client/sdk';
+import {
+  cohortTable,
+  exportForResearch,
+  parseResource,
+  type CohortRow,
+  type Resource,
+} from '#client/clinical';
 import { allInstitutions } from '../institutions.ts';
 import { listStudies } from './studies.ts';
 

@@ -1,8 +1,7 @@
 import { toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, PhrClient } from '#client/sdk';
+import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { isProtocol, studyPurpose } from '#client/clinical';
-import { parseHexId, lookUpNames } from '../directory.ts';
+import { lookUpNames, parseHexId } from '../directory.ts';
 
 /** A request that this researcher sent. */
 export interface SentRequestRow {

@@ -1,7 +1,6 @@
 import { toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, PhrClient } from '#client/sdk';
+import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
 
 /** A grant for research as its delegate sees it. Patients are pseudonyms here; ids are hex. */

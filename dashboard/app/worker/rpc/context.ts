@@ -1,6 +1,6 @@
 import type { PhrClient } from '#client/sdk';
 import type { AccountState } from '../account/state.ts';
-import type { SessionPerson, ProgressStep } from './protocol.ts';
+import type { ProgressStep, SessionPerson } from './protocol.ts';
 
 /** The person whose keys this worker holds now, with the verified client that uses them. */
 export interface SignedIn {

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import { CONSENT_CATEGORY, at, objectsOf, textOf } from '#client/clinical';
+import { at, CONSENT_CATEGORY, objectsOf, textOf } from '#client/clinical';
 import { parseRecordJson } from '../record/json.ts';
 import { findAndOpenRecords } from '../record/find-and-open.ts';
 import type { ChartAccess } from '../record/chart-access.ts';

@@ -1,19 +1,17 @@
 import { toHex } from '#crypto';
-import { monthsUntil } from '#client/sdk';
-import type { CoveringLetter } from '#client/sdk';
+import { monthsUntil, type CoveringLetter } from '#client/sdk';
 import { consentRecord, studyPurpose } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { requestedStudy } from './study-request.ts';
 import {
-  keyInformationRecords,
   buildKeyInformationView,
+  keyInformationRecords,
   patientIdentity,
 } from '../record/key-information.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { buildDisplayContext, parseRecordResource } from '../record/resource-view.ts';
-import { grantParts } from './split-share.ts';
-import type { SharePart } from './split-share.ts';
+import { grantParts, type SharePart } from './split-share.ts';
 
 /** What is shared with whom: all that a signed grant says, in words that a record can hold. */
 export interface ShareInput {

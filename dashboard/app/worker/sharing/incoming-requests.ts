@@ -1,8 +1,6 @@
 import { equalBytes } from '#crypto';
-import { readRequest, stateKeys } from '#consensus/ledger';
-import type { GrantRequest } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, PhrClient } from '#client/sdk';
+import { readRequest, stateKeys, type GrantRequest } from '#consensus/ledger';
+import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 
 /** One request to the reader, by the id that the page has of it. @throws ClientError `not-found` */

@@ -1,8 +1,12 @@
-import { equalBytes, toHex } from '#crypto';
-import type { GrantTerms } from '#crypto';
+import { equalBytes, toHex, type GrantTerms } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import { ClientError, parseCoveringLetter } from '#client/sdk';
-import type { CallOptions, CoveringLetter, PhrClient } from '#client/sdk';
+import {
+  ClientError,
+  parseCoveringLetter,
+  type CallOptions,
+  type CoveringLetter,
+  type PhrClient,
+} from '#client/sdk';
 
 /** A share as its delegate has it: one grant, or several where it was too large for one. */
 export interface ReceivedShare {

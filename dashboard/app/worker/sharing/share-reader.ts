@@ -1,13 +1,18 @@
 import { toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { CallOptions, Hit, OpenedRecord, PhrClient, SharedOpening } from '#client/sdk';
+import {
+  ClientError,
+  type CallOptions,
+  type Hit,
+  type OpenedRecord,
+  type PhrClient,
+  type SharedOpening,
+} from '#client/sdk';
 import { callOptions } from '../rpc/call-options.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
-import { receivedShare } from './received-shares.ts';
-import type { ReceivedShare } from './received-shares.ts';
+import { receivedShare, type ReceivedShare } from './received-shares.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
-import type { ChartQuery, ChartHits } from '../record/find-and-open.ts';
+import type { ChartHits, ChartQuery } from '../record/find-and-open.ts';
 import type { BannerView } from '../record/key-information.ts';
 import { identityBanner } from '../record/patient-identity.ts';
 import { shareState } from './given-shares.ts';

@@ -1,5 +1,4 @@
-import { ClientError } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { ClientError, type PhrClient } from '#client/sdk';
 
 /** Compartments that one grant holds, each a category in a month. */
 const COMPARTMENTS_MAX = 64;

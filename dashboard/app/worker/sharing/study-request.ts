@@ -1,6 +1,5 @@
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { purposeOf, studyPurpose } from '#client/clinical';
-import type { Study } from '#client/clinical';
+import { purposeOf, studyPurpose, type Study } from '#client/clinical';
 import { getIncomingRequest } from './incoming-requests.ts';
 
 /** The message of a request, apart from the study that a researcher's program puts in front of it. */

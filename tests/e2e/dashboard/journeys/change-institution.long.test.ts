@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { axeViolations } from '../support/dashboard-fixture.ts';
 import { NODE_NAMES } from '../../support/four-nodes.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
-import { navigateAndWait, signInToHome, press } from '../support/journey-steps.ts';
+import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
 import { axeViolations } from '../support/dashboard-fixture.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
-import { navigateAndWait, signInToHome, JOURNEY_PASSPHRASE, press } from '../support/journey-steps.ts';
+import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, keyboardUser, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 

@@ -6,12 +6,12 @@ import { axeViolations } from '../support/dashboard-fixture.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import {
   applyAsPatient,
-  navigateAndWait,
-  signInToHome,
-  waitForApproval,
   JOURNEY_PASSPHRASE,
+  navigateAndWait,
   press,
   replaceKeysInBrowser,
+  signInToHome,
+  waitForApproval,
 } from '../support/journey-steps.ts';
 import { activate, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';

@@ -1,16 +1,15 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { emptyProfile } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { emptyProfile, type PhrClient } from '#client/sdk';
 import { wearableReadings } from '../../../unit/sdk/support/clinic.ts';
-import { DashboardFixture, axeViolations } from '../support/dashboard-fixture.ts';
+import { axeViolations, DashboardFixture } from '../support/dashboard-fixture.ts';
 import {
-  navigateAndWait,
-  signInToHome,
-  openWindow,
   JOURNEY_PASSPHRASE,
+  navigateAndWait,
+  openWindow,
   press,
+  signInToHome,
 } from '../support/journey-steps.ts';
 import { activate, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';

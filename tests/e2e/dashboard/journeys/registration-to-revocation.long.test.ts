@@ -2,14 +2,14 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DashboardFixture } from '../support/dashboard-fixture.ts';
 import {
-  openAdministratorPage,
   applyAsDoctor,
   applyAsPatient,
   approveApplication,
   navigateAndWait,
-  waitForApproval,
+  openAdministratorPage,
   openWindow,
   press,
+  waitForApproval,
 } from '../support/journey-steps.ts';
 import { activate, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';

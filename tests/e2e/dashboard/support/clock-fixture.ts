@@ -1,11 +1,9 @@
 import { toHex } from '#crypto';
-import { emptyProfile } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { emptyProfile, type PhrClient } from '#client/sdk';
 import type { Browser, Page } from 'playwright-core';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
 import { launchChromium } from './chromium.ts';
-import { FourNodes } from '../../support/four-nodes.ts';
-import type { NodeName } from '../../support/four-nodes.ts';
+import { FourNodes, type NodeName } from '../../support/four-nodes.ts';
 import { JOURNEY_PASSPHRASE } from './journey-steps.ts';
 
 /** Four whole nodes whose time can be moved, and browsers at them: days of a journey pass at once. */

@@ -1,6 +1,5 @@
 import type { Page } from 'playwright-core';
-import type { DashboardFixture } from './dashboard-fixture.ts';
-import { navigateInApp, openStartPage } from './dashboard-fixture.ts';
+import { navigateInApp, openStartPage, type DashboardFixture } from './dashboard-fixture.ts';
 import { press, tickCheckbox, typeInto } from './keyboard.ts';
 import { uiText } from './ui-text.ts';
 

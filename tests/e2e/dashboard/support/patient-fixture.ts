@@ -1,8 +1,6 @@
 import type { Page } from 'playwright-core';
-import type { PhrClient } from '#client/sdk';
-import { emptyProfile } from '#client/sdk';
-import { signInWithForm } from './dashboard-fixture.ts';
-import type { DashboardFixture } from './dashboard-fixture.ts';
+import { emptyProfile, type PhrClient } from '#client/sdk';
+import { signInWithForm, type DashboardFixture } from './dashboard-fixture.ts';
 
 export const PATIENT_PASSPHRASE = 'twelve cranes above the reeds';
 

@@ -1,5 +1,7 @@
-import { englishCatalogue as english } from '../../../../dashboard/app/i18n/catalogue-en.ts';
-import type { TranslationKey } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import {
+  englishCatalogue as english,
+  type TranslationKey,
+} from '../../../../dashboard/app/i18n/catalogue-en.ts';
 import type { TranslationText } from '../../../../dashboard/app/i18n/types.ts';
 
 const all = new Map<string, TranslationText>(Object.entries(english));

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { toHex, utf8 } from '#crypto';
-import { emptyProfile } from '#client/sdk';
-import type { PhrClient, Profile, UploadRecord } from '#client/sdk';
+import { emptyProfile, type PhrClient, type Profile, type UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf, studyPurpose } from '#client/clinical';
 import { DashboardFixture } from './dashboard-fixture.ts';
 

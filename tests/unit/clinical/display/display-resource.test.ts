@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import {
-  upcomingAppointments,
-  ENGLISH_DISPLAY_MESSAGES,
-  renderDisplayLine,
-  performerOf,
-  renderPhrase,
-  displayResource,
   createRecordContext,
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  performerOf,
+  renderDisplayLine,
+  renderPhrase,
+  upcomingAppointments,
+  type DisplayMessages,
 } from '#client/clinical';
-import type { DisplayMessages } from '#client/clinical';
-import { SYNTHEA_BUNDLES, readBundleEntries } from '../synthea.ts';
-import { sampleCondition, SAMPLE_NOW, sampleObservation, samplePatient } from './sample-resources.ts';
+import { readBundleEntries, SYNTHEA_BUNDLES } from '../synthea.ts';
+import { SAMPLE_NOW, sampleCondition, sampleObservation, samplePatient } from './sample-resources.ts';
 
 /** The list of a record as somebody reads it in English. */
 function listOf(resources: readonly unknown[], init: { isOneSource?: boolean } = {}): string[] {

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import {
+  createRecordContext,
   encodeSamples,
+  labResultSeries,
   measure,
   measureBloodPressure,
-  createRecordContext,
-  labResultSeries,
   seriesOf,
   vitalSignOf,
+  type SeriesRecord,
 } from '#client/clinical';
-import type { SeriesRecord } from '#client/clinical';
 
 const HEART_RATE = vitalSignOf('8867-4')!;
 const START = '2026-11-22T08:00:00Z';

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, expect, it } from 'vitest';
-import { displayResource } from '#client/clinical';
-import type { DisplayStatus } from '#client/clinical';
+import { displayResource, type DisplayStatus } from '#client/clinical';
 
 interface Definition {
   readonly _properties?: readonly { readonly _name: string; readonly _valueSet?: string }[];

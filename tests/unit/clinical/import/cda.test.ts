@@ -1,15 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import {
   clinicalMonthOf,
-  ENGLISH_DISPLAY_MESSAGES,
-  renderDisplayLine,
-  openRecords,
-  ImportOverviewBuilder,
-  displayResource,
   createRecordContext,
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  ImportOverviewBuilder,
+  openRecords,
   RecordsError,
+  renderDisplayLine,
+  type ImportItem,
+  type Resource,
 } from '#client/clinical';
-import type { ImportItem, Resource } from '#client/clinical';
 
 const PERSON =
   '<recordTarget><patientRole><patient><name><given>Ana</given><family>Lima</family></name><birthTime value="19620314"/><guardian><guardianPerson><name>Rui Lima</name></guardianPerson></guardian></patient></patientRole></recordTarget>';

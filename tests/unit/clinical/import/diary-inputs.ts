@@ -1,5 +1,4 @@
-import { latin1Bytes, csvText } from './table-inputs.ts';
-import type { ImportTestCase } from './table-inputs.ts';
+import { csvText, latin1Bytes, type ImportTestCase } from './table-inputs.ts';
 
 const ZONE = ['--zone', 'Europe/Berlin'] as const;
 const AT = '2026-02-03T07:00:00+01:00';

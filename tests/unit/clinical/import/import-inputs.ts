@@ -1,7 +1,13 @@
 import { strToU8, zipSync } from 'fflate';
 import { DIARY_INPUTS, TABLE_CONVENTION_INPUTS } from './diary-inputs.ts';
-import { latin1Bytes, csvText, SAMSUNG_DAYS, SAMSUNG_WALKS, TABLE_INPUTS } from './table-inputs.ts';
-import type { ImportTestCase } from './table-inputs.ts';
+import {
+  csvText,
+  latin1Bytes,
+  SAMSUNG_DAYS,
+  SAMSUNG_WALKS,
+  TABLE_INPUTS,
+  type ImportTestCase,
+} from './table-inputs.ts';
 import { PULSE_WORKBOOK, WORKBOOK_INPUTS } from './workbook-inputs.ts';
 
 const record = (type: string, time: string, value: number | string, more = 'unit="count/min"'): string =>

@@ -1,7 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { importAppleHealth, importBundle, importCsv, importNdjson, RecordsError } from '#client/clinical';
-import type { ByteSource, ImportItem, ImportOptions } from '#client/clinical';
+import {
+  importAppleHealth,
+  importBundle,
+  importCsv,
+  importNdjson,
+  RecordsError,
+  type ByteSource,
+  type ImportItem,
+  type ImportOptions,
+} from '#client/clinical';
 import { HL7_EXAMPLES } from '../fhir-validators.ts';
 import { generateAppleHealthExport, inChunks } from './apple-health-generator.ts';
 import { SYNTHEA_BUNDLES } from '../synthea.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { openRecords, buildImportOverview } from '#client/clinical';
+import { buildImportOverview, openRecords } from '#client/clinical';
 
 const maria = {
   resourceType: 'Patient',

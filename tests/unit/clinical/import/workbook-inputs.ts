@@ -1,6 +1,5 @@
 import { strToU8, zipSync } from 'fflate';
-import { csvText } from './table-inputs.ts';
-import type { ImportTestCase } from './table-inputs.ts';
+import { csvText, type ImportTestCase } from './table-inputs.ts';
 
 /** A text, or a number with the format in which it is shown: `FORMATS`. */
 type Cell = string | readonly [number, keyof typeof FORMATS];

@@ -2,9 +2,9 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { describe, expect, it } from 'vitest';
 import {
   deriveCompartment,
+  DOMAIN,
   equalBytes,
   hash,
-  DOMAIN,
   keywordKey,
   laneIndexKey,
   searchTag,

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { decodeRecordHeader, sealBox, sealRecord, toHex, utf8, writerKit, type Backend } from '#crypto';
-import { alice, bob, CHAIN, bytesOf, compartmentOf, maria, nativeBackend, watch } from '../fixtures.ts';
+import { alice, bob, bytesOf, CHAIN, compartmentOf, maria, nativeBackend, watch } from '../fixtures.ts';
 import { byTier } from '../../../tier.ts';
 
 /** A million with `npm run long:crypto seals` (tests/bench/crypto/nonce-uniqueness.ts). */

@@ -1,7 +1,6 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { describe, expect, it } from 'vitest';
-import { concatBytes, DOMAIN, encode, openCondition, sealCondition } from '#crypto';
-import type { GrantCondition } from '#crypto';
+import { concatBytes, DOMAIN, encode, openCondition, sealCondition, type GrantCondition } from '#crypto';
 import { uint32 } from '../../../../crypto/bytes.ts';
 import { kdf } from '../../../../crypto/hash.ts';
 import { fc } from '../../../seeded.ts';

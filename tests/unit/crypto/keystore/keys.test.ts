@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import {
   deriveNodeKeys,
   derivePersonKeys,
+  DOMAIN,
   isSealPublicKey,
   personIdOf,
   signTagged,
-  DOMAIN,
   toHex,
   utf8,
   verifyPublicKeys,

@@ -1,5 +1,15 @@
-import { createSharing, linkOf, openPart, openRelease, sealRelease, utf8 } from '#crypto';
-import type { Backend, CryptoErrorCode, ReleaseCapsule, SharedSecret } from '#crypto';
+import {
+  createSharing,
+  linkOf,
+  openPart,
+  openRelease,
+  sealRelease,
+  utf8,
+  type Backend,
+  type CryptoErrorCode,
+  type ReleaseCapsule,
+  type SharedSecret,
+} from '#crypto';
 import { expect } from 'vitest';
 import { bob, bytesOf, CHAIN, compartmentOf, headerOf, maria, nodes, sealFor } from '../fixtures.ts';
 

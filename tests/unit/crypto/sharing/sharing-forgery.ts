@@ -1,6 +1,5 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
-import { concatBytes, DOMAIN, kdf } from '#crypto';
-import type { HeldPart } from '#crypto';
+import { concatBytes, DOMAIN, kdf, type HeldPart } from '#crypto';
 import { interpolateShares } from '../../../../crypto/grant/polynomial.ts';
 import type { Opening } from '../../../../crypto/sharing/deposit.ts';
 

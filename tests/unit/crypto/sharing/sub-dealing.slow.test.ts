@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   dealSubShares,
+  deriveNodeKeys,
   isSubDealingOf,
   joinCommitments,
   joinDealtShares,
@@ -8,7 +9,6 @@ import {
   sha256,
   utf8,
 } from '#crypto';
-import { deriveNodeKeys } from '#crypto';
 import { evaluate, lagrangeAtZero, sharePublic } from '../../../../crypto/grant/polynomial.ts';
 import {
   GROUP_ORDER,

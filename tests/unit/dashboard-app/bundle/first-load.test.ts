@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
-import { HOME_BYTES_MAX, HOME_SOURCES, BundleGraph, START_SOURCES } from './bundle-graph.ts';
+import { BundleGraph, HOME_BYTES_MAX, HOME_SOURCES, START_SOURCES } from './bundle-graph.ts';
 
 const PASSWORD_LIST = 'dashboard/app/pages/public/passphrase-blocklist.ts';
 

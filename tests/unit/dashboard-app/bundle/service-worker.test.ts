@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { respondToFetch } from '../../../../dashboard/app/offline/cache-strategy.ts';
-import type { ShellCache } from '../../../../dashboard/app/offline/cache-strategy.ts';
+import { respondToFetch, type ShellCache } from '../../../../dashboard/app/offline/cache-strategy.ts';
 
 const ORIGIN = 'http://north.localhost:1';
 const ASSET = '/assets/index.0123456.js';

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { supportsPasskeys } from '../../../../dashboard/app/pages/account/webauthn.ts';
 import {
-  saveRegistrationDraft,
   loadRegistrationDraft,
+  saveRegistrationDraft,
 } from '../../../../dashboard/app/pages/public/registration-draft.ts';
 import { safeNextPath } from '../../../../dashboard/app/pages/public/next-path.ts';
 import { passphraseProblem } from '../../../../dashboard/app/pages/public/passphrase-quality.ts';

@@ -5,8 +5,7 @@ import {
   defaultShare,
   shareMonths,
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
-import { DIASTOLIC, SYSTOLIC } from '#client/clinical';
-import type { SeriesReading } from '#client/clinical';
+import { DIASTOLIC, SYSTOLIC, type SeriesReading } from '#client/clinical';
 import { aggregateIntoBands, zoomSeries } from '../../../../dashboard/app/design/plot/plot-bands.ts';
 import { minMax } from '../../../../dashboard/app/design/plot/min-max.ts';
 import { timeAxisRange, withGaps } from '../../../../dashboard/app/design/plot/plot-series.ts';

@@ -3,12 +3,12 @@ import { REFUSAL_CODES, TRANSACTION_KINDS } from '#consensus/ledger';
 import { API_ERROR_CODES } from '#node/services';
 import { ENGLISH_DISPLAY_MESSAGES } from '#client/clinical';
 import { transactionKindText } from '../../../../dashboard/app/pages/common/transaction-kind-text.ts';
-import { words as arabicPages, wording } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
+import { wording, words as arabicPages } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
 import { englishCatalogue as englishPages } from '../../../../dashboard/app/i18n/catalogue-en.ts';
 import { dateText, minuteText, numberText } from '../../../../dashboard/app/i18n/format.ts';
 import { pseudo } from '../../../../dashboard/app/i18n/pseudo-locale.ts';
 import { chooseLanguage, hasTranslation, language, t } from '../../../../dashboard/app/i18n/translate.ts';
-import type { TranslationText, Catalogue } from '../../../../dashboard/app/i18n/types.ts';
+import type { Catalogue, TranslationText } from '../../../../dashboard/app/i18n/types.ts';
 import { matchesName } from '../../../../dashboard/app/i18n/name-match.ts';
 
 beforeEach(() => {

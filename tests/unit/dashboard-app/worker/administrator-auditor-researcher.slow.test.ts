@@ -1,7 +1,6 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { ClientError, type PhrClient } from '#client/sdk';
 import { safeHarborFindings, studyPurpose } from '#client/clinical';
 import { withRecipient } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { parseScannedCards } from '../../../../dashboard/app/pages/researcher/patient-cards.ts';
@@ -13,8 +12,13 @@ import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { researcherCalls } from '../../../../dashboard/app/worker/researcher/calls.ts';
 import { splitStudyMessage } from '../../../../dashboard/app/worker/sharing/study-request.ts';
-import { registerAndApprove, failureCode, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
-import type { Clinic } from '../../sdk/support/clinic.ts';
+import {
+  failureCode,
+  openClinic,
+  registerAndApprove,
+  wearableReadings,
+  type Clinic,
+} from '../../sdk/support/clinic.ts';
 import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
 
 const EVERYTHING: EventFilter = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };

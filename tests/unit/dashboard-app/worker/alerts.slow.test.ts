@@ -1,8 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { derivePersonKeys, toHex } from '#crypto';
 import { decodeTransaction, signKeyChange } from '#consensus/ledger';
-import { keysUnderId } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { keysUnderId, type PhrClient } from '#client/sdk';
 import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
 import { renewKeysLater } from '../../../../dashboard/app/worker/account/key-renewal.ts';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
@@ -11,10 +10,10 @@ import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { notificationTargets } from '../../../../node/services/notification-targets.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   openClinic,
+  registerAndApprove,
+  selectAllRecords,
   wearableReadings,
 } from '../../sdk/support/clinic.ts';
 

@@ -1,8 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import { draftKeys, toHex, utf8, wipe } from '#crypto';
-import type { PersonKeys } from '#crypto';
-import { createClient } from '#client/sdk';
-import type { OpenedRecord, PhrClient } from '#client/sdk';
+import { draftKeys, toHex, utf8, wipe, type PersonKeys } from '#crypto';
+import { createClient, type OpenedRecord, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
@@ -12,8 +10,7 @@ import type { DoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts
 import type { StoredKeyringRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
-import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
-import type { FakeNetwork } from '../../sdk/support/fake-network.ts';
+import { NETWORK_START_MS, type FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { until } from '../../../until.ts';
 
 const rows = vi.hoisted(() => new Map<string, StoredKeyringRow>());

@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
-import { saveReadMarks, loadReadMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
-import { saveCachedView, loadCachedView } from '../../../../dashboard/app/worker/cache/view-cache.ts';
+import { loadReadMarks, saveReadMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
+import { loadCachedView, saveCachedView } from '../../../../dashboard/app/worker/cache/view-cache.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { NOVEMBER, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { RecordListRow } from '../../../../dashboard/app/worker/record/record-list.ts';
-import { takeWholeDays, dropPartialDay } from '../../../../dashboard/app/worker/record/day-paging.ts';
+import { dropPartialDay, takeWholeDays } from '../../../../dashboard/app/worker/record/day-paging.ts';
 
 /** `5w 4`: of the fifth by the device `w`, of the fourth by a person. */
 const linesOf = (text: string): RecordListRow[] =>

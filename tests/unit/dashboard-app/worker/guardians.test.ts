@@ -6,8 +6,13 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { registerAndApprove, failureCode, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
-import type { Clinic } from '../../sdk/support/clinic.ts';
+import {
+  failureCode,
+  openClinic,
+  registerAndApprove,
+  wearableReadings,
+  type Clinic,
+} from '../../sdk/support/clinic.ts';
 import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
 
 const DAY_MS = 24 * 3_600_000;

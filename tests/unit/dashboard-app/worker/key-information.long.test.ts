@@ -4,17 +4,17 @@ import { normaliseKeyword, toHex } from '#crypto';
 import type { OpenedRecord, PhrClient } from '#client/sdk';
 import {
   bannerLines,
+  buildKeyInformation,
+  createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   KEY_INFORMATION_KEYWORDS,
-  buildKeyInformation,
-  toKeyInformationEntry,
   keyInformationResource,
   keywordsOf,
   monthsBetween,
   renderPhrase,
-  createRecordContext,
+  toKeyInformationEntry,
+  type Resource,
 } from '#client/clinical';
-import type { Resource } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { tryRefreshSummary } from '../../../../dashboard/app/worker/record/refresh-summary.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
@@ -26,8 +26,7 @@ import type {
   KeyInformationSectionView,
 } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { patientSummaryView } from '../../../../dashboard/app/worker/record/patient-summary.ts';
-import { registerAndApprove, openClinic } from '../../sdk/support/clinic.ts';
-import type { Clinic } from '../../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, type Clinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 import { until } from '../../../until.ts';
 

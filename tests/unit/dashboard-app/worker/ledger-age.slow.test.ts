@@ -6,9 +6,8 @@ import { auditorCalls } from '../../../../dashboard/app/worker/auditor/calls.ts'
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { registerAndApprove, openClinic } from '../../sdk/support/clinic.ts';
-import type { FakeNetwork } from '../../sdk/support/fake-network.ts';
-import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
+import { openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
+import { NETWORK_START_MS, type FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { growList } from '../../sdk/scale/long-lists.ts';
 

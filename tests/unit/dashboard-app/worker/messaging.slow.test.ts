@@ -15,8 +15,7 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { openClinic } from '../../sdk/support/clinic.ts';
-import type { Clinic } from '../../sdk/support/clinic.ts';
+import { openClinic, type Clinic } from '../../sdk/support/clinic.ts';
 
 const DAY_MS = 86_400_000;
 let clinic: Clinic;

@@ -8,8 +8,7 @@ import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import type { RecordListView } from '../../../../dashboard/app/worker/record/record-list.ts';
 import type { ProgressStep } from '../../../../dashboard/app/worker/rpc/protocol.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { registerAndApprove, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
-import type { Clinic } from '../../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../../sdk/support/clinic.ts';
 import { fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { until } from '../../../until.ts';
 

@@ -1,8 +1,7 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, searchTermsOf, completeQueryYear } from '#client/clinical';
+import { completeQueryYear, ENGLISH_DISPLAY_MESSAGES, renderPhrase, searchTermsOf } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { registerAndApprove, openClinic } from '../../sdk/support/clinic.ts';
-import type { Clinic } from '../../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, type Clinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 
 let clinic: Clinic;

@@ -4,7 +4,7 @@ import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts'
 import { distinctRecords, groupIntoVisits } from '../../../../dashboard/app/worker/patient/visits.ts';
 import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
-import { selectAllRecords, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
+import { openClinic, selectAllRecords, wearableReadings } from '../../sdk/support/clinic.ts';
 
 it('home and list count the records of one visit alike, each once', async () => {
   const { maria, alice } = await openClinic();

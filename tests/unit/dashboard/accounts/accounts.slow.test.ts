@@ -1,16 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { derivePersonKeys, passkeySalt, sha256, toHex, utf8 } from '#crypto';
-import type { PersonKeys } from '#crypto';
-import { createClient, unlockAccount } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { derivePersonKeys, passkeySalt, sha256, toHex, utf8, type PersonKeys } from '#crypto';
+import { createClient, unlockAccount, type PhrClient } from '#client/sdk';
 import { Connection } from '../../../../client/sdk/connection.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { summarizeUserAgent } from '../../../../dashboard/accounts/user-agent.ts';
 import { backend, idOf } from '../fake-services.ts';
 import { HardeningServices } from '../hardening-services.ts';
-import { eventually, startTestDashboard, trySignIn } from '../harness.ts';
-import type { TestDashboard } from '../harness.ts';
+import { eventually, startTestDashboard, trySignIn, type TestDashboard } from '../harness.ts';
 
 const network = new FakeNetwork(backend);
 const nodeId = network.nodes[0]!.id;

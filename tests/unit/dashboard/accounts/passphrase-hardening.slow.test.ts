@@ -10,15 +10,13 @@ import {
 } from '#crypto';
 import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
-import { connect, createClient, unlockAccount } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
-import { PassphraseHardener, HARDENINGS_PER_HOUR, signHostStatement } from '#node/services';
+import { connect, createClient, unlockAccount, type PhrClient } from '#client/sdk';
+import { HARDENINGS_PER_HOUR, PassphraseHardener, signHostStatement } from '#node/services';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { fakeStatus, fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { backend } from '../fake-services.ts';
 import { hardeningKeysOf as keysOf, HardeningServices } from '../hardening-services.ts';
-import { startTestDashboard } from '../harness.ts';
-import type { TestDashboard } from '../harness.ts';
+import { startTestDashboard, type TestDashboard } from '../harness.ts';
 
 const network = new FakeNetwork(backend);
 const { chainId } = network;

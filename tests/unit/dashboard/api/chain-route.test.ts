@@ -1,8 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX } from '#client/sdk';
 import { FakeServices, personOf } from '../fake-services.ts';
-import { startTestDashboard } from '../harness.ts';
-import type { TestDashboard } from '../harness.ts';
+import { startTestDashboard, type TestDashboard } from '../harness.ts';
 
 /** A chain of blocks of chosen sizes. */
 class Chain extends FakeServices {

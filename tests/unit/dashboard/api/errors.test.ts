@@ -6,7 +6,7 @@ import { errorSchema } from '#client/sdk';
 import { RECORDS_ERROR_CODES } from '#client/clinical';
 import { API_ERROR_CODES, ERROR_TEXTS, SERVICE_ERROR_CODES, ServiceError } from '#node/services';
 import { CLIENT_ERROR_CODES } from '../../../../node/api/client-error.ts';
-import { toErrorResponse, describeFailure, HttpError } from '../../../../dashboard/api/errors.ts';
+import { describeFailure, HttpError, toErrorResponse } from '../../../../dashboard/api/errors.ts';
 
 describe('the guide', () => {
   it.each([

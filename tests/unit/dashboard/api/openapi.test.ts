@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { API_PREFIX, ROUTES } from '#client/sdk';
 import { openApiDocument } from '../../../../dashboard/api/openapi.ts';
-import { createHandlers } from '../../../../dashboard/api/handlers.ts';
-import type { HandlerDeps } from '../../../../dashboard/api/handlers.ts';
-import { routeKey, allowedMethods } from '../../../../dashboard/api/schemas.ts';
+import { createHandlers, type HandlerDeps } from '../../../../dashboard/api/handlers.ts';
+import { allowedMethods, routeKey } from '../../../../dashboard/api/schemas.ts';
 import { startTestDashboard } from '../harness.ts';
 
 interface Operation {

@@ -1,6 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { errorSchema, ROUTES } from '#client/sdk';
-import type { NodeStatus } from '#client/sdk';
+import { errorSchema, ROUTES, type NodeStatus } from '#client/sdk';
 import { responseSchemaOf } from '../../../../dashboard/api/schemas.ts';
 import { startTestDashboard } from '../harness.ts';
 

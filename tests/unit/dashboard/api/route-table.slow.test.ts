@@ -1,9 +1,8 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { ROUTES, errorSchema } from '#client/sdk';
+import { errorSchema, ROUTES } from '#client/sdk';
 import { ERROR_TEXTS } from '#node/services';
 import { hexOf, personOf } from '../fake-services.ts';
-import { startTestDashboard, transactionOf } from '../harness.ts';
-import type { TestResponse, TestDashboard } from '../harness.ts';
+import { startTestDashboard, transactionOf, type TestDashboard, type TestResponse } from '../harness.ts';
 import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, wantsMailServer } from '../route-samples.ts';
 
 const maria = personOf('maria');

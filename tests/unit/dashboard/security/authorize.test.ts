@@ -2,8 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { KINDS } from '#consensus/ledger';
 import { ROUTES } from '#client/sdk';
 import type { LedgerAccount } from '#node/services';
-import { authorize } from '../../../../dashboard/security/authorize.ts';
-import type { ApiAccessLevel, RequestedAction, Requester } from '../../../../dashboard/security/authorize.ts';
+import {
+  authorize,
+  type ApiAccessLevel,
+  type RequestedAction,
+  type Requester,
+} from '../../../../dashboard/security/authorize.ts';
 import { idOf } from '../fake-services.ts';
 
 const STATES: LedgerAccount['state'][] = ['pending', 'active', 'refused', 'suspended', 'revoked'];

@@ -1,12 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, sha256, toHex, utf8 } from '#crypto';
-import { createClient } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { createClient, type PhrClient } from '#client/sdk';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { failureCode } from '../../sdk/support/clinic.ts';
 import { backend, FakeServices, idOf } from '../fake-services.ts';
-import { startTestDashboard } from '../harness.ts';
-import type { TestDashboard } from '../harness.ts';
+import { startTestDashboard, type TestDashboard } from '../harness.ts';
 
 const network = new FakeNetwork(backend);
 const nodeId = network.nodes[0]!.id;

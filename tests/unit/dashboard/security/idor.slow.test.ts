@@ -1,12 +1,16 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { toHex, utf8, linkOf } from '#crypto';
+import { linkOf, toHex, utf8 } from '#crypto';
 import { API_PREFIX, ROUTES } from '#client/sdk';
-import { routeKey } from '../../../../dashboard/api/schemas.ts';
-import type { RouteKey } from '../../../../dashboard/api/schemas.ts';
-import { hexOf, idOf, personOf } from '../fake-services.ts';
-import type { Person } from '../fake-services.ts';
-import { startTestDashboard, signatureOver, transactionOf } from '../harness.ts';
-import type { TestRequest, TestResponse, TestDashboard } from '../harness.ts';
+import { routeKey, type RouteKey } from '../../../../dashboard/api/schemas.ts';
+import { hexOf, idOf, personOf, type Person } from '../fake-services.ts';
+import {
+  signatureOver,
+  startTestDashboard,
+  transactionOf,
+  type TestDashboard,
+  type TestRequest,
+  type TestResponse,
+} from '../harness.ts';
 import { holdSampleBlock, sampleOf, titleOf } from '../route-samples.ts';
 
 const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor', 'device'] as const;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { RateLimiter, addressKey } from '../../../../dashboard/security/rate-limits.ts';
+import { addressKey, RateLimiter } from '../../../../dashboard/security/rate-limits.ts';
 import { personOf } from '../fake-services.ts';
 import { ManualClock, startTestDashboard, transactionOf, trySignIn } from '../harness.ts';
 

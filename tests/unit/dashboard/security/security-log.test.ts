@@ -2,8 +2,14 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createLogger } from '#node/runtime';
 import { LINES_PER_MINUTE_MAX, SecurityLog } from '../../../../dashboard/security/security-log.ts';
 import { hexOf, idOf, personOf } from '../fake-services.ts';
-import { ManualClock, recordingLogger, startTestDashboard, trySignIn } from '../harness.ts';
-import type { LogLine, TestDashboard } from '../harness.ts';
+import {
+  ManualClock,
+  recordingLogger,
+  startTestDashboard,
+  trySignIn,
+  type LogLine,
+  type TestDashboard,
+} from '../harness.ts';
 
 const maria = personOf('maria');
 const running: TestDashboard[] = [];

@@ -5,8 +5,7 @@ import { DIST } from '../../../../dashboard/assets.ts';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../../../dashboard/security/sessions.ts';
 import { personOf } from '../fake-services.ts';
-import { startTestDashboard } from '../harness.ts';
-import type { TestRequest, TestResponse, TestDashboard } from '../harness.ts';
+import { startTestDashboard, type TestDashboard, type TestRequest, type TestResponse } from '../harness.ts';
 import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, wantsMailServer } from '../route-samples.ts';
 
 const maria = personOf('maria');

@@ -3,14 +3,20 @@ import { fromBase64Url, sha256, toBase64Url, toHex } from '#crypto';
 import { SESSION_COOKIE } from '#client/sdk';
 import { CHALLENGE_LIFETIME_MS, Challenges } from '../../../../dashboard/security/challenges.ts';
 import {
+  readSessionToken,
   SESSION_ABSOLUTE_MS,
   SESSION_IDLE_MS,
   Sessions,
-  readSessionToken,
 } from '../../../../dashboard/security/sessions.ts';
-import { FakeServices, backend, idOf, personOf } from '../fake-services.ts';
-import { ManualClock, startTestDashboard, signatureOver, trySignIn } from '../harness.ts';
-import type { TestResponse, TestDashboard } from '../harness.ts';
+import { backend, FakeServices, idOf, personOf } from '../fake-services.ts';
+import {
+  ManualClock,
+  signatureOver,
+  startTestDashboard,
+  trySignIn,
+  type TestDashboard,
+  type TestResponse,
+} from '../harness.ts';
 
 const maria = personOf('maria');
 const bob = personOf('bob');

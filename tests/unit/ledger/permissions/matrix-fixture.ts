@@ -1,6 +1,11 @@
 import { grantIdOf } from '#crypto';
-import { readGuardianships, readSharing, RULES_KNOWN } from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
+import {
+  readGuardianships,
+  readSharing,
+  RULES_KNOWN,
+  type Bodies,
+  type TransactionKind,
+} from '#consensus/ledger';
 import {
   addStandardActors,
   Consortium,

@@ -1,8 +1,14 @@
 import { expect, test } from 'vitest';
-import { TRANSACTION_KINDS } from '#consensus/ledger';
-import type { Bodies } from '#consensus/ledger';
-import { ACTORS, bodyOf, HOMES, newestScene, createMatrixFixture } from './matrix-fixture.ts';
-import type { Patient, MatrixFixture } from './matrix-fixture.ts';
+import { TRANSACTION_KINDS, type Bodies } from '#consensus/ledger';
+import {
+  ACTORS,
+  bodyOf,
+  createMatrixFixture,
+  HOMES,
+  newestScene,
+  type MatrixFixture,
+  type Patient,
+} from './matrix-fixture.ts';
 
 /**
  * Every role, every kind, towards the patient it belongs to (maria, north) and towards another (tom, east), with bodies

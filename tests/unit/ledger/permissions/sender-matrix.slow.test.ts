@@ -1,9 +1,24 @@
 import { expect, test } from 'vitest';
 import { grantIdOf } from '#crypto';
-import { KINDS, RULES, RULES_KNOWN, TRANSACTION_KINDS } from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
-import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, link, node, person } from '../consortium.ts';
-import type { InstitutionName } from '../consortium.ts';
+import {
+  KINDS,
+  RULES,
+  RULES_KNOWN,
+  TRANSACTION_KINDS,
+  type Bodies,
+  type TransactionKind,
+} from '#consensus/ledger';
+import {
+  addStandardActors,
+  Consortium,
+  DAY_MS,
+  genesisOf,
+  id32,
+  link,
+  node,
+  person,
+  type InstitutionName,
+} from '../consortium.ts';
 
 /**
  * Beside `role-matrix.test.ts` (own and other patients): every role in every state of its own, and everybody towards a

@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
 import { equalBytes } from '#crypto';
-import { readPerson, TRANSACTION_KINDS } from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
-import { person } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
-import { ACTORS, bodyOf, newestScene, createMatrixFixture } from './matrix-fixture.ts';
-import type { MatrixFixture } from './matrix-fixture.ts';
+import { readPerson, TRANSACTION_KINDS, type Bodies, type TransactionKind } from '#consensus/ledger';
+import { person, type Consortium } from '../consortium.ts';
+import { ACTORS, bodyOf, createMatrixFixture, newestScene, type MatrixFixture } from './matrix-fixture.ts';
 
 /**
  * Every kind towards a patient in every state she can be in: who of one of each role may still do it. A right that

@@ -11,8 +11,7 @@ import {
   readItem,
   readKeyring,
 } from '#consensus/ledger';
-import { link, node, person, standardConsortium } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
+import { link, node, person, standardConsortium, type Consortium } from '../consortium.ts';
 
 const pair = (patient: string, doctor: string) => ({
   patient: person(patient).id,

@@ -6,8 +6,7 @@ import {
   readAuditCount,
   readCovers,
 } from '#consensus/ledger';
-import { DAY_MS, id32, link, person, standardConsortium } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
+import { DAY_MS, id32, link, person, standardConsortium, type Consortium } from '../consortium.ts';
 
 const maria = person('maria').id;
 

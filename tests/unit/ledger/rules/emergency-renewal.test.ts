@@ -8,8 +8,8 @@ import {
   readSummaryCoverage,
   RULES,
   RUNNING_EMERGENCIES_MAX,
+  type Bodies,
 } from '#consensus/ledger';
-import type { Bodies } from '#consensus/ledger';
 import { addStandardActors, Consortium, DAY_MS, genesisOf, link, person, recordId } from '../consortium.ts';
 
 const maria = person('maria').id;

@@ -15,12 +15,11 @@ import {
   readSharing,
   REVIEWS_MAX,
   REVIEWS_OF_PATIENT,
+  STATE,
   stateKeys,
   verdictOf,
-  STATE,
 } from '#consensus/ledger';
-import { id32, node, person, standardConsortium } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
+import { id32, node, person, standardConsortium, type Consortium } from '../consortium.ts';
 
 const maria = person('maria').id;
 const HOUR_MS = 3_600_000;

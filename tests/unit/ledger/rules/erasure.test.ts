@@ -10,8 +10,16 @@ import {
   readKitSerial,
   readRecord,
 } from '#consensus/ledger';
-import { id32, link, node, person, recordId, standardConsortium, tag16 } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
+import {
+  id32,
+  link,
+  node,
+  person,
+  recordId,
+  standardConsortium,
+  tag16,
+  type Consortium,
+} from '../consortium.ts';
 
 const maria = person('maria').id;
 const GRANT = grantIdOf(person('alice').id, maria, new Uint8Array(16).fill(1));

@@ -1,14 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { DOMAIN, encode, signTagged, toHex } from '#crypto';
-import { voteBytes } from '#consensus';
-import type { VoteKind } from '#consensus';
-import { encodeEvidence } from '#consensus/pbft';
-import type { SignedVote } from '#consensus/pbft';
+import { voteBytes, type VoteKind } from '#consensus';
+import { encodeEvidence, type SignedVote } from '#consensus/pbft';
 import { readCount, readItem, validatorsOf } from '#consensus/ledger';
 import type { UnverifiedProxyAnswer } from '#client/sdk';
 import { ProxyFixture } from '../../node/proxy/proxy-fixture.ts';
-import { backend, id32, INSTITUTIONS, node, standardConsortium } from '../consortium.ts';
-import type { Consortium, InstitutionName } from '../consortium.ts';
+import {
+  backend,
+  id32,
+  INSTITUTIONS,
+  node,
+  standardConsortium,
+  type Consortium,
+  type InstitutionName,
+} from '../consortium.ts';
 
 type Said = Partial<{
   kind: VoteKind;

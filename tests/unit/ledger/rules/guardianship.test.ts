@@ -7,8 +7,7 @@ import {
   readGuardians,
   stateKeys,
 } from '#consensus/ledger';
-import { DAY_MS, id32, link, person, recordId, standardConsortium } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
+import { DAY_MS, id32, link, person, recordId, standardConsortium, type Consortium } from '../consortium.ts';
 
 const maria = person('maria').id;
 const pair = (guardian = 'gwen') => ({ patient: maria, guardian: person(guardian).id });

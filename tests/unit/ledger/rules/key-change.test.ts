@@ -12,10 +12,9 @@ import {
   signTransaction,
   stateKeys,
   VerifiedCache,
+  type Transaction,
 } from '#consensus/ledger';
-import type { Transaction } from '#consensus/ledger';
-import { backend, id32, person, standardConsortium } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
+import { backend, id32, person, standardConsortium, type Consortium } from '../consortium.ts';
 
 const maria = person('maria').id;
 

@@ -8,8 +8,15 @@ import {
   readMove,
   readPerson,
 } from '#consensus/ledger';
-import { id32, link, node, person, standardConsortium } from '../consortium.ts';
-import type { Consortium, InstitutionName } from '../consortium.ts';
+import {
+  id32,
+  link,
+  node,
+  person,
+  standardConsortium,
+  type Consortium,
+  type InstitutionName,
+} from '../consortium.ts';
 
 const maria = person('maria').id;
 const ask = (chain: Consortium, home: string, by = 'maria', patient = maria): string =>

@@ -11,8 +11,9 @@ import {
   readRecovery,
   RULES,
   STATE,
+  type Bodies,
+  type TransactionKind,
 } from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { Overlay } from '../../../../consensus/ledger/overlay.ts';
 import {
   addStandardActors,

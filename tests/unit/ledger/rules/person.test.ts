@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import {
-  RECOVERY_WINDOW_MS,
   readAudit,
   readAuditCount,
   readCount,
   readItem,
   readNonce,
   readPerson,
+  RECOVERY_WINDOW_MS,
 } from '#consensus/ledger';
 import { Consortium, genesisOf, node, person, standardConsortium } from '../consortium.ts';
 

@@ -8,8 +8,9 @@ import {
   readRecord,
   readStanding,
   stateKeys,
+  type Bodies,
+  type ReplacedRecord,
 } from '#consensus/ledger';
-import type { Bodies, ReplacedRecord } from '#consensus/ledger';
 import { GRANT_NONCE, person, recordId, standardConsortium, storedOf, tag16 } from '../consortium.ts';
 
 const maria = person('maria').id;

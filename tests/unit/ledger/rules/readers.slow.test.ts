@@ -9,8 +9,9 @@ import {
   readRecoveredHeight,
   RULES,
   wasGivenKeys,
+  type Bodies,
+  type TransactionKind,
 } from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { addStandardActors, Consortium, DAY_MS, genesisOf, person } from '../consortium.ts';
 
 const idOf = (name: string): Uint8Array => person(name).id;

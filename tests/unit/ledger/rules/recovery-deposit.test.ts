@@ -7,8 +7,7 @@ import {
   signKeyChange,
   signTransaction,
 } from '#consensus/ledger';
-import { backend, DAY_MS, person, standardConsortium } from '../consortium.ts';
-import type { Consortium } from '../consortium.ts';
+import { backend, DAY_MS, person, standardConsortium, type Consortium } from '../consortium.ts';
 
 const maria = person('maria').id;
 

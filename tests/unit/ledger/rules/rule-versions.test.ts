@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { readProposal, readRuleChange, readRulesProposal, readSchedule, rulesAt } from '#consensus/ledger';
-import type { BlockContext } from '#consensus/ledger';
+import {
+  readProposal,
+  readRuleChange,
+  readRulesProposal,
+  readSchedule,
+  rulesAt,
+  type BlockContext,
+} from '#consensus/ledger';
 import { Consortium, DAY_MS, INSTITUTIONS, node } from '../consortium.ts';
 import { fc } from '../../../seeded.ts';
 

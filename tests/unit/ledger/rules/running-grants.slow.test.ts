@@ -10,8 +10,8 @@ import {
   readRunningGrants,
   RULES,
   RUNNING_GRANTS_MAX,
+  type Bodies,
 } from '#consensus/ledger';
-import type { Bodies } from '#consensus/ledger';
 import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, person, recordId } from '../consortium.ts';
 
 const patient = person('maria').id;

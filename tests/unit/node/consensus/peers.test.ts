@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { ConsensusPeers } from '../../../../node/consensus/peers.ts';
-import type { ConsensusPeersInit } from '../../../../node/consensus/peers.ts';
+import { ConsensusPeers, type ConsensusPeersInit } from '../../../../node/consensus/peers.ts';
 
 /** Peers whose transport fails with this code; nothing else of them is used by `send`. */
 function failing(code: string): ConsensusPeers {

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { RestartableDriver, ServingGate } from '#node/runtime';
-import type { ConsensusDriver } from '#node/runtime';
+import { RestartableDriver, ServingGate, type ConsensusDriver } from '#node/runtime';
 
 /** Drivers that note what is asked of them; with `isFailing` each fails while it is stopped. */
 function world({ isFailing = false } = {}) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withSignatureCache, SIGNATURE_CACHE_SIZE } from '../../../../node/consensus/signature-cache.ts';
+import { SIGNATURE_CACHE_SIZE, withSignatureCache } from '../../../../node/consensus/signature-cache.ts';
 import { backend } from '../../ledger/consortium.ts';
 
 const { publicKey, secretKey } = backend.signatures.keyPair(new Uint8Array(32).fill(7));

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { DOMAIN, signTagged, verifyTagged } from '#crypto';
 import { VOTE_KINDS } from '#consensus';
-import { blockHashOf, signedBytesOf } from '#consensus/pbft';
-import type { Vote } from '#consensus/pbft';
+import { blockHashOf, signedBytesOf, type Vote } from '#consensus/pbft';
 import type { ConsensusPorts } from '../../../../node/consensus/ports.ts';
 import { VoteSigning } from '../../../../node/consensus/vote-signing.ts';
 import { fc } from '../../../seeded.ts';

@@ -1,6 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { bitmapOf, decodeBlock, encodeBlock, lastCommitHashOf } from '#consensus';
-import type { CommitCertificate } from '#consensus';
+import { bitmapOf, decodeBlock, encodeBlock, lastCommitHashOf, type CommitCertificate } from '#consensus';
 import { backend } from '../../ledger/consortium.ts';
 import { TestChain } from '../test-chain.ts';
 

@@ -2,7 +2,7 @@ import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
 import { DirectoryLists, systemClock } from '#node/runtime';
 import { link, node, person } from '../../ledger/consortium.ts';
-import { TestChain, silentLogger } from '../test-chain.ts';
+import { silentLogger, TestChain } from '../test-chain.ts';
 
 const BLOCKS = 40;
 /** The newest decoded transactions are remembered, up to 4 MB of them. */

@@ -3,11 +3,9 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, vi } from 'vitest';
 import { sha256, toHex, utf8 } from '#crypto';
-import { LedgerState, StoredStates } from '#consensus/ledger';
-import type { StateChange } from '#consensus/ledger';
+import { LedgerState, StoredStates, type StateChange } from '#consensus/ledger';
 import { StateStore } from '#node/runtime';
-import { copyLedger, openLedgerStore } from '#storage';
-import type { LedgerStore } from '#storage';
+import { copyLedger, openLedgerStore, type LedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
 /** So small that pages are written with every block, a state takes several, and is too large for the memory after half of them. */

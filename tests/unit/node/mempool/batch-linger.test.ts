@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import {
-  LINGER_BACKOFF_BLOCKS,
   BatchLinger,
+  LINGER_BACKOFF_BLOCKS,
   LINGER_MS_MAX,
   REPEAT_SENDERS_MIN,
   WASTED_LINGERS_MAX,

@@ -13,8 +13,7 @@ import {
   MEMPOOL_SENDER_MAX,
   MEMPOOL_TRANSACTIONS_MAX,
 } from '../../../../node/mempool/mempool.ts';
-import { backend, person, standardConsortium } from '../../ledger/consortium.ts';
-import type { Consortium } from '../../ledger/consortium.ts';
+import { backend, person, standardConsortium, type Consortium } from '../../ledger/consortium.ts';
 
 function poolOf(chain: Consortium): Mempool {
   return new Mempool({

@@ -5,10 +5,9 @@ import { checkTransaction, hashTransaction, readPerson, TransactionDecoder } fro
 import { Mempool, TransactionRelay } from '#node/runtime';
 import { SubmissionLog } from '#storage';
 import type { OpenBlock } from '../../../../node/consensus/ports.ts';
-import { FORWARD_TIMEOUT_MS, FORWARD_ATTEMPTS_MAX } from '../../../../node/mempool/transaction-forwarder.ts';
+import { FORWARD_ATTEMPTS_MAX, FORWARD_TIMEOUT_MS } from '../../../../node/mempool/transaction-forwarder.ts';
 import { decodeBatch } from '../../../../node/mempool/transaction-batch.ts';
-import { backend, id32, person, standardConsortium } from '../../ledger/consortium.ts';
-import type { Consortium } from '../../ledger/consortium.ts';
+import { backend, id32, person, standardConsortium, type Consortium } from '../../ledger/consortium.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
 const [SELF, SECOND, THIRD] = [id32('self'), id32('second'), id32('third')];

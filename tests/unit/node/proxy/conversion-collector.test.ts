@@ -2,8 +2,11 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import { ServiceError } from '#node/services';
 import type { ReleaseRequest } from '#client/sdk';
-import { collectConversions, collectReleases } from '../../../../node/services/conversion-collector.ts';
-import type { ConversionCollectorInit } from '../../../../node/services/conversion-collector.ts';
+import {
+  collectConversions,
+  collectReleases,
+  type ConversionCollectorInit,
+} from '../../../../node/services/conversion-collector.ts';
 import { INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 

@@ -1,11 +1,14 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createSharing, emergencySecret, equalBytes } from '#crypto';
 import { hashTransaction, nodesOf } from '#consensus/ledger';
-import { decodeReleaseAnswer, encodeReleaseRequest, verifyReleaseAnswer } from '#client/sdk';
-import type { ReleaseItem } from '#client/sdk';
+import {
+  decodeReleaseAnswer,
+  encodeReleaseRequest,
+  verifyReleaseAnswer,
+  type ReleaseItem,
+} from '#client/sdk';
 import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
-import { backend, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
-import type { InstitutionName } from '../../ledger/consortium.ts';
+import { backend, INSTITUTIONS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 
 const signal = new AbortController().signal;

@@ -11,8 +11,8 @@ import {
   openRelease,
   personIdOf,
   toHex,
+  type Release,
 } from '#crypto';
-import type { Release } from '#crypto';
 import {
   membersAt,
   readHeld,
@@ -27,12 +27,11 @@ import {
   readSchedule,
   readSharing,
   RESHARE_WINDOW_MS,
+  type EmergencySharing,
 } from '#consensus/ledger';
-import type { EmergencySharing } from '#consensus/ledger';
 import { decodeReleaseAnswer } from '#client/sdk';
 import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
-import { backend, DAY_MS, node, person } from '../../ledger/consortium.ts';
-import type { InstitutionName } from '../../ledger/consortium.ts';
+import { backend, DAY_MS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ResharingFixture } from './resharing-fixture.ts';
 
 const FOUR = ['north', 'east', 'south', 'west'] as const;

@@ -9,15 +9,22 @@ import {
   uint64,
   utf8,
   writerKit,
+  type Backend,
+  type CID,
+  type Compartment,
+  type SealedRecord,
 } from '#crypto';
-import type { Backend, CID, Compartment, SealedRecord } from '#crypto';
-import { hashTransaction, nodesOf, readNextSequence } from '#consensus/ledger';
-import type { Bodies } from '#consensus/ledger';
-import { decodeProxyAnswer } from '#client/sdk';
-import type { UnverifiedProxyAnswer } from '#client/sdk';
+import { hashTransaction, nodesOf, readNextSequence, type Bodies } from '#consensus/ledger';
+import { decodeProxyAnswer, type UnverifiedProxyAnswer } from '#client/sdk';
 import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
-import { backend, DAY_MS, node, person, standardConsortium } from '../../ledger/consortium.ts';
-import type { Consortium } from '../../ledger/consortium.ts';
+import {
+  backend,
+  DAY_MS,
+  node,
+  person,
+  standardConsortium,
+  type Consortium,
+} from '../../ledger/consortium.ts';
 
 export const NONCE = new Uint8Array(16).fill(9);
 

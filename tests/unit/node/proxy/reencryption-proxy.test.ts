@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import type { Backend, CID } from '#crypto';
 import {
   combine,
   decodeRecordHeader,
@@ -9,6 +8,8 @@ import {
   utf8,
   verifyConversion,
   writerKit,
+  type Backend,
+  type CID,
 } from '#crypto';
 import { readAccess, readGrant, readRecord } from '#consensus/ledger';
 import { verifyProxyAnswer } from '#client/sdk';

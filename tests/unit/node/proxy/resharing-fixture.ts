@@ -5,8 +5,8 @@ import {
   openRecord,
   openShares,
   verifyConversion,
+  type CID,
 } from '#crypto';
-import type { CID } from '#crypto';
 import {
   membersAt,
   readAccess,
@@ -17,8 +17,10 @@ import {
   readSchedule,
   signTransaction,
   thresholdAmong,
+  type Bodies,
+  type Grant,
+  type Transaction,
 } from '#consensus/ledger';
-import type { Bodies, Grant, Transaction } from '#consensus/ledger';
 import { Resharer } from '#node/proxy';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';

@@ -1,6 +1,15 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { combine, decodeRecordHeader, deriveCompartment, openRecord, sha256, slotFor, utf8 } from '#crypto';
-import type { CID, Compartment } from '#crypto';
+import {
+  combine,
+  decodeRecordHeader,
+  deriveCompartment,
+  openRecord,
+  sha256,
+  slotFor,
+  utf8,
+  type CID,
+  type Compartment,
+} from '#crypto';
 import { hashTransaction, readAudit, readAuditCount, readGrant, readRecord } from '#consensus/ledger';
 import { backend, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';

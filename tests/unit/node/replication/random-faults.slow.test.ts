@@ -1,8 +1,7 @@
 import { expect, it } from 'vitest';
 import { sha256, utf8 } from '#crypto';
 import { HOLDER_TIMEOUT_MS } from '#node/replication';
-import { ReplicationFixture } from './replication-fixture.ts';
-import type { Disk } from './replication-fixture.ts';
+import { ReplicationFixture, type Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
 const ROUNDS = 4;

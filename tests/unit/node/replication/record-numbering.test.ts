@@ -2,10 +2,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
 import { RecordNumbering } from '#node/replication';
-import { openLedgerStore } from '#storage';
-import type { LedgerStore } from '#storage';
-import { registerAndApprove, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
-import type { Clinic } from '../../sdk/support/clinic.ts';
+import { openLedgerStore, type LedgerStore } from '#storage';
+import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../../sdk/support/clinic.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
 describe('the numbers of records', () => {

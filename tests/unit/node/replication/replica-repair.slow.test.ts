@@ -1,7 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { HOLDER_TIMEOUT_MS } from '#node/replication';
-import { ReplicationFixture } from './replication-fixture.ts';
-import type { Disk } from './replication-fixture.ts';
+import { ReplicationFixture, type Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
 

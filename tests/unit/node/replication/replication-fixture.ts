@@ -1,10 +1,8 @@
-import { linkOf, sha256, toHex, uint32, utf8 } from '#crypto';
-import type { CID } from '#crypto';
+import { linkOf, sha256, toHex, uint32, utf8, type CID } from '#crypto';
 import { ReplicaRepair } from '#node/replication';
 import { decodeRepairRequest, encodeRepairMessage } from '../../../../node/replication/repair-messages.ts';
 import { NetworkError, replicaCount } from '#node/network';
-import { placement } from '#storage';
-import type { PrivateRow } from '#storage';
+import { placement, type PrivateRow } from '#storage';
 
 export const logger = { debug() {}, info() {}, warn() {}, error() {} };
 

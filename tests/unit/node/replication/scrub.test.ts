@@ -1,12 +1,10 @@
 import { afterEach, expect, it } from 'vitest';
-import { linkOf, sha256, uint32, utf8 } from '#crypto';
-import type { CID } from '#crypto';
+import { linkOf, sha256, uint32, utf8, type CID } from '#crypto';
 import { Scrub } from '#node/replication';
 import { AttachmentFetcher, BlockReferences } from '#node/runtime';
-import { openLedgerStore } from '#storage';
-import type { LedgerStore } from '#storage';
+import { openLedgerStore, type LedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
-import { ReplicationFixture, logger, TestClock } from './replication-fixture.ts';
+import { logger, ReplicationFixture, TestClock } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;
 const ATTACHMENT = 3;

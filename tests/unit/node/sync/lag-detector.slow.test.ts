@@ -4,23 +4,23 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode, utf8 } from '#crypto';
 import { decodeCertificate, encodeCertificate } from '#consensus';
 import { hashTransaction } from '#consensus/ledger';
-import { serveBackfill, readBackfillProgress, StateStore } from '#node/runtime';
+import { readBackfillProgress, serveBackfill, StateStore } from '#node/runtime';
 import { createNodeServices } from '#node/services';
 import { copyLedger } from '#storage';
 import { INSTITUTIONS, node } from '../../ledger/consortium.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../../node/consensus/messages.ts';
-import { TestChain, silentLogger } from '../test-chain.ts';
+import { silentLogger, TestChain } from '../test-chain.ts';
 import {
-  HONEST,
-  restartsAfterEachCrashPoint,
-  LIAR,
   forgedResponses,
+  HONEST,
+  LIAR,
   register,
+  restartsAfterEachCrashPoint,
   SourceChain,
   until,
+  type ResponseTamperer,
 } from './sync-fixture.ts';
-import type { ResponseTamperer } from './sync-fixture.ts';
 
 const LEFT_AT = 4;
 const OWN = utf8('own');

@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode } from '#crypto';
-import { serveBackfill, readBackfillProgress } from '#node/runtime';
+import { readBackfillProgress, serveBackfill } from '#node/runtime';
 import { TestChain } from '../test-chain.ts';
 import {
-  HONEST,
-  restartsAfterEachCrashPoint,
-  LIAR,
   forgedResponses,
+  HONEST,
+  LIAR,
   register,
+  restartsAfterEachCrashPoint,
   SourceChain,
   until,
+  type ResponseTamperer,
 } from './sync-fixture.ts';
-import type { ResponseTamperer } from './sync-fixture.ts';
 
 const BLOCKS = 12;
 const source = new SourceChain();

@@ -4,7 +4,7 @@ import { decodeBlock, decodeCertificate } from '#consensus';
 import { serveStateDiffs, StateDiffSync, withTimeSlicedValidation } from '#node/runtime';
 import { STATE_DIFF_LAG_MIN } from '../../../../node/sync/state-diff-sync.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
-import { TestChain, silentLogger } from '../test-chain.ts';
+import { silentLogger, TestChain } from '../test-chain.ts';
 
 const BLOCKS = 8;
 const REGISTERED = 2;

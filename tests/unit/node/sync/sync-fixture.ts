@@ -2,9 +2,9 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { decode, encode } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
-import { serveBackfill, SnapshotSync, Backfill, LagDetector, SnapshotServer } from '#node/runtime';
+import { Backfill, LagDetector, serveBackfill, SnapshotServer, SnapshotSync } from '#node/runtime';
 import { backend, node, person } from '../../ledger/consortium.ts';
-import { TestChain, silentLogger } from '../test-chain.ts';
+import { silentLogger, TestChain } from '../test-chain.ts';
 
 export const [HONEST, LIAR] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 

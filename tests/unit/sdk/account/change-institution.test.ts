@@ -1,10 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
 import { MOVE_WINDOW_MS } from '#consensus/ledger';
-import { emptyProfile, identityInputs } from '#client/sdk';
-import type { Identity, PhrClient } from '#client/sdk';
+import { emptyProfile, identityInputs, type Identity, type PhrClient } from '#client/sdk';
 import { toHex } from '#crypto';
-import { runMoveRequest, runMoveList, runMoveReceive } from '../../../../cli/commands/move.ts';
+import { runMoveList, runMoveReceive, runMoveRequest } from '../../../../cli/commands/move.ts';
 import { failureCode } from '../support/clinic.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 

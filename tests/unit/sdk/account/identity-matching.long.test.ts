@@ -1,7 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
-import { identityInputs, nameWords } from '#client/sdk';
-import type { Identity, PhrClient } from '#client/sdk';
+import { identityInputs, nameWords, type Identity, type PhrClient } from '#client/sdk';
 import { blindIdentity, evaluateIdentities, identityTags, witnessedTag } from '#crypto/identity';
 import { decodeTransaction, stateKeys } from '#consensus/ledger';
 import { decodeBlock } from '#consensus';

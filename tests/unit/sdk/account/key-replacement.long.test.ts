@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { toHex } from '#crypto';
 import { newRecoveryCode } from '#client/sdk';
-import { FakeAccountNode, recoveryCodeUnlock, countReadable, passkey } from '../support/account-node.ts';
+import { countReadable, FakeAccountNode, passkey, recoveryCodeUnlock } from '../support/account-node.ts';
 import { failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
 
 it('an interrupted replacement of keys never locks the person out and can be resumed, after any write', async () => {

@@ -1,21 +1,27 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { derivePersonKeys, rootFromRecoveryCode, toHex, utf8 } from '#crypto';
-import type { PersonKeys } from '#crypto';
+import { derivePersonKeys, rootFromRecoveryCode, toHex, utf8, type PersonKeys } from '#crypto';
 import { EMERGENCY_REASONS, RECOVERY_WINDOW_MS, RULES_KNOWN, signKeyChange } from '#consensus/ledger';
-import { keysUnderId, newRecoveryCode, openVault, reviewAccess, sealVault } from '#client/sdk';
-import type { Profile, Progress } from '#client/sdk';
+import {
+  keysUnderId,
+  newRecoveryCode,
+  openVault,
+  reviewAccess,
+  sealVault,
+  type Profile,
+  type Progress,
+} from '#client/sdk';
 import { PatientRegistration } from '#client/fhir';
 import { RecoveredAccounts } from '../../../../node/indexes/recovered-accounts.ts';
-import { FakeAccountNode, recoveryCodeUnlock, countReadable, passkey } from '../support/account-node.ts';
+import { countReadable, FakeAccountNode, passkey, recoveryCodeUnlock } from '../support/account-node.ts';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   NOVEMBER,
   openClinic,
+  registerAndApprove,
+  selectAllRecords,
   wearableReadings,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 
 const DAY_MS = 86_400_000;
 const OLD = { name: 'maria', passphrase: 'seven storks over the mill' };

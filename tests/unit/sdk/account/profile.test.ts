@@ -1,7 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { nobleBackend } from '#crypto';
-import { emptyProfile } from '#client/sdk';
-import type { PhrClient, Profile } from '#client/sdk';
+import { emptyProfile, type PhrClient, type Profile } from '#client/sdk';
 import { FakeNetwork } from '../support/fake-network.ts';
 
 const network = new FakeNetwork(nobleBackend);

@@ -1,17 +1,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, sha256, utf8 } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
-import { keysUnderId, verifyReceipt } from '#client/sdk';
-import type { Hit } from '#client/sdk';
+import { keysUnderId, verifyReceipt, type Hit } from '#client/sdk';
 import {
-  selectAllRecords,
   failureCode,
   NOVEMBER,
   openClinic,
-  wearableReadings,
   resourceTexts,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 
 describe('new keys under an old id', () => {
   let clinic: Clinic;

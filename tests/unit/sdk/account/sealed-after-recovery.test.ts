@@ -1,17 +1,16 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { derivePersonKeys, sha256, utf8 } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
-import { keysUnderId } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { keysUnderId, type PhrClient } from '#client/sdk';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   openClinic,
-  wearableReadings,
+  registerAndApprove,
   resourceTexts,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 
 /** New keys for somebody who lost everything, without a deposit: two administrators and seven days. */
 async function recover({ network, administrators }: Clinic, lost: PhrClient): Promise<PhrClient> {

@@ -1,13 +1,12 @@
 import { expect, it } from 'vitest';
 import { derivePersonKeys } from '#crypto';
 import { OBJECTION_WINDOW_MS, RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
-import { keysUnderId } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { keysUnderId, type PhrClient } from '#client/sdk';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   openClinic,
+  registerAndApprove,
+  selectAllRecords,
   wearableReadings,
 } from '../support/clinic.ts';
 

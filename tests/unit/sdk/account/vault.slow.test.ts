@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CryptoError, derivePersonKeys, nobleBackend, toBase64Url, toHex } from '#crypto';
-import { emptyVault, openVault, sealVault } from '#client/sdk';
-import type { Vault } from '#client/sdk';
+import { emptyVault, openVault, sealVault, type Vault } from '#client/sdk';
 
 const keys = derivePersonKeys(nobleBackend, new Uint8Array(32).fill(5));
 const id = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);

@@ -19,10 +19,18 @@ import {
   verifyFalseConversion,
   verifyReceipt,
   verifyTwoCertificates,
+  type Hit,
+  type ProxyAnswerItem,
+  type SharedOpening,
 } from '#client/sdk';
-import type { Hit, ProxyAnswerItem, SharedOpening } from '#client/sdk';
-import { selectAllRecords, failureCode, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import {
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
+} from '../support/clinic.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { byTier } from '../../../tier.ts';
 

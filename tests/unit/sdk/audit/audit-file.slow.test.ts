@@ -2,8 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode, toHex } from '#crypto';
 import { readCount } from '#consensus/ledger';
 import { ClientError, verifyAudit } from '#client/sdk';
-import { NOVEMBER, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { NOVEMBER, openClinic, type Clinic } from '../support/clinic.ts';
 import { byTier } from '../../../tier.ts';
 
 /** The long tier changes every byte, `npm test` a sample of them. */

@@ -4,7 +4,7 @@ import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
-import { selectAllRecords, failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
+import { failureCode, openClinic, selectAllRecords, wearableReadings } from '../support/clinic.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
 
 const HOUR_MS = 3_600_000;

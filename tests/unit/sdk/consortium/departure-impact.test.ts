@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { fifthNode, removeFirstNode, admitFifthNode, FakeResharing } from '../support/membership-changes.ts';
+import { admitFifthNode, FakeResharing, fifthNode, removeFirstNode } from '../support/membership-changes.ts';
 import { NOVEMBER, openClinic } from '../support/clinic.ts';
 
 it('counts what a departure would cost people: what is still on its way, and what needs every institution', async () => {

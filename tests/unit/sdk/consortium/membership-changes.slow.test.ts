@@ -1,9 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { nobleBackend, personIdOf, toHex } from '#crypto';
-import type { NodeKeys } from '#crypto';
+import { nobleBackend, personIdOf, toHex, type NodeKeys } from '#crypto';
 import { encodeCertificate, encodeHeader, validatorsHashOf } from '#consensus';
-import { validatorsOf } from '#consensus/ledger';
-import type { MembershipAdmitBody } from '#consensus/ledger';
+import { validatorsOf, type MembershipAdmitBody } from '#consensus/ledger';
 import {
   ClientError,
   emptyProfile,
@@ -13,20 +11,19 @@ import {
   sealVault,
   verifyAudit,
   verifyReceipt,
+  type PhrClient,
 } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
-import { failureCode, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
+import { failureCode, NOVEMBER, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import {
   administratorOf,
+  admissionBody,
+  admitFifthNode,
   advanceBlocks,
   approveProposal,
-  admissionBody,
+  FakeResharing,
   fifthNode,
   removeFirstNode,
-  admitFifthNode,
-  FakeResharing,
 } from '../support/membership-changes.ts';
-import type { Clinic } from '../support/clinic.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
 
 const DAY_MS = 24 * 3_600_000;

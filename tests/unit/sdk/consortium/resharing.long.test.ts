@@ -1,6 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { derivePersonKeys, nobleBackend } from '#crypto';
-import type { NodeKeys } from '#crypto';
+import { derivePersonKeys, nobleBackend, type NodeKeys } from '#crypto';
 import {
   readEmergency,
   readGrant,
@@ -9,11 +8,23 @@ import {
   RECOVERY_WINDOW_MS,
   signKeyChange,
 } from '#consensus/ledger';
-import { keysUnderId, verifyEmergencyReceipt, verifyReceipt } from '#client/sdk';
-import type { EmergencyOpening, PhrClient, SharedOpening } from '#client/sdk';
-import { fifthNode, removeFirstNode, admitFifthNode, FakeResharing } from '../support/membership-changes.ts';
-import { failureCode, NOVEMBER, openClinic, wearableReadings, resourceTexts } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import {
+  keysUnderId,
+  verifyEmergencyReceipt,
+  verifyReceipt,
+  type EmergencyOpening,
+  type PhrClient,
+  type SharedOpening,
+} from '#client/sdk';
+import { admitFifthNode, FakeResharing, fifthNode, removeFirstNode } from '../support/membership-changes.ts';
+import {
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  resourceTexts,
+  wearableReadings,
+  type Clinic,
+} from '../support/clinic.ts';
 
 const HOUR_MS = 3_600_000;
 const CARD = ['penicillin: anaphylaxis', 'blood group 0 negative'];

@@ -4,15 +4,19 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { decode, fromHex, toBase64Url, toHex } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
-import { connect, emptyVault, MEMBERS_TRUST_MS, TRUST_NODE } from '#client/sdk';
-import type { ConnectInit, PhrClient } from '#client/sdk';
-import { PassphraseHardener, signHostStatement } from '#node/services';
-import type { HardeningAnswer } from '#node/services';
+import {
+  connect,
+  emptyVault,
+  MEMBERS_TRUST_MS,
+  TRUST_NODE,
+  type ConnectInit,
+  type PhrClient,
+} from '#client/sdk';
+import { PassphraseHardener, signHostStatement, type HardeningAnswer } from '#node/services';
 import { phr } from '../../cli/run-phr.ts';
-import { fifthNode, admitFifthNode } from '../support/membership-changes.ts';
-import { failureCode, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
-import { jsonResponse, fakeStatus, fetchUrl } from '../support/fake-responses.ts';
+import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';
+import { failureCode, openClinic, type Clinic } from '../support/clinic.ts';
+import { fakeStatus, fetchUrl, jsonResponse } from '../support/fake-responses.ts';
 
 const ACCOUNT = { name: 'maria', passphrase: 'seven storks over the mill' };
 const WRONG_FINGERPRINT = '00'.repeat(32);

@@ -3,13 +3,13 @@ import { toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
 import { notificationTargets } from '../../../../node/services/notification-targets.ts';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   openClinic,
+  registerAndApprove,
+  selectAllRecords,
   wearableReadings,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -11,19 +11,24 @@ import {
   toBase64Url,
   toHex,
   utf8,
+  type ReleaseCapsule,
 } from '#crypto';
-import type { ReleaseCapsule } from '#crypto';
 import { nodesOf, readEmergency, readRecord, readSharing } from '#consensus/ledger';
-import { ClientError, decodeReleaseAnswer, verifyEmergencyReceipt } from '#client/sdk';
-import type { EmergencyOpening, PhrClient } from '#client/sdk';
 import {
-  registerAndApprove,
-  selectAllRecords,
+  ClientError,
+  decodeReleaseAnswer,
+  verifyEmergencyReceipt,
+  type EmergencyOpening,
+  type PhrClient,
+} from '#client/sdk';
+import {
   failureCode,
   openClinic,
+  registerAndApprove,
   resourceTexts,
+  selectAllRecords,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 import { falseRelease } from '../support/false-release.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,21 +1,19 @@
 import { describe, expect, it } from 'vitest';
-import { toHex, utf8 } from '#crypto';
-import type { DelegateCompartment } from '#crypto';
+import { toHex, utf8, type DelegateCompartment } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
-import { deviceAnswer } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { allergyFixture, uploadRecordFixture } from '../../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
 import {
-  registerAndApprove,
-  failureCode,
   CLINIC_MONTHS,
+  failureCode,
   NOVEMBER,
   openClinic,
-  wearableReadings,
+  registerAndApprove,
   resourceTexts,
+  wearableReadings,
 } from '../support/clinic.ts';
-import { anchoredSince, findableWith, snapshotKeys, openableWith } from '../support/key-snapshots.ts';
+import { anchoredSince, findableWith, openableWith, snapshotKeys } from '../support/key-snapshots.ts';
 
 const HOUR_MS = 3_600_000;
 /** An upload that leaves the summary alone, as an older client's or one that crashes does. */

@@ -1,11 +1,8 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { decodeBlock, encodeBlock, encodeCertificate, txRootOf } from '#consensus';
-import type { Block } from '#consensus';
-import { ChainReplay, ClientError } from '#client/sdk';
-import type { CertifiedBlock, ReplayReport } from '#client/sdk';
-import { failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { decodeBlock, encodeBlock, encodeCertificate, txRootOf, type Block } from '#consensus';
+import { ChainReplay, ClientError, type CertifiedBlock, type ReplayReport } from '#client/sdk';
+import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
 /** Lets one block of the chain be another one. */
 const at =

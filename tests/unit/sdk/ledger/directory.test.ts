@@ -3,8 +3,7 @@ import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import type { DirectoryLists } from '#node/runtime';
 import type { DirectoryResult } from '#node/services';
-import { registerAndApprove, failureCode, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { failureCode, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 import { MemoryRows } from '../support/fake-record-log.ts';
 import type { Tampering } from '../support/fake-responses.ts';
 

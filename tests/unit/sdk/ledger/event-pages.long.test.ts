@@ -1,9 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { ChainReplay } from '#client/sdk';
-import type { EventRange, LedgerEventSummary, ReplayedEvent } from '#client/sdk';
-import { registerAndApprove, failureCode, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { ChainReplay, type EventRange, type LedgerEventSummary, type ReplayedEvent } from '#client/sdk';
+import { failureCode, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
 /** More blocks with events than a stretch has; and in all more than the newest that the directory names at once. */
 const BUSY_BLOCKS = 2_200;

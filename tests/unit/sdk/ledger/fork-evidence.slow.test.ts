@@ -1,16 +1,35 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { decode, encode, fromBase64Url, nobleBackend, sha256, toBase64Url, toHex } from '#crypto';
-import type { NodeKeys } from '#crypto';
-import { decodeHeader, encodeBlock, encodeCertificate, encodeHeader, validatorsHashOf } from '#consensus';
-import type { Header } from '#consensus';
+import {
+  decode,
+  encode,
+  fromBase64Url,
+  nobleBackend,
+  sha256,
+  toBase64Url,
+  toHex,
+  type NodeKeys,
+} from '#crypto';
+import {
+  decodeHeader,
+  encodeBlock,
+  encodeCertificate,
+  encodeHeader,
+  validatorsHashOf,
+  type Header,
+} from '#consensus';
 import { stateKeys, validatorsAt, validatorsOf } from '#consensus/ledger';
-import { ClientError, encodeTwoCertificates, unnamedSigners, verifyTwoCertificates } from '#client/sdk';
-import type { ForkHeads, StateEvidence } from '#client/sdk';
+import {
+  ClientError,
+  encodeTwoCertificates,
+  unnamedSigners,
+  verifyTwoCertificates,
+  type ForkHeads,
+  type StateEvidence,
+} from '#client/sdk';
 import { readValidatorSetChanges } from '#node/runtime';
 import { EvidenceRelay } from '../../../../node/evidence/evidence-relay.ts';
-import { fifthNode, admitFifthNode } from '../support/membership-changes.ts';
-import { failureCode, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';
+import { failureCode, openClinic, type Clinic } from '../support/clinic.ts';
 import { changesAnswer } from '../support/fake-responses.ts';
 
 let clinic: Clinic;

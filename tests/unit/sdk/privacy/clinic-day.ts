@@ -1,10 +1,8 @@
 import { utf8 } from '#crypto';
 import { CATEGORIES } from '#client/clinical';
 import type { PhrClient, SearchResult, UploadRecord } from '#client/sdk';
-import { registerAndApprove, NOVEMBER, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
-import { extractFeatures, observeClient } from './distinguisher.ts';
-import type { ObservedRequest } from './distinguisher.ts';
+import { NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
+import { extractFeatures, observeClient, type ObservedRequest } from './distinguisher.ts';
 
 export const HIV = 'snomed:86406008';
 export const DIABETES = 'snomed:44054006';

@@ -5,8 +5,7 @@ import { readAudit, readAuditCount } from '#consensus/ledger';
 import { API_PREFIX, recordedBy, ROUTES } from '#client/sdk';
 import { ReencryptionProxy } from '#node/proxy';
 import { ProxyFixture } from '../../node/proxy/proxy-fixture.ts';
-import { selectAllRecords, failureCode, NOVEMBER, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { failureCode, NOVEMBER, openClinic, selectAllRecords, type Clinic } from '../support/clinic.ts';
 
 /**
  * What every way out of a node gives, and how a reader of it shows in the patient's list:

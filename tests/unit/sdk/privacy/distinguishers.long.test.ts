@@ -1,13 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { derivePersonKeys, keywordKey, laneIndexKey, searchTag, SHORT_TAG_BYTES, toHex } from '#crypto';
 import { readRunningGrant, readWriters, stateKeys } from '#consensus/ledger';
-import { deviceAnswer } from '#client/sdk';
-import type { PhrClient, UploadRecord } from '#client/sdk';
-import { registerAndApprove, NOVEMBER, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
-import { recordAbout, ClinicDays, DIABETES, HIV } from './clinic-day.ts';
-import { chanceBound, guessAccuracy, extractFeatures, runTrials, observeClient } from './distinguisher.ts';
-import type { ObservedRequest } from './distinguisher.ts';
+import { deviceAnswer, type PhrClient, type UploadRecord } from '#client/sdk';
+import { NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
+import { ClinicDays, DIABETES, HIV, recordAbout } from './clinic-day.ts';
+import {
+  chanceBound,
+  extractFeatures,
+  guessAccuracy,
+  observeClient,
+  runTrials,
+  type ObservedRequest,
+} from './distinguisher.ts';
 import { anchoredSince, snapshotKeys } from '../support/key-snapshots.ts';
 
 /** Few, for every run of the tests; `tests/bench/client/search-distinguisher.ts` has a thousand. */

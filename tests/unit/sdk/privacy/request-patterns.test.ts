@@ -2,18 +2,17 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { encodeCertificate, encodeHeader, HEADER_VERSION } from '#consensus';
 import { keywordKey, searchTag, toHex } from '#crypto';
 import { stateKeys } from '#consensus/ledger';
-import { deviceAnswer } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import {
-  selectAllRecords,
-  failureCode,
   CLINIC_MONTHS,
+  failureCode,
   NOVEMBER,
   openClinic,
+  selectAllRecords,
   wearableReadings,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 import { observeClient } from './distinguisher.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 

@@ -2,16 +2,15 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeTransaction, readCount, stateKeys } from '#consensus/ledger';
-import { STATE_KEYS_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
-import type { Progress, UploadRecord } from '#client/sdk';
+import { STATE_KEYS_MAX, STORE_REQUEST_BYTES_MAX, type Progress, type UploadRecord } from '#client/sdk';
 import { CATEGORIES, categoryOf, clinicalMonthOf, keywordsOf, parseBundle } from '#client/clinical';
 import {
-  registerAndApprove,
   failureCode,
   NOVEMBER,
   openClinic,
-  wearableReadings,
+  registerAndApprove,
   resourceTexts,
+  wearableReadings,
 } from '../support/clinic.ts';
 import { frontRunAnchors, squatNonces } from '../support/front-runner.ts';
 import { anchoredSince } from '../support/key-snapshots.ts';

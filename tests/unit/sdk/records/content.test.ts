@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { encodeContentPieces, decodeContent, encodeContent } from '../../../../client/sdk/records/content.ts';
+import { decodeContent, encodeContent, encodeContentPieces } from '../../../../client/sdk/records/content.ts';
 
 /** Bytes that differ from their neighbours. */
 const bytesOf = (seed: number, size: number): Uint8Array =>

@@ -8,13 +8,25 @@ import {
   recordIdOf,
   sealRecord,
   writerKit,
+  type CID,
+  type RecordHeader,
 } from '#crypto';
-import type { CID, RecordHeader } from '#crypto';
-import { readNextSequence, stateKeys, storedHashOf } from '#consensus/ledger';
-import type { Receipt, StoredRecord } from '#consensus/ledger';
+import {
+  readNextSequence,
+  stateKeys,
+  storedHashOf,
+  type Receipt,
+  type StoredRecord,
+} from '#consensus/ledger';
 import type { Hit } from '#client/sdk';
-import { selectAllRecords, failureCode, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import {
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
+} from '../support/clinic.ts';
 import { signReceipts } from '../support/fake-responses.ts';
 
 const NAME = { category: 'vital-signs', generation: 0, period: NOVEMBER };

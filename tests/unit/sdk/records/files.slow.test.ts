@@ -1,12 +1,19 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decodeRecordHeader, sha256, toHex } from '#crypto';
-import { blobSource, FILE_PART_BYTES, fileInUrl } from '#client/sdk';
-import type { FileProgress, FileSource, FileUpload, PhrClient, StoredFile } from '#client/sdk';
-import { CLIENT_ERROR_CODES } from '#client/sdk';
+import {
+  blobSource,
+  CLIENT_ERROR_CODES,
+  FILE_PART_BYTES,
+  fileInUrl,
+  type FileProgress,
+  type FileSource,
+  type FileUpload,
+  type PhrClient,
+  type StoredFile,
+} from '#client/sdk';
 import { decodeManifest, encodeManifest, fileIdOf } from '../../../../client/sdk/files/manifest.ts';
-import { selectAllRecords, failureCode, NOVEMBER, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
-import { patternedBytes, TEST_FILE_BYTES, memoryFileSource } from '../support/file-bytes.ts';
+import { failureCode, NOVEMBER, openClinic, selectAllRecords, type Clinic } from '../support/clinic.ts';
+import { memoryFileSource, patternedBytes, TEST_FILE_BYTES } from '../support/file-bytes.ts';
 
 const PLACE = { category: 'document', month: NOVEMBER };
 

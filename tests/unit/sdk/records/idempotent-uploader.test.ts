@@ -1,13 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
-import { createClient } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { createClient, type PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { sendChatMessage } from '../../../../dashboard/app/worker/messaging/conversation.ts';
 import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
 import { addMeasurement } from '../../../../dashboard/app/worker/record/write-records.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
-import { openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
 /** How many answers to transactions of this many are lost from now on. */

@@ -1,8 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { isLabel } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
-import { registerAndApprove, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { isLabel, type PhrClient } from '#client/sdk';
+import {
+  NOVEMBER,
+  openClinic,
+  registerAndApprove,
+  wearableReadings,
+  type Clinic,
+} from '../support/clinic.ts';
 
 let clinic: Clinic;
 let researcher: PhrClient;

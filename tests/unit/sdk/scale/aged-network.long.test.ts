@@ -11,8 +11,11 @@ import { openJournal } from '#storage';
 import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
 import { phrCommandLine } from '../../../../cli/program.ts';
 import { HOME_PAGE_CALLS } from '../../../bench/dashboard/home-page-calls.ts';
-import { browserLikeClient, benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
-import type { TrafficCounts } from '../../../bench/dashboard/worker-context.ts';
+import {
+  benchWorkerContext,
+  browserLikeClient,
+  type TrafficCounts,
+} from '../../../bench/dashboard/worker-context.ts';
 import { writeLedgerFiles, writeNodeFiles } from '../../cli/node-files.ts';
 import {
   COMMAND_BUDGETS,
@@ -23,8 +26,8 @@ import {
   UNMEASURED,
   WRITE_BUDGETS,
   WRITING_COMMAND_BUDGETS,
+  type CostBudget,
 } from './cost-budgets.ts';
-import type { CostBudget } from './cost-budgets.ts';
 import type { MeasuredTask } from './measured-process.ts';
 import { openCostMeter } from './cost-meter.ts';
 import { wearableReadings } from '../support/clinic.ts';
@@ -33,15 +36,15 @@ import { LONG_LIST_LENGTH } from './long-lists.ts';
 import {
   addKeys,
   AGED_BLOCK_COUNT,
+  AGED_KEY_COUNT,
+  AGED_RECORD_COUNT,
   fillLists,
   idleUntil,
   IS_FULL,
-  AGED_KEY_COUNT,
-  writeLifetimeRecords,
   openAgedClinic,
-  AGED_RECORD_COUNT,
+  writeLifetimeRecords,
+  type AgedClinic,
 } from './aged-network.ts';
-import type { AgedClinic } from './aged-network.ts';
 
 /** Proofs grow with the logarithm of the state. */
 const BYTES_GROWTH_MAX = 2;

@@ -4,8 +4,8 @@ import {
   linkOf,
   recordIdOf,
   searchTag,
-  SHORT_TAG_BYTES,
   sha256,
+  SHORT_TAG_BYTES,
   toHex,
   uint32,
   writerKit,
@@ -14,11 +14,11 @@ import { ANCHOR_RECORDS_MAX, readNextSequence, stateKeys, storedHashOf } from '#
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
 import { TAG_PADDING } from '../../../../client/sdk/records/tag-padding.ts';
-import { SYNTHEA_BUNDLES, readBundleEntries } from '../../clinical/synthea.ts';
-import { registerAndApprove, openClinic, wearableReadings } from '../support/clinic.ts';
+import { readBundleEntries, SYNTHEA_BUNDLES } from '../../clinical/synthea.ts';
+import { openClinic, registerAndApprove, wearableReadings } from '../support/clinic.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 import { signReceipts } from '../support/fake-responses.ts';
-import { growList, growAudit } from './long-lists.ts';
+import { growAudit, growList } from './long-lists.ts';
 
 export const AGED_BLOCK_COUNT = 50_000;
 export const AGED_KEY_COUNT = 1_000_000;

@@ -1,11 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { sha256, toHex } from '#crypto';
 import { CONSORTIUM, RULES_KNOWN, stateKeys } from '#consensus/ledger';
-import { STATE_KEYS_MAX } from '#client/sdk';
-import type { CallOptions, KnownValue, PhrClient } from '#client/sdk';
-import { openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
-import { LONG_LIST_LENGTH, growList, growAudit } from './long-lists.ts';
+import { STATE_KEYS_MAX, type CallOptions, type KnownValue, type PhrClient } from '#client/sdk';
+import { openClinic, type Clinic } from '../support/clinic.ts';
+import { growAudit, growList, LONG_LIST_LENGTH } from './long-lists.ts';
 
 let clinic: Clinic;
 let administrator: PhrClient;

@@ -1,6 +1,13 @@
 import { encode, sha256 } from '#crypto';
-import { listCountKey, listItemKey, readAudit, readCount, readItem, stateKeys } from '#consensus/ledger';
-import type { ListName } from '#consensus/ledger';
+import {
+  listCountKey,
+  listItemKey,
+  readAudit,
+  readCount,
+  readItem,
+  stateKeys,
+  type ListName,
+} from '#consensus/ledger';
 import type { FakeNetwork } from '../support/fake-network.ts';
 
 /**

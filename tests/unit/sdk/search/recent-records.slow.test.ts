@@ -2,8 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient, SearchResult } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 
 const WEEK_MS = 7 * 24 * 3_600_000;

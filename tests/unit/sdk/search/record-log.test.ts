@@ -1,11 +1,9 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { concatBytes, decode, encode, toHex } from '#crypto';
-import { decodeTransaction, signTransaction } from '#consensus/ledger';
-import type { Transaction } from '#consensus/ledger';
+import { decodeTransaction, signTransaction, type Transaction } from '#consensus/ledger';
 import type { PhrClient, SearchResult } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { failureCode, openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import { createRecordLog, MemoryRows } from '../support/fake-record-log.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 

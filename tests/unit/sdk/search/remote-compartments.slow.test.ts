@@ -1,7 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import type { SearchResult } from '#client/sdk';
-import { openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
 let clinic: Clinic;
 const months = ['1987-03', '2026-10', '2026-11', 'all'];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { registerAndApprove, failureCode, openClinic } from '../support/clinic.ts';
+import { failureCode, openClinic, registerAndApprove } from '../support/clinic.ts';
 
 test('a doctor asks, the home sees it and proposes, the patient consents and hands over keys', async () => {
   const { network, maria, bob, administrators } = await openClinic();

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { deriveCompartment, DOMAIN, encode, hash, sealBox } from '#crypto';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   NOVEMBER,
   openClinic,
+  registerAndApprove,
+  selectAllRecords,
   wearableReadings,
 } from '../support/clinic.ts';
 import { anchoredSince, openableWith } from '../support/key-snapshots.ts';

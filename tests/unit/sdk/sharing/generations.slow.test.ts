@@ -8,15 +8,19 @@ import {
   sealBox,
   toHex,
   writerKit,
+  type Compartment,
 } from '#crypto';
-import type { Compartment } from '#crypto';
-import { deviceAnswer } from '#client/sdk';
-import type { PhrClient } from '#client/sdk';
+import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { registerAndApprove, NOVEMBER, openClinic, wearableReadings } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import {
+  NOVEMBER,
+  openClinic,
+  registerAndApprove,
+  wearableReadings,
+  type Clinic,
+} from '../support/clinic.ts';
 import { recordAbout } from '../privacy/clinic-day.ts';
-import { anchoredSince, findableWith, snapshotKeys, openableWith } from '../support/key-snapshots.ts';
+import { anchoredSince, findableWith, openableWith, snapshotKeys } from '../support/key-snapshots.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const MONTHS = [NOVEMBER, 'all'];

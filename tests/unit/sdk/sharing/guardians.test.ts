@@ -1,15 +1,15 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { readKeyring, stateKeys } from '#consensus/ledger';
 import {
-  registerAndApprove,
-  selectAllRecords,
   failureCode,
   NOVEMBER,
   openClinic,
-  wearableReadings,
+  registerAndApprove,
   resourceTexts,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 
 const DAY_MS = 24 * 3_600_000;
 

@@ -2,14 +2,14 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { createGrant, deriveCompartment, DOMAIN, encode, hash, sealBox, toHex } from '#crypto';
 import { KIT_GRACE_HEIGHTS, nodesOf } from '#consensus/ledger';
 import {
-  registerAndApprove,
   failureCode,
   NOVEMBER,
   openClinic,
-  wearableReadings,
+  registerAndApprove,
   resourceTexts,
+  wearableReadings,
+  type Clinic,
 } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
 
 describe('a custodian who seals false keys', () => {
   let clinic: Clinic;

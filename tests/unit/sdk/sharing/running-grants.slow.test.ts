@@ -10,8 +10,8 @@ import {
 import { decodeBlock } from '#consensus';
 import { verifyReceipt } from '#client/sdk';
 import { CATEGORIES, monthsBetween } from '#client/clinical';
-import { registerAndApprove, failureCode, NOVEMBER, openClinic } from '../support/clinic.ts';
-import { refusalResponse, fetchUrl } from '../support/fake-responses.ts';
+import { failureCode, NOVEMBER, openClinic, registerAndApprove } from '../support/clinic.ts';
+import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 
 const DAY_MS = 86_400_000;
 const JANUARY = '2027-01';

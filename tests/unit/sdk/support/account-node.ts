@@ -1,17 +1,18 @@
-import { decode, fromHex, sha256, toHex, utf8 } from '#crypto';
-import type { PersonKeys } from '#crypto';
+import { decode, fromHex, sha256, toHex, utf8, type PersonKeys } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { readPerson } from '#consensus/ledger';
-import { API_PREFIX, connect } from '#client/sdk';
-import type { PhrClient, Unlock } from '#client/sdk';
-import { PassphraseHardener, signHostStatement } from '#node/services';
-import type { LedgerAccount, HardeningAnswer } from '#node/services';
+import { API_PREFIX, connect, type PhrClient, type Unlock } from '#client/sdk';
+import {
+  PassphraseHardener,
+  signHostStatement,
+  type HardeningAnswer,
+  type LedgerAccount,
+} from '#node/services';
 import { FakeServices } from '../../dashboard/fake-services.ts';
-import { startTestDashboard } from '../../dashboard/harness.ts';
-import type { TestDashboard } from '../../dashboard/harness.ts';
+import { startTestDashboard, type TestDashboard } from '../../dashboard/harness.ts';
 import { selectAllRecords } from './clinic.ts';
 import type { FakeNetwork } from './fake-network.ts';
-import { refusalResponse, fetchUrl } from './fake-responses.ts';
+import { fetchUrl, refusalResponse } from './fake-responses.ts';
 
 const ACCOUNT_ROUTES = /^\/(?:session|wraps|unlock|mail|status$)/;
 const UNLIMITED = { perSecond: 1_000_000, burst: 1_000_000 };

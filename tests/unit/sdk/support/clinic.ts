@@ -8,8 +8,7 @@ import {
   keywordsOf,
   simulateWearable,
 } from '#client/clinical';
-import { ClientError, ledgerRefusalOf } from '#client/sdk';
-import type { PhrClient, UploadRecord } from '#client/sdk';
+import { ClientError, ledgerRefusalOf, type PhrClient, type UploadRecord } from '#client/sdk';
 import { FakeNetwork } from './fake-network.ts';
 
 export const NOVEMBER = '2026-11';

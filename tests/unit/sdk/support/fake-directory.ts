@@ -1,14 +1,11 @@
-import { fromHex, toBase64Url, toHex } from '#crypto';
-import type { NodeKeys } from '#crypto';
+import { fromHex, toBase64Url, toHex, type NodeKeys } from '#crypto';
 import { decodeHeader } from '#consensus';
 import { decodeTransaction, validatorsAt } from '#consensus/ledger';
 import { DirectoryLists, systemClock } from '#node/runtime';
-import { DirectoryService, ServiceError } from '#node/services';
-import type { DirectoryResult } from '#node/services';
+import { DirectoryService, ServiceError, type DirectoryResult } from '#node/services';
 import { MemoryRows } from './fake-record-log.ts';
 import type { FakeNetwork } from './fake-network.ts';
-import { jsonResponse, refusalResponse } from './fake-responses.ts';
-import type { AnyRequestBody } from './fake-responses.ts';
+import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-responses.ts';
 
 /** The directory of real nodes, which all have the same lists in memory and answer each other at once. */
 export class FakeDirectory {

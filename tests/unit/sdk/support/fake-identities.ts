@@ -1,10 +1,8 @@
-import { fromHex, toBase64Url, toHex } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
+import { fromHex, toBase64Url, toHex, type Backend, type NodeKeys } from '#crypto';
 import { deriveIdentityKeys } from '#crypto/identity';
 import type { LedgerState } from '#consensus/ledger';
 import { collectIdentities, identityKeyStatement, IdentityOracle, ServiceError } from '#node/services';
-import { jsonResponse, refusalResponse } from './fake-responses.ts';
-import type { AnyRequestBody } from './fake-responses.ts';
+import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-responses.ts';
 
 interface Surroundings {
   readonly backend: Backend;

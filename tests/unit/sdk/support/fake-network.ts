@@ -11,8 +11,10 @@ import {
   toBase64Url,
   toHex,
   verifyTagged,
+  type Backend,
+  type NodeKeys,
+  type PersonKeys,
 } from '#crypto';
-import type { Backend, NodeKeys, PersonKeys } from '#crypto';
 import {
   bitmapOf,
   encodeBlock,
@@ -24,8 +26,10 @@ import {
   quorum,
   txRootOf,
   voteBytes,
+  type CommitCertificate,
+  type Header,
+  type ValidatorSet,
 } from '#consensus';
-import type { CommitCertificate, Header, ValidatorSet } from '#consensus';
 import {
   applyTransactions,
   chainIdOf,
@@ -39,32 +43,37 @@ import {
   RULES_KNOWN,
   validatorsAt,
   validatorsHashAt,
+  type Genesis,
+  type LedgerState,
 } from '#consensus/ledger';
-import type { Genesis, LedgerState } from '#consensus/ledger';
-import { API_PREFIX, createClient, STATE_KEYS_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
-import type { NodeStatus, PhrClient } from '#client/sdk';
+import {
+  API_PREFIX,
+  createClient,
+  STATE_KEYS_MAX,
+  STORE_REQUEST_BYTES_MAX,
+  type NodeStatus,
+  type PhrClient,
+} from '#client/sdk';
 import { readValidatorSetChanges, TagIndex } from '#node/runtime';
 import { FakeDirectory } from './fake-directory.ts';
 import { FakeIdentities } from './fake-identities.ts';
 import { FakeProxies } from './fake-proxies.ts';
-import { blocksAnswer, logAnswer, createRecordLog, tagsAnswer } from './fake-record-log.ts';
+import { blocksAnswer, createRecordLog, logAnswer, tagsAnswer } from './fake-record-log.ts';
 import {
-  jsonResponse,
   changesAnswer,
+  fakeStatus,
+  fetchUrl,
   headAnswer,
   institutionsAnswer,
+  jsonResponse,
   keysFromName,
   receiptsAnswer,
   refusalResponse,
-  fakeStatus,
-  fetchUrl,
-} from './fake-responses.ts';
-import type {
-  AnyRequestBody,
-  FakeClientOptions,
-  StateAnswer,
-  Tampering,
-  LedgerView,
+  type AnyRequestBody,
+  type FakeClientOptions,
+  type LedgerView,
+  type StateAnswer,
+  type Tampering,
 } from './fake-responses.ts';
 
 export const NETWORK_START_MS = Date.UTC(2026, 10, 22, 8);

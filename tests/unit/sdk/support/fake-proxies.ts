@@ -1,10 +1,20 @@
-import { fromHex, toBase64Url, toHex } from '#crypto';
-import type { Backend, NodeKeys } from '#crypto';
-import { readAccess, readEmergency, readGrant, readRecoverySharing, readSharing } from '#consensus/ledger';
-import type { LedgerState } from '#consensus/ledger';
+import { fromHex, toBase64Url, toHex, type Backend, type NodeKeys } from '#crypto';
+import {
+  readAccess,
+  readEmergency,
+  readGrant,
+  readRecoverySharing,
+  readSharing,
+  type LedgerState,
+} from '#consensus/ledger';
 import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
-import { jsonResponse, refusalResponse } from './fake-responses.ts';
-import type { AnyRequestBody, Tampering, LedgerView } from './fake-responses.ts';
+import {
+  jsonResponse,
+  refusalResponse,
+  type AnyRequestBody,
+  type LedgerView,
+  type Tampering,
+} from './fake-responses.ts';
 
 /** What the proxies see of the network that they serve. */
 interface Served {

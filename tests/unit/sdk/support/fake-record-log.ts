@@ -4,8 +4,7 @@ import { LOG_BYTES_MAX } from '#client/sdk';
 import { RecordLog, systemClock } from '#node/runtime';
 import type { LedgerStore, PrivateRow } from '#storage';
 import type { FakeNetwork } from './fake-network.ts';
-import { jsonResponse, refusalResponse } from './fake-responses.ts';
-import type { AnyRequestBody } from './fake-responses.ts';
+import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-responses.ts';
 
 /** The log of a real node, over rows in memory. */
 export function createRecordLog(

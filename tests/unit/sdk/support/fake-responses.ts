@@ -6,15 +6,21 @@ import {
   signTagged,
   toBase64Url,
   toHex,
+  type Backend,
+  type CID,
+  type NodeKeys,
+  type PersonKeys,
 } from '#crypto';
-import type { Backend, CID, NodeKeys, PersonKeys } from '#crypto';
-import { storedHashOf } from '#consensus/ledger';
-import type { LedgerState, Receipt, SetChange, StoredRecord } from '#consensus/ledger';
+import {
+  storedHashOf,
+  type LedgerState,
+  type Receipt,
+  type SetChange,
+  type StoredRecord,
+} from '#consensus/ledger';
 import type { FakeNetwork } from './fake-network.ts';
-import { rosterKeys } from '#client/sdk';
-import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
-import { listInstitutionIds } from '#node/services';
-import type { DirectoryResult } from '#node/services';
+import { rosterKeys, type NodeStatus, type ReportStore, type Vault } from '#client/sdk';
+import { listInstitutionIds, type DirectoryResult } from '#node/services';
 
 /** Keys that a name gives, the same in every run. */
 export const keysFromName = (backend: Backend, name: string): PersonKeys =>

@@ -1,5 +1,13 @@
-import { DOMAIN, openPart, sealRelease, signTagged } from '#crypto';
-import type { Backend, NodeKeys, PersonKeys, ReleaseCapsule } from '#crypto';
+import {
+  DOMAIN,
+  openPart,
+  sealRelease,
+  signTagged,
+  type Backend,
+  type NodeKeys,
+  type PersonKeys,
+  type ReleaseCapsule,
+} from '#crypto';
 import type { Emergency, EmergencySharing } from '#consensus/ledger';
 import { decodeReleaseAnswer, encodeReleaseAnswer } from '#client/sdk';
 

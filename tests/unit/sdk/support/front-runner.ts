@@ -1,5 +1,4 @@
-import { linkOf, recordIdOf, toHex, utf8 } from '#crypto';
-import type { CID } from '#crypto';
+import { linkOf, recordIdOf, toHex, utf8, type CID } from '#crypto';
 import {
   decodeTransaction,
   readKitSerial,
@@ -7,8 +6,8 @@ import {
   readNonce,
   signTransaction,
   storedHashOf,
+  type Transaction,
 } from '#consensus/ledger';
-import type { Transaction } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { FakeNetwork } from './fake-network.ts';
 import { signReceipts } from './fake-responses.ts';

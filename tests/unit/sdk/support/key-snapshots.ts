@@ -6,11 +6,12 @@ import {
   openRecord,
   searchTag,
   toHex,
+  type Compartment,
+  type DelegateCompartment,
+  type RecordHeader,
 } from '#crypto';
-import type { Compartment, DelegateCompartment, RecordHeader } from '#crypto';
 import { decodeBlock } from '#consensus';
-import { decodeTransaction } from '#consensus/ledger';
-import type { AnchoredRecord } from '#consensus/ledger';
+import { decodeTransaction, type AnchoredRecord } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { FakeNetwork } from './fake-network.ts';
 

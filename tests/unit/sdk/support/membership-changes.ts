@@ -1,12 +1,9 @@
 import { expect } from 'vitest';
-import { deriveNodeKeys, toHex } from '#crypto';
-import type { NodeKeys } from '#crypto';
-import { signAdmission } from '#consensus/ledger';
-import type { MembershipAdmitBody } from '#consensus/ledger';
+import { deriveNodeKeys, toHex, type NodeKeys } from '#crypto';
+import { signAdmission, type MembershipAdmitBody } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { Resharer } from '#node/proxy';
-import { failureCode } from './clinic.ts';
-import type { Clinic } from './clinic.ts';
+import { failureCode, type Clinic } from './clinic.ts';
 import type { FakeNetwork } from './fake-network.ts';
 
 /** A clinic whose consortium changes: a fifth institution that joins, the first one that leaves. */

@@ -1,8 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { utf8 } from '#crypto';
 import type { Hit } from '#client/sdk';
-import { failureCode, openClinic } from '../support/clinic.ts';
-import type { Clinic } from '../support/clinic.ts';
+import { failureCode, openClinic, type Clinic } from '../support/clinic.ts';
 
 const RECORDS = 40;
 let clinic: Clinic;

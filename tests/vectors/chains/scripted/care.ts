@@ -1,7 +1,6 @@
 /** What version 4 changed in the kinds that existed before it. Each step is tried under the version in force. */
 import { grantIdOf } from '#crypto';
-import { OBJECTION_WINDOW_MS, RULES } from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
+import { OBJECTION_WINDOW_MS, RULES, type Bodies, type TransactionKind } from '#consensus/ledger';
 import { DAY_MS, person, recordId } from '../../../unit/ledger/consortium.ts';
 import type { Recorder } from './recorder.ts';
 

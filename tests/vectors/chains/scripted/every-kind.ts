@@ -1,32 +1,9 @@
 import { DOMAIN, encode, grantIdOf, sharingIdOf, signTagged, toHex } from '#crypto';
 import { voteBytes } from '#consensus';
-import { encodeEvidence } from '#consensus/pbft';
-import type { SignedVote } from '#consensus/pbft';
-import {
-  epochAt,
-  identityKeyBytes,
-  MOVE_WINDOW_MS,
-  readHeld,
-  readInstitution,
-  readResharing,
-  reshareThreshold,
-  RULES,
-  validatorsAt,
-} from '#consensus/ledger';
-import type { Bodies, TransactionKind } from '#consensus/ledger';
-import {
-  addStandardActors,
-  backend,
-  GRANT_NONCE,
-  id32,
-  INSTITUTIONS,
-  link,
-  node,
-  person,
-  recordId,
-} from '../../../unit/ledger/consortium.ts';
-import { addVersion4, bodyOf, createMatrixFixture } from '../../../unit/ledger/permissions/matrix-fixture.ts';
-import type { Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
+import { encodeEvidence, type SignedVote } from '#consensus/pbft';
+import { epochAt, identityKeyBytes, MOVE_WINDOW_MS, readHeld, readInstitution, readResharing, reshareThreshold, RULES, validatorsAt, type Bodies, type TransactionKind } from '#consensus/ledger';
+import { addStandardActors, backend, GRANT_NONCE, id32, INSTITUTIONS, link, node, person, recordId } from '../../../unit/ledger/consortium.ts';
+import { addVersion4, bodyOf, createMatrixFixture, type Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Recorder } from './recorder.ts';
 
 /** Kinds that the scene of the role matrix has not used yet, in an order in which all of them apply. */

@@ -6,8 +6,7 @@
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
 import { quorum } from '#consensus';
-import { epochAt, PROVISIONAL_RECORDS_MAX } from '#consensus/ledger';
-import type { Bodies } from '#consensus/ledger';
+import { epochAt, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
 import { genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
 import { useCare } from './care.ts';
 import { useEveryKind } from './every-kind.ts';

@@ -1,22 +1,9 @@
 import { writeFileSync } from 'node:fs';
-import { decodeCertificate, decodeHeader, encodeBlock, lastCommitHashOf, txRootOf } from '#consensus';
-import type { CommitCertificate } from '#consensus';
-import {
-  encodeGenesis,
-  headerVersionAt,
-  isMemberAt,
-  readInstitution,
-  readNonce,
-  rulesAt,
-  signTransaction,
-  validatorsAt,
-  validatorsHashAt,
-} from '#consensus/ledger';
-import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
+import { decodeCertificate, decodeHeader, encodeBlock, lastCommitHashOf, txRootOf, type CommitCertificate } from '#consensus';
+import { encodeGenesis, headerVersionAt, isMemberAt, readInstitution, readNonce, rulesAt, signTransaction, validatorsAt, validatorsHashAt, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
 import { CertifiedChain } from '../../../unit/ledger/certified-chain.ts';
 import { backend, Consortium, node } from '../../../unit/ledger/consortium.ts';
-import { encodeChain } from '../recorded-chain.ts';
-import type { RecordedRefusal } from '../recorded-chain.ts';
+import { encodeChain, type RecordedRefusal } from '../recorded-chain.ts';
 
 /** A test consortium that keeps a certified block for every height, and every transaction that was refused. */
 export class Recorder extends Consortium {

@@ -1,15 +1,4 @@
-import {
-  convert,
-  createGrant,
-  deriveNodeKeys,
-  derivePersonKeys,
-  grantIdOf,
-  nobleBackend,
-  openShares,
-  openTerms,
-  toHex,
-  type PersonKeys,
-} from '#crypto';
+import { convert, createGrant, deriveNodeKeys, derivePersonKeys, grantIdOf, nobleBackend, openShares, openTerms, toHex, type PersonKeys } from '#crypto';
 import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf, hexAll } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';

@@ -1,18 +1,7 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { scrypt } from '@noble/hashes/scrypt.js';
 import { argon2id } from '@noble/hashes/argon2.js';
-import {
-  decode,
-  deriveCompartment,
-  derivePersonKeys,
-  DOMAIN,
-  encode,
-  kdf,
-  laneIndexKey,
-  nobleBackend,
-  toHex,
-  utf8,
-} from '#crypto';
+import { decode, deriveCompartment, derivePersonKeys, DOMAIN, encode, kdf, laneIndexKey, nobleBackend, toHex, utf8 } from '#crypto';
 import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';

@@ -1,21 +1,7 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
-import {
-  concatBytes,
-  derivePersonKeys,
-  DOMAIN,
-  encode,
-  fromHex,
-  hash,
-  linkOf,
-  nobleBackend,
-  recoveryCodeOf,
-  sealBox,
-  signTagged,
-  toHex,
-  utf8,
-} from '#crypto';
+import { concatBytes, derivePersonKeys, DOMAIN, encode, fromHex, hash, linkOf, nobleBackend, recoveryCodeOf, sealBox, signTagged, toHex, utf8 } from '#crypto';
 import { GROUP_ORDER, reduceScalar, scalarToBytes } from '../../../../crypto/scalar.ts';
 import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf } from '../operations/fields.ts';

@@ -1,10 +1,10 @@
-import { decode, encode, kdf, linkOf, nobleBackend, prf, signTagged, toHex, utf8, DOMAIN } from '#crypto';
+import { decode, DOMAIN, encode, kdf, linkOf, nobleBackend, prf, signTagged, toHex, utf8 } from '#crypto';
 import { sealBody } from '../../../../crypto/record/body.ts';
 import { createChunkCipher } from '../../../../crypto/record/chunk-cipher.ts';
 import { bodyKey, recordContext, slotContext, slotMask, xorBytes } from '../../../../crypto/record/context.ts';
 import { decodeRecordHeader } from '../../../../crypto/record/header.ts';
 import { bytesOf } from '../../../unit/crypto/fixtures.ts';
-import { plusOrder, type CaseList, hexOf, textHex } from './case-list.ts';
+import { hexOf, plusOrder, textHex, type CaseList } from './case-list.ts';
 import { compartmentJson, compartmentNamed, kitJson, RECORD_WRITER, sealedOf, sealing } from './records.ts';
 
 type HeaderMap = Record<string, unknown>;

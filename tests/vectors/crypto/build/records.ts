@@ -1,19 +1,4 @@
-import {
-
-  decode,
-  decodeRecordHeader,
-  deriveCompartment,
-  derivePersonKeys,
-  encode,
-  linkOf,
-  nobleBackend,
-  signTagged,
-  DOMAIN,
-  toHex,
-  utf8,
-  writerKit,
-  type Compartment,
-} from '#crypto';
+import { decode, decodeRecordHeader, deriveCompartment, derivePersonKeys, DOMAIN, encode, linkOf, nobleBackend, signTagged, toHex, utf8, writerKit, type Compartment } from '#crypto';
 import { proofContext, type RecordStatement } from '../../../../crypto/record/header.ts';
 import { prove } from '../../../../crypto/schnorr.ts';
 import { scalarToBytes } from '../../../../crypto/scalar.ts';

@@ -1,22 +1,4 @@
-import {
-  convert,
-  dealSubShares,
-  decode,
-  DOMAIN,
-  emergencySecret,
-  encode,
-  hash,
-  joinCommitments,
-  joinDealtShares,
-  linkOf,
-  nobleBackend,
-  openBox,
-  openSubShares,
-  sealBox,
-  toHex,
-  uint32,
-  type HeldPart,
-} from '#crypto';
+import { convert, dealSubShares, decode, DOMAIN, emergencySecret, encode, hash, joinCommitments, joinDealtShares, linkOf, nobleBackend, openBox, openSubShares, sealBox, toHex, uint32, type HeldPart } from '#crypto';
 import { lockCommitmentOf } from '../../../../crypto/grant/share-box.ts';
 import { releaseConversionContext } from '../../../../crypto/sharing/release.ts';
 import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';

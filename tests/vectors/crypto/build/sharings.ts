@@ -1,27 +1,10 @@
-import {
-  createSharing,
-  dealSubShares,
-  derivePersonKeys,
-  emergencySecret,
-  joinCommitments,
-  joinDealtShares,
-  linkOf,
-  nobleBackend,
-  openPart,
-  openSubShares,
-  sealRelease,
-  toHex,
-  type CommitmentLists,
-  type HeldPart,
-  type ReleaseContext,
-  type SharedSecret,
-} from '#crypto';
+import { createSharing, dealSubShares, derivePersonKeys, emergencySecret, joinCommitments, joinDealtShares, linkOf, nobleBackend, openPart, openSubShares, sealRelease, toHex, type CommitmentLists, type HeldPart, type ReleaseContext, type SharedSecret } from '#crypto';
 import { maskOf, type Opening } from '../../../../crypto/sharing/deposit.ts';
 import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { openingOf } from '../../../unit/crypto/sharing/sharing-forgery.ts';
 import { drawsOf, hexAll } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';
-import { DELEGATE, HOLDERS, ISSUER, ISSUER_JSON, NODES, nodeJson } from './grants.ts';
+import { DELEGATE, HOLDERS, ISSUER, ISSUER_JSON, nodeJson, NODES } from './grants.ts';
 import { compartmentNamed } from './records.ts';
 
 export const EMERGENCY = compartmentNamed({ category: 'emergency', period: 'all' });

@@ -1,7 +1,7 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { concatBytes, decode, DOMAIN, encode, kdf, toHex, utf8 } from '#crypto';
 import { bytesOf } from '../../../unit/crypto/fixtures.ts';
-import { type CaseList, hexOf } from './case-list.ts';
+import { hexOf, type CaseList } from './case-list.ts';
 
 export function addSearchEdges(list: CaseList): void {
   const forms: [text: string, normal: string][] = [

@@ -1,15 +1,4 @@
-import {
-  draftKeys,
-  draftSlot,
-  openDraft,
-  passkeySalt,
-  secretsFromPasskey,
-  secretsFromPassphrase,
-  secretsFromRoot,
-  toHex,
-  unwrapAccount,
-  type AccountSecrets,
-} from '#crypto';
+import { draftKeys, draftSlot, openDraft, passkeySalt, secretsFromPasskey, secretsFromPassphrase, secretsFromRoot, toHex, unwrapAccount, type AccountSecrets } from '#crypto';
 import type { Fields, Operation } from './fields.ts';
 
 const inHex = ({ lookup, key }: AccountSecrets) => ({ lookup: toHex(lookup), key: toHex(key) });

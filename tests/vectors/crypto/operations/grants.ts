@@ -1,15 +1,4 @@
-import {
-  combine,
-  convert,
-  createGrant,
-  derivePersonKeys,
-  openShares,
-  openTerms,
-  toHex,
-  verifyConversion,
-  type PersonKeys,
-  type Backend,
-} from '#crypto';
+import { combine, convert, createGrant, derivePersonKeys, openShares, openTerms, toHex, verifyConversion, type Backend, type PersonKeys } from '#crypto';
 import { lagrangeAtZero, sharePublic } from '../../../../crypto/grant/polynomial.ts';
 import { deriveSealKeys } from '../../../../crypto/keys/person.ts';
 import { hexAll, withDraws, type Fields, type Operation } from './fields.ts';

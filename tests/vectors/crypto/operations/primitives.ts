@@ -1,35 +1,4 @@
-import {
-  checkRekey,
-  decode,
-  deriveCompartment,
-  deriveNodeKeys,
-  derivePersonKeys,
-  DOMAIN,
-  encode,
-  grantIdOf,
-  hash,
-  hashToScalar,
-  kdf,
-  keywordKey,
-  normaliseKeyword,
-  openBox,
-  parseLink,
-  prf,
-  recoveryCodeOf,
-  rootFromRecoveryCode,
-  sealBox,
-  searchTag,
-  signTagged,
-  toHex,
-  unwrapRoot,
-  verifyPublicKeys,
-  verifyTagged,
-  writerKit,
-  type Compartment,
-  type CompartmentName,
-  type DomainTag,
-  type PublicKeys,
-} from '#crypto';
+import { checkRekey, decode, deriveCompartment, deriveNodeKeys, derivePersonKeys, DOMAIN, encode, grantIdOf, hash, hashToScalar, kdf, keywordKey, normaliseKeyword, openBox, parseLink, prf, recoveryCodeOf, rootFromRecoveryCode, sealBox, searchTag, signTagged, toHex, unwrapRoot, verifyPublicKeys, verifyTagged, writerKit, type Compartment, type CompartmentName, type DomainTag, type PublicKeys } from '#crypto';
 import { delegationScalar } from '../../../../crypto/grant/delegation.ts';
 import { frame } from '../../../../crypto/hash.ts';
 import { deriveSealKeys } from '../../../../crypto/keys/person.ts';

@@ -1,20 +1,4 @@
-import {
-  bodyLeaves,
-  concatBytes,
-  CryptoError,
-  decodeRecordHeader,
-  linkOf,
-  openRecord,
-  encode,
-  parseLink,
-  sealRecord,
-  sha256,
-  slotCandidates,
-  toHex,
-  verifyRecordHeader,
-  type CID,
-  type OpeningKey,
-} from '#crypto';
+import { bodyLeaves, concatBytes, CryptoError, decodeRecordHeader, encode, linkOf, openRecord, parseLink, sealRecord, sha256, slotCandidates, toHex, verifyRecordHeader, type CID, type OpeningKey } from '#crypto';
 import { openBody, sealBody } from '../../../../crypto/record/body.ts';
 import { isBodyLength, padmeLength } from '../../../../crypto/record/body-layout.ts';
 import { withDraws, type Fields, type Operation } from './fields.ts';

@@ -1,14 +1,4 @@
-import {
-  combineReleases,
-  createSharing,
-  joinReleases,
-  openPart,
-  openRelease,
-  parseLink,
-  sealRelease,
-  toHex,
-  type Backend,
-} from '#crypto';
+import { combineReleases, createSharing, joinReleases, openPart, openRelease, parseLink, sealRelease, toHex, type Backend } from '#crypto';
 import { deriveSealKeys } from '../../../../crypto/keys/person.ts';
 import { maskOf, unseal } from '../../../../crypto/sharing/deposit.ts';
 import { hexAll, withDraws, type Fields, type Operation } from './fields.ts';

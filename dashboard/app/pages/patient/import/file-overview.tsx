@@ -1,9 +1,8 @@
 import { Literal, Notice, Table } from '../../../design/index.ts';
-import { unitText } from '#client/clinical';
-import type { ImportOverview } from '#client/clinical';
+import { unitText, type ImportOverview } from '#client/clinical';
 import { numberText } from '../../../i18n/format.ts';
 import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
-import { listText, currentLocale } from '../../../i18n/locale.ts';
+import { currentLocale, listText } from '../../../i18n/locale.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 

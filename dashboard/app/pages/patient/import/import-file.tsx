@@ -2,17 +2,16 @@ import '../../record/document.css';
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import {
-  CommitNotice,
   Button,
-  ErrorSummary,
+  CommitNotice,
   ErrorMessage,
+  ErrorSummary,
   FileField,
   FocusOnMount,
   ProgressBar,
+  type FieldError,
 } from '../../../design/index.ts';
-import type { FieldError } from '../../../design/index.ts';
-import { filePersonIds, selectPeople } from '#client/clinical';
-import type { ImportAnswers, ImportOverview } from '#client/clinical';
+import { filePersonIds, selectPeople, type ImportAnswers, type ImportOverview } from '#client/clinical';
 import { useAction } from '../../../state/use-action.ts';
 import type { BrowserImportReport } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';

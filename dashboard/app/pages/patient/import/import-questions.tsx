@@ -1,17 +1,26 @@
 import { useState } from 'preact/hooks';
-import { Button, CheckboxesField, RadiosField, SelectField, TextField } from '../../../design/index.ts';
-import type { FieldError } from '../../../design/index.ts';
+import {
+  Button,
+  CheckboxesField,
+  RadiosField,
+  SelectField,
+  TextField,
+  type FieldError,
+} from '../../../design/index.ts';
 import {
   COLUMN_MEANINGS,
-  SPREADSHEET_EPOCHS,
   columnRoleFor,
-  selectPeople,
-  unitName,
   resolveTimeZoneInput,
+  selectPeople,
+  SPREADSHEET_EPOCHS,
+  unitName,
+  type DateOrder,
+  type ImportAnswers,
+  type ImportOverview,
+  type SpreadsheetEpoch,
 } from '#client/clinical';
-import type { DateOrder, SpreadsheetEpoch, ImportAnswers, ImportOverview } from '#client/clinical';
 import { measurementName } from '../../../i18n/clinical-names.ts';
-import { listText, currentLocale } from '../../../i18n/locale.ts';
+import { currentLocale, listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import { importedPersonName } from './file-overview.tsx';
 

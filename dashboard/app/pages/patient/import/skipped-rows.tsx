@@ -1,6 +1,5 @@
 import { Literal, Table } from '../../../design/index.ts';
-import { unitName } from '#client/clinical';
-import type { RejectDetails } from '#client/clinical';
+import { unitName, type RejectDetails } from '#client/clinical';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import { patientEn } from '../../../i18n/en/patient.ts';

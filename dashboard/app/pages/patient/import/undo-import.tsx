@@ -1,4 +1,4 @@
-import { CommitNotice, Button, Literal, Panel, Time } from '../../../design/index.ts';
+import { Button, CommitNotice, Literal, Panel, Time } from '../../../design/index.ts';
 import { useCall } from '../../../state/use-call.ts';
 import { useConfirmation } from '../../../state/use-confirmation.ts';
 import type { LastImport } from '../../../worker/patient/import.ts';

@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
 import {
   EmptyState,
+  GapNotice,
   Page as Frame,
   Panel,
   PatientBanner,
   Plot,
-  GapNotice,
   ProofStatus,
   SelectField,
 } from '../../../design/index.ts';

@@ -1,7 +1,6 @@
-import { at, numberOf, objectsOf, textOf } from '#client/clinical';
-import type { JsonObject } from '#client/clinical';
+import { at, numberOf, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { rangeText } from './range-text.ts';
-import { listText, currentLocale } from '../../../i18n/locale.ts';
+import { currentLocale, listText } from '../../../i18n/locale.ts';
 
 /** The range that the laboratory wrote beside its result, as text; empty when there is none, or several. */
 export function referenceRangeText(resource: string | null): string {

@@ -1,9 +1,9 @@
 import '../record.css';
 import './vitals.css';
-import { Literal, EmptyState, Link } from '../../../design/index.ts';
+import { EmptyState, Link, Literal } from '../../../design/index.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
-import { relativeTimeText, minuteText } from '../../../i18n/format.ts';
+import { minuteText, relativeTimeText } from '../../../i18n/format.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';

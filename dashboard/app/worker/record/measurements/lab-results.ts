@@ -1,14 +1,17 @@
 import type { OpenedRecord } from '#client/sdk';
-import { labResultSeries, seriesOf } from '#client/clinical';
-import type { ResultFlag, Phrase, RecordContext } from '#client/clinical';
+import {
+  labResultSeries,
+  seriesOf,
+  type Phrase,
+  type RecordContext,
+  type ResultFlag,
+} from '#client/clinical';
 import type { WorkerContext } from '../../rpc/context.ts';
 import { toSeriesRecord } from './vitals.ts';
-import { labResultPlot } from './series.ts';
-import type { SeriesView } from './series.ts';
-import { recordById, findAndOpenRecords } from '../find-and-open.ts';
+import { labResultPlot, type SeriesView } from './series.ts';
+import { findAndOpenRecords, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../key-information.ts';
-import { requireReadAccess } from '../resolve-access.ts';
-import type { RecordLocator } from '../resolve-access.ts';
+import { requireReadAccess, type RecordLocator } from '../resolve-access.ts';
 
 /** The newest result of a test, and those before it. */
 export interface LabResultView {

@@ -1,7 +1,12 @@
-import { DIASTOLIC, SYSTOLIC } from '#client/clinical';
-import type { Phrase, LabResultSeries, Series, SeriesReading } from '#client/clinical';
-import { loadKeyInformation } from '../key-information.ts';
-import type { BannerView } from '../key-information.ts';
+import {
+  DIASTOLIC,
+  SYSTOLIC,
+  type LabResultSeries,
+  type Phrase,
+  type Series,
+  type SeriesReading,
+} from '#client/clinical';
+import { loadKeyInformation, type BannerView } from '../key-information.ts';
 import type { ProofView } from '../proof.ts';
 import { loadVitalSeries } from './vitals.ts';
 import type { ChartAccess } from '../chart-access.ts';

@@ -1,8 +1,17 @@
 import { toHex } from '#crypto';
 import type { OpenedRecord } from '#client/sdk';
-import { BLOOD_PRESSURE_PANEL, latestValues, latestValuePhrase, seriesOf, SYSTOLIC } from '#client/clinical';
-import type { ResultFlag, LatestValue, Phrase, Series } from '#client/clinical';
-import { recentMonths, findAndOpenRecords } from '../find-and-open.ts';
+import {
+  BLOOD_PRESSURE_PANEL,
+  latestValuePhrase,
+  latestValues,
+  seriesOf,
+  SYSTOLIC,
+  type LatestValue,
+  type Phrase,
+  type ResultFlag,
+  type Series,
+} from '#client/clinical';
+import { findAndOpenRecords, recentMonths } from '../find-and-open.ts';
 import { loadDisplayContext } from '../key-information.ts';
 import { parseRecordResource } from '../resource-view.ts';
 import type { ChartAccess } from '../chart-access.ts';
