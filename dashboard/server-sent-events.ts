@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { toHex } from '#crypto';
-import { blockEventSchema, statusSchema, type BlockEvent } from '#client/sdk';
+import { blockEventSchema, statusSchema, type BlockEvent } from '#node/api';
 import type { NodeServices, ServiceEvent } from '#node/services';
 import { describeFailure, HttpError } from './api/errors.ts';
 import type { DashboardClock, DashboardLimits, DashboardLogger } from './options.ts';

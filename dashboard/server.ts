@@ -3,7 +3,7 @@ import Router from '@koa/router';
 import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
-import { API_PREFIX, ROUTES } from '#client/sdk';
+import { API_PREFIX, ROUTES } from '#node/api';
 import { ServiceError, throttle, type NodeServices } from '#node/services';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';

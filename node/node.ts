@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { hashHeader, quorum } from '#consensus';
 import { readGrantIds } from '#consensus/ledger';
-import type { LostPart, NodeStatus } from '#client/sdk';
+import type { LostPart, NodeStatus } from '#node/api';
 import { createSelfSealer } from '#node/replication';
 import {
   PROXY_CONCURRENT_MAX,

@@ -7,7 +7,6 @@ export {
   type CredentialInfo,
   type Unlock,
 } from './account/account.ts';
-export { credentialChangeDigest } from './account/credential-change.ts';
 export { Audit, recordedBy, type AuditList, type NumberedAuditLine } from './audit/audit.ts';
 export {
   AUDIT_FILE_BYTES_MAX,
@@ -30,7 +29,7 @@ export {
   type HeightRange,
 } from './audit/audit-table.ts';
 export type { StoredBlock } from './transport/block-client.ts';
-export type { ConsultNote, ConsultThread } from './sharing/consults.ts';
+export type { ConsultNote } from './sharing/consults.ts';
 export { Care, type EnrolDeviceInit, type KeyringReader } from './care/care.ts';
 export {
   LETTER_MESSAGE_LENGTH_MAX,
@@ -48,7 +47,6 @@ export {
 export type { EventRange, LedgerEventPage } from './directory/event-pages.ts';
 export type { LedgerEventSummary } from './directory/ledger-events.ts';
 export type { Directory } from './directory/directory.ts';
-export { directoryRootBytes } from './directory/list-head-verifier.ts';
 export { createClient, type PhrClient } from './client.ts';
 export { connect, type ConnectInit } from './connect.ts';
 export type { ConnectionInit } from './connection.ts';
@@ -57,7 +55,7 @@ export type { ReportStore } from './audit/report-queue.ts';
 export { mapConcurrently } from './transport/concurrency.ts';
 export { Consortium, type ConsortiumView } from './consortium/consortium.ts';
 export type { DepartureImpact } from './consortium/departure-impact.ts';
-export { genesisRoster, rosterKeys, type RosterEntry } from './consortium/roster.ts';
+export { genesisRoster, type RosterEntry } from './consortium/roster.ts';
 export type { RecordContent } from './records/content.ts';
 export {
   deviceAnswer,
@@ -125,17 +123,9 @@ export type { OpenedRecord } from './records/open-record.ts';
 export { People, type RegisterInit } from './people/people.ts';
 export { emptyProfile } from './people/empty-profile.ts';
 export { Profiles, profileSchema, type Profile } from './people/profile.ts';
-export type { ProvenValues, StateEvidence } from './ledger/proven-state.ts';
+export type { ProvenValues } from './ledger/proven-state.ts';
 export { verifyReceipt, type VerifiedReceipt } from './evidence/access-receipt.ts';
-export {
-  encodeTwoCertificates,
-  unnamedSigners,
-  verifyFalseConversion,
-  verifyTwoCertificates,
-  type FalseConversion,
-  type ForkHeads,
-  type TwoCertificates,
-} from './evidence/false-conversion.ts';
+export { verifyFalseConversion, type FalseConversion } from './evidence/false-conversion.ts';
 export { Recoveries, type Resealed } from './account/recovery.ts';
 export type { FalseRelease } from './threshold/collect-releases.ts';
 export { Records, type RecordSelection } from './records/records.ts';
@@ -148,11 +138,8 @@ export { Sharing, type GrantInit } from './sharing/sharing.ts';
 export type { GrantPart, ReceivedGrant } from './sharing/received-grant.ts';
 export { monthsUntil } from './sharing/grant-issuer.ts';
 export type { Submitted } from './ledger/submission.ts';
-export { ERASURE_LANE, erasurePosition } from './search/erasure-tracker.ts';
-export type { LaneRange } from './search/lane-log.ts';
 export { isLabel, type UploadedRecord, type UploadRecord } from './records/seal-and-upload.ts';
 export { buildNextVersion, restoreWithdrawn, withdrawImported } from './records/withdrawal.ts';
-export * as wire from '#node/api/wire-shape.ts';
 export {
   emptyVault,
   openVault,

@@ -1,5 +1,5 @@
 import { DOMAIN, verifyTagged, type Backend } from '#crypto';
-import { credentialChangeDigest, type CredentialChange, type CredentialProof } from '#client/sdk';
+import { credentialChangeDigest, type CredentialChange, type CredentialProof } from '#node/api';
 import { ServiceError, type NodeServices } from '#node/services';
 import { decodeBase64Field, type HandlerRequest } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';

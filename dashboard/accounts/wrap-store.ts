@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync, type SQLOutputValue } from 'node:sqlite';
 import { DOMAIN, encode, kdf, utf8 } from '#crypto';
-import type { WrapKind } from '#client/sdk';
+import type { WrapKind } from '#node/api';
 import { DashboardError } from '../options.ts';
 import { WrapBackupPages } from './wrap-backup-pages.ts';
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { decode } from '#crypto';
-import { JSON_BODY_BYTES_MAX, STORE_CONTENT_TYPE, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
+import { JSON_BODY_BYTES_MAX, STORE_CONTENT_TYPE, STORE_REQUEST_BYTES_MAX } from '#node/api';
 import { ServiceError } from '#node/services';
 import { HttpError } from './errors.ts';
 

@@ -1,4 +1,4 @@
-import type { ApiErrorBody } from '#client/sdk';
+import type { ApiErrorBody } from '#node/api';
 import {
   ERROR_TEXTS,
   SERVICE_ERROR_CODES,

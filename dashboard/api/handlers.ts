@@ -1,19 +1,15 @@
-import {
-  concatBytes,
-  DOMAIN,
-  encode,
-  fromHex,
-  linkOf,
-  parseLink,
-  toBase64Url,
-  toHex,
-  verifyTagged,
-} from '#crypto';
+import { DOMAIN, encode, fromHex, linkOf, parseLink, toBase64Url, toHex, verifyTagged } from '#crypto';
 import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.ts';
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
 import { recoveredHandler } from '../accounts/recovered-handler.ts';
-import { basicStatusSchema, CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#client/sdk';
+import {
+  basicStatusSchema,
+  CHAIN_BLOCKS_MAX,
+  CHAIN_BYTES_MAX,
+  sessionStatement,
+  STORE_READ_BYTES_MAX,
+} from '#node/api';
 import {
   ServiceError,
   type CertifiedHead,
@@ -133,7 +129,7 @@ function sessionHandlers({
       const account = services.account(person);
       if (account === undefined || !challenges.isOpen(person, challenge))
         throw new ServiceError('unauthorized');
-      const message = concatBytes(services.chainId, services.nodeId, person, challenge);
+      const message = sessionStatement(services.chainId, services.nodeId, person, challenge);
       if (!verifyTagged(backend, DOMAIN.session, message, signature, account.signPublicKey)) {
         throw new ServiceError('unauthorized');
       }

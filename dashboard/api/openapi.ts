@@ -5,7 +5,7 @@ import {
   ROUTES,
   SESSION_COOKIE,
   STORE_CONTENT_TYPE,
-} from '#client/sdk';
+} from '#node/api';
 import { ERROR_TEXTS } from '#node/services';
 import { ROUTE_SUMMARIES } from './route-summaries.ts';
 import { REQUEST_SCHEMAS, RESPONSE_SCHEMAS, routeKey, type ApiRoute } from './schemas.ts';

@@ -57,7 +57,7 @@ import {
   wrapRemovalRequestSchema,
   wrapRequestSchema,
   wrapsSchema,
-} from '#client/sdk';
+} from '#node/api';
 import type { BodyKind } from './body-reader.ts';
 
 export const STORE_BLOCKS_MAX = 256;

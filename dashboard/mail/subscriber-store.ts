@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { DatabaseSync, type SQLOutputValue } from 'node:sqlite';
 import { concatBytes, decode, encode, expectList, expectText, utf8 } from '#crypto';
-import { MAIL_LANGUAGES, MAIL_TOPICS, type MailLanguage, type MailTopic } from '#client/sdk';
+import { MAIL_LANGUAGES, MAIL_TOPICS, type MailLanguage, type MailTopic } from '#node/api';
 import type { NodeServices } from '#node/services';
 
 const BUSY_TIMEOUT_MS = 5_000;

@@ -1,4 +1,4 @@
-import type { MailLanguage } from '#client/sdk';
+import type { MailLanguage } from '#node/api';
 import type { OutgoingMail } from './smtp-client.ts';
 
 /** What a mail says. Whoever else reads it learns that somebody has an account at this institution, and nothing more. */

@@ -1,5 +1,5 @@
 import { concatBytes, equalBytes, toHex } from '#crypto';
-import type { ROUTES } from '#client/sdk';
+import type { ROUTES } from '#node/api';
 import type { LedgerAccount, ServiceErrorDetails } from '#node/services';
 
 /** Who asks: somebody without a session, or the account of a session as the ledger knows it now. */

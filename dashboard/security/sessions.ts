@@ -1,5 +1,5 @@
 import { fromBase64Url, sha256, toBase64Url, toHex, type Backend } from '#crypto';
-import { SESSION_COOKIE, type SessionInfo } from '#client/sdk';
+import { SESSION_COOKIE, type SessionInfo } from '#node/api';
 import type { UserAgentSummary } from '../accounts/user-agent.ts';
 import type { DashboardClock } from '../options.ts';
 import { WrappingKey } from './wrapping-key.ts';

@@ -8,7 +8,7 @@ import {
   verifyTwoCertificates,
   type ForkHeads,
   type StateEvidence,
-} from '#client/sdk';
+} from '#node/api';
 import type { Fork, LedgerApplication, Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
 

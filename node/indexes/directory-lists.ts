@@ -7,7 +7,7 @@ import {
   deriveDirectoryEntries,
   EMPTY_LIST_HEAD,
   encodeListHead,
-} from '#client/sdk';
+} from '#node/api';
 import type { LedgerStore, PrivateRow } from '#storage';
 import { ChainIndexer } from './chain-indexer.ts';
 import type { Clock } from '../runtime/clock.ts';

@@ -7,7 +7,7 @@ import {
   type DecodedTransaction,
   type LedgerState,
 } from '#consensus/ledger';
-import { committedTransactionFields, ERASURE_LANE, erasurePosition, type LaneRange } from '#client/sdk';
+import { committedTransactionFields, ERASURE_LANE, erasurePosition, type LaneRange } from '#node/api';
 import type { LedgerStore, PrivateRow } from '#storage';
 import { SECURE_DELETE_PENDING } from '../retention/block-retention.ts';
 import { ChainIndexer } from './chain-indexer.ts';

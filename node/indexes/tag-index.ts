@@ -8,7 +8,7 @@ import {
   readWriters,
   type LedgerState,
 } from '#consensus/ledger';
-import { LOG_ANSWER_BYTES_MAX, parseCommittedTransaction, TagTable } from '#client/sdk';
+import { LOG_ANSWER_BYTES_MAX, parseCommittedTransaction, TagTable } from '#node/api';
 import type { RecordLog } from './record-log.ts';
 
 /** Anchors that are taken in one go: nothing else of the node waits longer. */

@@ -1,6 +1,6 @@
 import { DOMAIN, sealRelease, signTagged, toHex, type NodeKeys, type ReleaseCapsule } from '#crypto';
 import { readEmergency, readRecoverySharing } from '#consensus/ledger';
-import { encodeReleaseAnswer, type ReleaseItem, type ReleaseRequest } from '#client/sdk';
+import { encodeReleaseAnswer, type ReleaseItem, type ReleaseRequest } from '#node/api';
 import { loadAnchoredHeader, type HeaderSource, type VerifiedHeaderCache } from './anchored-header.ts';
 import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';

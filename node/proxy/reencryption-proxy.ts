@@ -17,7 +17,7 @@ import {
   RELEASE_REQUEST_BYTES_MAX,
   type ProxyAnswerItem,
   type ReleaseRequest,
-} from '#client/sdk';
+} from '#node/api';
 import { loadAnchoredHeader, VerifiedHeaderCache, type HeaderSource } from './anchored-header.ts';
 import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';

@@ -1,6 +1,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { DOMAIN, equalBytes, hash, toHex, type CID } from '#crypto';
-import type { CopyStatus } from '#client/sdk';
+import type { CopyStatus } from '#node/api';
 import { NetworkError, replicaCount } from '#node/network';
 import { createTimeSlicer, errorCode, startTimeSlice, type Clock, type Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';

@@ -7,7 +7,7 @@ import {
   type LedgerEvent,
   type Person,
 } from '#consensus/ledger';
-import { ADVICE_BOX_BYTES_MAX, type ConsultThread } from '#client/sdk';
+import { ADVICE_BOX_BYTES_MAX, type ConsultThread } from '#node/api';
 import { ConsultStore, type ConsultRows, type StoredConsultNote } from './consult-store.ts';
 import type { HardeningInit } from './passphrase-hardening.ts';
 import { HourlyRateLimit } from './hourly-rate-limit.ts';

@@ -1,6 +1,6 @@
 import { concatBytes, decode, encode, equalBytes } from '#crypto';
 import { readPerson, type Get, type Grant } from '#consensus/ledger';
-import { ADVICE_NOTES_MAX, ADVICE_THREADS_MAX, type ConsultThread } from '#client/sdk';
+import { ADVICE_NOTES_MAX, ADVICE_THREADS_MAX, type ConsultThread } from '#node/api';
 import type { LedgerStore, PrivateRow } from '#storage';
 
 /** reader | grant -> `Thread`: small, since every open page asks for them again and again. */

@@ -8,7 +8,7 @@ import {
   type EmergencySharing,
   type LedgerState,
 } from '#consensus/ledger';
-import type { ReleaseRequest } from '#client/sdk';
+import type { ReleaseRequest } from '#node/api';
 import { decodeProxyReply, PROXY_PROTOCOL, PROXY_RESPONSE_BYTES_MAX, ReencryptionProxy } from '#node/proxy';
 import { ServiceError, type CollectedConversions } from './service-types.ts';
 

@@ -12,7 +12,7 @@ import {
   type DecodedTransaction,
   type Refusal,
 } from '#consensus/ledger';
-import { LOG_BYTES_MAX, rosterKeys, type LaneRange, type NodeStatus } from '#client/sdk';
+import { LOG_BYTES_MAX, rosterKeys, type LaneRange, type NodeStatus } from '#node/api';
 import type { Network } from '#node/network';
 import {
   TagIndex,

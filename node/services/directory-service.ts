@@ -9,7 +9,7 @@ import {
   type NodeKeys,
 } from '#crypto';
 import { quorum, type ValidatorSet } from '#consensus';
-import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#client/sdk';
+import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#node/api';
 import type { Clock, DirectoryLists, DirectoryVersion } from '#node/runtime';
 import { ServiceError, type DirectoryQuery, type DirectoryResult } from './service-types.ts';
 

@@ -1,6 +1,6 @@
 import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
-import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest } from '#client/sdk';
+import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest } from '#node/api';
 import type { RecordedRefusal } from '#node/proxy';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { LostPart } from '#client/sdk';
+import type { LostPart } from '#node/api';
 import { BlockReferences } from '#node/runtime';
 import { checkDatabaseIntegrity, hasBlockFile, openLedgerStore } from '#storage';
 import { dataLayout } from '../config.ts';

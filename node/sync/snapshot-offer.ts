@@ -10,7 +10,7 @@ import {
   encodeHeader,
 } from '#consensus';
 import { piecesOf, ValidatorHistory, type Genesis, type Piece, type SetChange } from '#consensus/ledger';
-import { parseSetChanges } from '#client/sdk';
+import { parseSetChanges } from '#node/api';
 import type { StoredBlock } from '#storage';
 import { SNAPSHOT_CHUNKS_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
 

@@ -1,7 +1,7 @@
 import { decode, encode } from '#crypto';
 import { asArray, asInteger } from '#consensus';
 import { outlineOf, type LedgerState, type Outline, type SetChange } from '#consensus/ledger';
-import { setChangesField } from '#client/sdk';
+import { setChangesField } from '#node/api';
 import type { Clock } from '../runtime/clock.ts';
 
 export const SNAPSHOT_PROTOCOL = '/phr/state/1.0.0';

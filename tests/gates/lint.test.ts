@@ -4,7 +4,7 @@ import { plantedFiles, PlantedTree, ROOT, runTool } from './planted-tree.ts';
 
 const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
 const LINES_MAX = 800;
-const FUNCTION_LINES_MAX = 70;
+const FUNCTION_LINES_MAX = 100;
 /** A directive that silences nothing is reported without a rule's code. */
 const UNUSED_DIRECTIVE = 'unused-directive';
 

@@ -1,16 +1,7 @@
-import { DOMAIN, encode, fromBase64Url, fromHex, hash, signTagged, toBase64Url, toHex } from '#crypto';
-import { challengeSchema, ClientError, type CredentialChange } from '#node/api';
+import { DOMAIN, fromBase64Url, fromHex, signTagged, toBase64Url, toHex } from '#crypto';
+import { challengeSchema, ClientError, credentialChangeDigest, type CredentialChange } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-
-/** The 32 bytes that a person signs to add or remove a credential (SCHEME 7). The challenge makes the signature single-use. */
-export function credentialChangeDigest(
-  { chainId, nodeId, person }: Readonly<Record<'chainId' | 'nodeId' | 'person', Uint8Array>>,
-  challenge: Uint8Array,
-  change: CredentialChange,
-): Uint8Array {
-  return hash(DOMAIN.credential, chainId, nodeId, person, challenge, encode(change));
-}
 
 /** Adds or removes a credential at the node, signed with the account's key. @throws ClientError */
 export async function changeCredential(

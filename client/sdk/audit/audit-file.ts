@@ -29,8 +29,8 @@ import {
   parseSetChanges,
   setChangesField,
   toProofError,
+  type StateEvidence,
 } from '#node/api';
-import type { StateEvidence } from '../ledger/proven-state.ts';
 
 /** Proof of one stretch of a patient's audit list, under one certified head. */
 export interface AuditSegment extends StateEvidence {

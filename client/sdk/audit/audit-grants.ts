@@ -9,11 +9,10 @@ import {
   type Get,
   type Grant,
 } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, type StateEvidence } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
-import type { StateEvidence } from '../ledger/proven-state.ts';
 
 const GRANTS_MAX = 65_536;
 /** Two keys for each grant, and the count. */

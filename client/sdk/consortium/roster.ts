@@ -2,19 +2,16 @@ import { equalBytes, fromBase64Url, fromHex, type PublicKeys } from '#crypto';
 import {
   CONSORTIUM,
   epochAt,
-  listCountKey,
-  listItemKey,
   nodesOf,
   readApplicant,
   readCount,
   readInstitution,
   readItem,
   readProposal,
-  stateKeys,
   type Genesis,
   type Get,
 } from '#consensus/ledger';
-import { ClientError, institutionsSchema } from '#node/api';
+import { ClientError, institutionsSchema, rosterKeys } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
@@ -30,20 +27,6 @@ export interface RosterEntry {
   readonly isMember: boolean;
   /** Its first administrators: those of the genesis, or of the proposal that admitted it. */
   readonly administrators: readonly PublicKeys[];
-}
-
-/** What proves the roster: the list and its length, every institution, and the proposals that admitted some. */
-export function rosterKeys(
-  institutions: readonly Uint8Array[],
-  admissions: readonly Uint8Array[],
-): Uint8Array[] {
-  return [
-    stateKeys.schedule(),
-    listCountKey('institutions', CONSORTIUM),
-    ...institutions.map((_, i) => listItemKey('institutions', CONSORTIUM, i)),
-    ...institutions.map(stateKeys.institution),
-    ...admissions.flatMap((id) => [stateKeys.proposal(id), stateKeys.applicant(id)]),
-  ];
 }
 
 /**

@@ -1,9 +1,10 @@
-import { concatBytes, DOMAIN, equalBytes, fromBase64Url, fromHex, toHex, verifyTagged } from '#crypto';
+import { DOMAIN, equalBytes, fromBase64Url, fromHex, toHex, verifyTagged } from '#crypto';
 import { hashHeader, quorum, type Header } from '#consensus';
 import { provenReader, verifyProof } from '#consensus/ledger';
 import {
   ClientError,
   decodeListHead,
+  directoryRootBytes,
   EMPTY_LIST_HEAD,
   toProofError,
   type directorySchema,
@@ -14,10 +15,6 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { ShapeOf } from '#node/api/wire-shape.ts';
 
 type SignedListHeads = NonNullable<ShapeOf<typeof directorySchema>['ends']>;
-
-/** What a validator signs: that the lists made of the blocks up to this one have this root. */
-export const directoryRootBytes = (blockHash: Uint8Array, root: Uint8Array): Uint8Array =>
-  concatBytes(blockHash, root);
 
 /** Ends of lists, as a quorum of the validators has them: as many as certify a block. */
 export class ListHeadVerifier {

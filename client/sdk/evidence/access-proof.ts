@@ -38,10 +38,10 @@ import {
   stateEvidenceToCbor,
   verifyStateEvidence,
   type CommittedTransaction,
+  type StateEvidence,
 } from '#node/api';
 import { isSignedBy, verifyInclusionProof } from '../ledger/inclusion-proof.ts';
 import { joinedHolders, shareHoldersOf, type ConvertedAccess } from '../threshold/verify-conversion.ts';
-import type { StateEvidence } from '../ledger/proven-state.ts';
 
 /** Everything that shows, without a network, that an access request was committed, by whom, for what. */
 export interface AccessProof extends CommittedTransaction {

@@ -1,10 +1,16 @@
 import { decode, encode, expectList, expectMap, toHex, type Backend } from '#crypto';
 import { INSTITUTIONS_MAX, type Genesis } from '#consensus/ledger';
+import { authenticateProxyAnswer, judgeProxyAnswer } from '../threshold/verify-conversion.ts';
 import {
-  authenticateProxyAnswer,
-  judgeProxyAnswer,
+  assertProof,
+  assertThresholdAnswers,
+  encodeProofEnvelope,
+  expectProofBytes,
+  PROOF_FILE_BYTES_MAX,
   resolveInstitutionName,
-} from '../threshold/verify-conversion.ts';
+  verifyProofEnvelope,
+  type ProofFacts,
+} from '#node/api';
 import {
   accessProofToCbor,
   parseAccessProof,
@@ -12,15 +18,6 @@ import {
   verifyAccessProof,
   type AccessProof,
 } from './access-proof.ts';
-import {
-  assertProof,
-  assertThresholdAnswers,
-  encodeProofEnvelope,
-  expectProofBytes,
-  PROOF_FILE_BYTES_MAX,
-  verifyProofEnvelope,
-  type ProofFacts,
-} from '#node/api';
 
 /** What a receipt proves to anybody who has the genesis: a delegate's access, and who made it possible. */
 export interface VerifiedReceipt {

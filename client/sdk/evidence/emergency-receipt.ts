@@ -28,6 +28,7 @@ import {
   parseSetChanges,
   parseStateEvidence,
   PROOF_FILE_BYTES_MAX,
+  resolveInstitutionName,
   setChangesField,
   setChangesFieldKeys,
   stateEvidenceToCbor,
@@ -36,19 +37,13 @@ import {
   verifyStateEvidence,
   type CommittedTransaction,
   type ProofFacts,
+  type StateEvidence,
   type UnverifiedRelease,
 } from '#node/api';
 import { fetchInclusionProof, isSignedBy, verifyInclusionProof } from '../ledger/inclusion-proof.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import {
-  joinedHolders,
-  resolveInstitutionName,
-  shareHoldersOf,
-  type HolderInstitution,
-} from '../threshold/verify-conversion.ts';
-import type { StateEvidence } from '../ledger/proven-state.ts';
-
+import { joinedHolders, shareHoldersOf, type HolderInstitution } from '../threshold/verify-conversion.ts';
 /** What the receipt of an emergency proves to anybody who has the genesis. */
 export interface VerifiedEmergency {
   /** Id of the request's transaction: the line in the patient's audit list. */

@@ -9,29 +9,25 @@ import {
   type Get,
   type SetChange,
 } from '#consensus/ledger';
-import { ClientError, provenStateSchema, STATE_KEYS_MAX } from '#node/api';
+import {
+  ClientError,
+  encodeTwoCertificates,
+  provenStateSchema,
+  STATE_KEYS_MAX,
+  unnamedSigners,
+  verifyTwoCertificates,
+  type EncodedHead,
+  type ForkHeads,
+  type StateEvidence,
+} from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { ReadBatcher } from '../transport/read-batcher.ts';
 import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
 import type { MemberHistory } from './member-history.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
-import {
-  encodeTwoCertificates,
-  unnamedSigners,
-  verifyTwoCertificates,
-  type EncodedHead,
-  type ForkHeads,
-} from '../evidence/false-conversion.ts';
 
 /** Heights whose certified head is remembered, to notice two certificates for one height. */
 const HEADS_REMEMBERED = 256;
-
-/** Bytes that prove an answer to anybody who has the genesis file. */
-export interface StateEvidence {
-  readonly header: Uint8Array;
-  readonly certificate: Uint8Array;
-  readonly proof: Uint8Array;
-}
 
 /** Values (or proven absences) of state keys under a head that a quorum certified. */
 export interface ProvenValues {

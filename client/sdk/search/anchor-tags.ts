@@ -1,12 +1,17 @@
 import { equalBytes, recordIdOf, toHex } from '#crypto';
 import { wordsOf } from '#crypto/words';
 import type { DecodedTransaction, RecordEntry } from '#consensus/ledger';
-import { assertProof, LOG_STRETCHES_MAX, TagTable, type CommittedTransaction } from '#node/api';
+import {
+  assertProof,
+  LOG_STRETCHES_MAX,
+  TagTable,
+  type CommittedTransaction,
+  type LaneRange,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';
 import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
-import type { LaneRange } from './lane-log.ts';
 import { isLogUnavailable } from './record-log.ts';
 
 interface Lane {

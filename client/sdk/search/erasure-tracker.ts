@@ -1,13 +1,4 @@
-import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
-import { assertProof } from '#node/api';
-import type { LaneRange } from './lane-log.ts';
-
-/** As whose lane a patient's log has the erasures of her records: nobody has this id. */
-export const ERASURE_LANE = new Uint8Array(32);
-
-/** Where an erasure stands in that lane: in the order of the chain. */
-export const erasurePosition = (height: number, index: number): number =>
-  height * BLOCK_TRANSACTIONS_MAX + index;
+import { assertProof, ERASURE_LANE, erasurePosition, type LaneRange } from '#node/api';
 
 /**
  * Which erasures of a patient's records are not here yet. No count proves them: of a node that keeps one back a search lists

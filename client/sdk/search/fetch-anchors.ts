@@ -9,10 +9,10 @@ import {
   LOG_ANSWER_BYTES_MAX,
   parseCommittedTransaction,
   type CommittedTransaction,
+  type LaneRange,
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { LaneRange } from './lane-log.ts';
 
 /** Anchors of the log of a patient's records, as the node gives them: `certified` tells whether they are true. */
 export async function fetchAnchors(

@@ -1,18 +1,11 @@
 import type { CID } from '#crypto';
 import { searchTagsOf, wordsOf } from '#crypto/words';
 import type { Provisional } from '#consensus/ledger';
-import { assertProof, TagTable } from '#node/api';
+import { assertProof, TagTable, type LaneRange } from '#node/api';
 
 /** Of each writer at first, when only what is new is wanted, and when all is. */
 const RECENT_RECORDS = 16;
 const FIRST_RECORDS = 256;
-
-/** The records of a writer with these sequences, `to` left out. */
-export interface LaneRange {
-  readonly writer: Uint8Array;
-  readonly from: number;
-  readonly to: number;
-}
 
 interface SequenceRange {
   from: number;

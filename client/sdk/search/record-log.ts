@@ -10,14 +10,20 @@ import {
   type AnchoredRecord,
   type Get,
 } from '#consensus/ledger';
-import { assertProof, ClientError, LOG_STRETCHES_MAX, type CommittedTransaction } from '#node/api';
+import {
+  assertProof,
+  ClientError,
+  erasurePosition,
+  LOG_STRETCHES_MAX,
+  type CommittedTransaction,
+  type LaneRange,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { TAG_PADDING } from '../records/tag-padding.ts';
 import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
-import { erasurePosition, ErasureTracker } from './erasure-tracker.ts';
-import { LaneLog, WHOLE_LOG, type LaneRange, type LogRecord, type LogWindow } from './lane-log.ts';
-
+import { ErasureTracker } from './erasure-tracker.ts';
+import { LaneLog, WHOLE_LOG, type LogRecord, type LogWindow } from './lane-log.ts';
 /** A device that streams has hundreds of records a day: above this many its lane is asked about, not taken. */
 export const DEVICE_RECORDS_MAX = 2_000;
 

@@ -25,19 +25,10 @@ import {
   adviceNotesSchema,
   adviceThreadsSchema,
   ClientError,
+  type ConsultThread,
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-
-/** A grant under which something was written: the node's word. */
-export interface ConsultThread {
-  readonly grant: Uint8Array;
-  readonly patient: Uint8Array;
-  /** The reader gave the grant. */
-  readonly isIssuer: boolean;
-  /** Notes of the other since the reader last fetched them. */
-  readonly unread: number;
-}
 
 export interface ConsultNote {
   readonly id: Uint8Array;

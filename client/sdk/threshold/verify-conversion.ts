@@ -1,11 +1,4 @@
-import {
-  CryptoError,
-  equalBytes,
-  toHex,
-  verifyConversion,
-  type Backend,
-  type ConversionContext,
-} from '#crypto';
+import { CryptoError, equalBytes, verifyConversion, type Backend, type ConversionContext } from '#crypto';
 import {
   nodesOf,
   readInstitution,
@@ -120,15 +113,6 @@ export function judgeProxyAnswer(
   const isComplete =
     converted.size === access.items.length && access.items.every((_, item) => converted.has(item));
   return isComplete ? { kind: 'honest' } : { kind: 'incomplete' };
-}
-
-/** Name of an institution, of the genesis or of the holders given; its id when it is neither. */
-export function resolveInstitutionName(
-  genesis: Genesis,
-  node: Uint8Array,
-  holders: readonly Pick<HolderInstitution, 'id' | 'name'>[] = [],
-): string {
-  return [...genesis.institutions, ...holders].find(({ id }) => equalBytes(id, node))?.name ?? toHex(node);
 }
 
 /** A grant or deposit, as far as it names holders. */

@@ -1,5 +1,5 @@
-import { concatBytes, DOMAIN, fromBase64Url, fromHex, signTagged, toBase64Url, toHex } from '#crypto';
-import { challengeSchema, sessionSchema } from '#node/api';
+import { DOMAIN, fromBase64Url, fromHex, signTagged, toBase64Url, toHex } from '#crypto';
+import { challengeSchema, sessionSchema, sessionStatement } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from './call-options.ts';
 
@@ -10,19 +10,6 @@ export interface SignInOptions extends CallOptions {
 
 /** Challenges are short; a longer one could be something else that we would sign. */
 const CHALLENGE_BYTES_MAX = 64;
-
-/**
- * What a sign-in signs: chain, node, person and challenge. A node cannot use it at another node, and the tag keeps
- * it from being a transaction.
- */
-export function sessionStatement(
-  chainId: Uint8Array,
-  nodeId: Uint8Array,
-  person: Uint8Array,
-  challenge: Uint8Array,
-): Uint8Array {
-  return concatBytes(chainId, nodeId, person, challenge);
-}
 
 /** The session of one person at one node; the token stays in memory. */
 export class Session {

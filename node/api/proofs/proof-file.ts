@@ -1,4 +1,4 @@
-import { equalBytes, fromBase64Url, toBase64Url, utf8 } from '#crypto';
+import { equalBytes, fromBase64Url, toBase64Url, toHex, utf8 } from '#crypto';
 import { decodeGenesis, type Genesis } from '#consensus/ledger';
 import { assertProof } from './assert-proof.ts';
 import { ClientError, toProofError } from '../client-error.ts';
@@ -74,4 +74,19 @@ export function assertThresholdAnswers(
   const isOrdered = answers.every(({ index }, i) => i === 0 || index > (answers[i - 1]?.index ?? 0));
   assertProof(isOrdered, 'order of the answers');
   assertProof(answers.length >= threshold, 'fewer institutions than the threshold');
+}
+
+/** Name of an institution, of the genesis or of the holders given; its id when it is neither. */
+export function resolveInstitutionName(
+  genesis: Genesis,
+  node: Uint8Array,
+  holders: readonly { readonly id: Uint8Array; readonly name: string }[] = [],
+): string {
+  return [...genesis.institutions, ...holders].find(({ id }) => equalBytes(id, node))?.name ?? toHex(node);
+}
+
+export interface CheckedProof<T> {
+  readonly value: T;
+  readonly facts: ProofFacts;
+  readonly proof: Uint8Array;
 }

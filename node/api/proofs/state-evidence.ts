@@ -1,7 +1,6 @@
 import { expectMap } from '#crypto';
 import { provenReader, verifyProof, type Get, type ValidatorHistory } from '#consensus/ledger';
 import { expectProofBytes } from './assert-proof.ts';
-import type { StateEvidence } from '#client/sdk';
 
 /** For canonical DAG-CBOR. */
 export const stateEvidenceToCbor = ({ header, certificate, proof }: StateEvidence): object => ({
@@ -27,4 +26,11 @@ export function verifyStateEvidence(
 ): { readonly height: number; entries(keys: readonly Uint8Array[]): Get } {
   const { height, stateRoot } = history.verifyHead(header, certificate);
   return { height, entries: (keys) => provenReader(verifyProof(stateRoot, proof, keys)) };
+}
+
+/** Bytes that prove an answer to anybody who has the genesis file. */
+export interface StateEvidence {
+  readonly header: Uint8Array;
+  readonly certificate: Uint8Array;
+  readonly proof: Uint8Array;
 }

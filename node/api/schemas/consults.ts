@@ -24,3 +24,13 @@ export const adviceThreadsSchema = object({
     max: ADVICE_THREADS_MAX,
   }),
 });
+
+/** A grant under which something was written: the node's word. */
+export interface ConsultThread {
+  readonly grant: Uint8Array;
+  readonly patient: Uint8Array;
+  /** The reader gave the grant. */
+  readonly isIssuer: boolean;
+  /** Notes of the other since the reader last fetched them. */
+  readonly unread: number;
+}

@@ -1,6 +1,7 @@
 import { SEARCH_TAG_BYTES } from '#crypto';
 import { base64Url, hex32 } from '../routes.ts';
 import { int, list, object, text } from '../wire-shape.ts';
+import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
 
 /** Lanes that one request asks about, anchors of an answer, and bytes of it: the first anchor comes whatever its size. */
 export const LOG_STRETCHES_MAX = 64;
@@ -34,3 +35,17 @@ export const tagsRequestSchema = object({
 });
 /** A bit for each tag, the lowest first: whether a record of the patient has it. The node's word, not proven. */
 export const tagsFoundSchema = object({ found: base64Url });
+
+/** As whose lane a patient's log has the erasures of her records: nobody has this id. */
+export const ERASURE_LANE = new Uint8Array(32);
+
+/** Where an erasure stands in that lane: in the order of the chain. */
+export const erasurePosition = (height: number, index: number): number =>
+  height * BLOCK_TRANSACTIONS_MAX + index;
+
+/** The records of a writer with these sequences, `to` left out. */
+export interface LaneRange {
+  readonly writer: Uint8Array;
+  readonly from: number;
+  readonly to: number;
+}

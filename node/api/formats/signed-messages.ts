@@ -1,0 +1,29 @@
+/** The exact bytes that are signed for a sign-in, a change of credentials and a directory root. */
+import { concatBytes, DOMAIN, encode, hash } from '#crypto';
+import type { CredentialChange } from '../schemas/accounts.ts';
+
+/**
+ * What a sign-in signs: chain, node, person and challenge. A node cannot use it at another node, and the tag keeps
+ * it from being a transaction.
+ */
+export function sessionStatement(
+  chainId: Uint8Array,
+  nodeId: Uint8Array,
+  person: Uint8Array,
+  challenge: Uint8Array,
+): Uint8Array {
+  return concatBytes(chainId, nodeId, person, challenge);
+}
+
+/** The 32 bytes that a person signs to add or remove a credential (SCHEME 7). The challenge makes the signature single-use. */
+export function credentialChangeDigest(
+  { chainId, nodeId, person }: Readonly<Record<'chainId' | 'nodeId' | 'person', Uint8Array>>,
+  challenge: Uint8Array,
+  change: CredentialChange,
+): Uint8Array {
+  return hash(DOMAIN.credential, chainId, nodeId, person, challenge, encode(change));
+}
+
+/** What a validator signs: that the lists made of the blocks up to this one have this root. */
+export const directoryRootBytes = (blockHash: Uint8Array, root: Uint8Array): Uint8Array =>
+  concatBytes(blockHash, root);

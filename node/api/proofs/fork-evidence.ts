@@ -1,0 +1,177 @@
+/** Evidence of a fork: a file that proves two certified blocks at one height to anybody who has the genesis. */
+import { decode, encode, equalBytes, expectList, expectMap, toHex, type Backend } from '#crypto';
+import { decodeCertificate, decodeHeader, hashHeader, signersOf } from '#consensus';
+import {
+  readInstitution,
+  stateKeys,
+  verifyHead,
+  type Genesis,
+  type SetChange,
+  type ValidatorHistory,
+} from '#consensus/ledger';
+import { assertProof, expectProofBytes } from './assert-proof.ts';
+import {
+  buildValidatorHistory,
+  parseSetChanges,
+  setChangesField,
+  setChangesFieldKeys,
+} from './validator-set-changes.ts';
+import {
+  encodeProofEnvelope,
+  PROOF_FILE_BYTES_MAX,
+  resolveInstitutionName,
+  verifyProofEnvelope,
+  type CheckedProof,
+} from './proof-file.ts';
+import {
+  parseStateEvidence,
+  stateEvidenceToCbor,
+  verifyStateEvidence,
+  type StateEvidence,
+} from './state-evidence.ts';
+
+/** A quorum certified two blocks of one height. */
+export interface TwoCertificates {
+  readonly height: number;
+  /** Hashes of the two blocks. */
+  readonly blocks: readonly [Uint8Array, Uint8Array];
+  /** Validators that signed both; they outnumber the faults that the network is made to stand. */
+  readonly signedBoth: readonly Uint8Array[];
+  /**
+   * Their names, in the same order: of the genesis, or proven by the file itself for those that joined later; the id in
+   * hex where it proves none. The ids are what the signatures bind; a name is what a certified state says of an id, and
+   * a quorum that signs two blocks could have certified a false one.
+   */
+  readonly signedBothNames: readonly string[];
+}
+
+/** The head of a block: header and certificate, as a node gives them. */
+export interface EncodedHead {
+  readonly header: Uint8Array;
+  readonly certificate: Uint8Array;
+}
+
+/** Two certified heads of one height. */
+export type ForkHeads = readonly [EncodedHead, EncodedHead];
+
+/** What a file about two heads says besides them. */
+export interface ForkContext {
+  /** From the genesis to the heads. */
+  readonly changes?: readonly SetChange[];
+  /** The institutions of `unnamedSigners`, in its order, out of a certified state. */
+  readonly names?: StateEvidence;
+}
+
+/** Who signed both heads and is not of the genesis: what `ForkContext.names` has to prove. @throws ClientError `proof-invalid` */
+export function unnamedSigners(
+  backend: Backend,
+  genesis: Genesis,
+  heads: ForkHeads,
+  changes: readonly SetChange[],
+): Uint8Array[] {
+  const { value } = checkTwoCertificates(backend, genesis, forkProof(heads, { changes }));
+  return nonGenesisIds(genesis, value.signedBoth);
+}
+
+function forkProof(heads: ForkHeads, { changes = [], names }: ForkContext): Uint8Array {
+  return encode({
+    heads: heads.map(({ header, certificate }) => ({ header, certificate })),
+    ...setChangesField(changes),
+    ...(names && { names: stateEvidenceToCbor(names) }),
+  });
+}
+
+/** The alarm: two certified blocks of one height. @throws ClientError `proof-invalid` when they are no such thing. */
+export function encodeTwoCertificates(
+  backend: Backend,
+  genesis: Genesis,
+  heads: ForkHeads,
+  context: ForkContext = {},
+): Uint8Array {
+  const proof = forkProof(heads, context);
+  const { facts } = checkTwoCertificates(backend, genesis, proof);
+  return encodeProofEnvelope('phr-mesh-two-certificates', facts, proof);
+}
+
+/** Verifies such a file offline. @throws ClientError `input-invalid`, `proof-invalid`. */
+export function verifyTwoCertificates(
+  backend: Backend,
+  genesis: Uint8Array,
+  file: Uint8Array,
+): TwoCertificates {
+  return verifyProofEnvelope('phr-mesh-two-certificates', { genesis, file }, (known, proof) =>
+    checkTwoCertificates(backend, known, proof),
+  );
+}
+
+function checkTwoCertificates(
+  backend: Backend,
+  genesis: Genesis,
+  proof: Uint8Array,
+): CheckedProof<TwoCertificates> {
+  const decoded = decode(proof, PROOF_FILE_BYTES_MAX);
+  const map: Readonly<Record<string, unknown>> = expectMap(
+    decoded,
+    ['heads', ...setChangesFieldKeys(decoded), ...namesFieldKeys(decoded)],
+    'evidence',
+  );
+  const changes = parseSetChanges(decoded);
+  const heads = expectList(map['heads'], 2, 2, 'heads').map((value) => {
+    const head = expectMap(value, ['header', 'certificate'], 'head');
+    const [bytes, certificate] = [expectProofBytes(head.header), expectProofBytes(head.certificate)];
+    // A block of a set's last height may promise another set than the one that came: later changes say nothing of it.
+    const { height } = decodeHeader(bytes);
+    const before = changes.filter((change) => decodeHeader(change.header).height < height);
+    const header = verifyHead(backend, genesis, bytes, certificate, before);
+    return { header, hash: hashHeader(header), certificate: decodeCertificate(certificate) };
+  });
+  const [first, second] = heads;
+  assertProof(first !== undefined && second !== undefined, 'two heads');
+  assertProof(first.header.height === second.header.height, 'two heights');
+  assertProof(!equalBytes(first.hash, second.hash), 'one block twice');
+  const history = buildValidatorHistory(backend, genesis, changes);
+  const validators = history.setAt(first.header.height);
+  const others = new Set(signersOf(second.certificate.bitmap, validators.length));
+  const both = (signersOf(first.certificate.bitmap, validators.length) ?? [])
+    .filter((index) => others.has(index))
+    .flatMap((index) => validators[index]?.id ?? []);
+  const named = provenInstitutionNames(history, nonGenesisIds(genesis, both), map['names']);
+  const names = both.map((id) => resolveInstitutionName(genesis, id, named));
+  const value: TwoCertificates = {
+    height: first.header.height,
+    blocks: [first.hash, second.hash],
+    signedBoth: both,
+    signedBothNames: names,
+  };
+  const facts = {
+    network: genesis.name,
+    height: value.height,
+    blocks: value.blocks.map(toHex),
+    signedBoth: names,
+  };
+  return { value, facts, proof };
+}
+
+const namesFieldKeys = (value: unknown): string[] =>
+  typeof value === 'object' && value !== null && 'names' in value ? ['names'] : [];
+
+const nonGenesisIds = (genesis: Genesis, ids: readonly Uint8Array[]): Uint8Array[] =>
+  ids.filter((id) => !genesis.institutions.some((institution) => equalBytes(institution.id, id)));
+
+/** The institutions as the state under a certified head has them; none when the file proves no names. */
+function provenInstitutionNames(
+  history: ValidatorHistory,
+  joined: readonly Uint8Array[],
+  names: unknown,
+): { id: Uint8Array; name: string }[] {
+  if (names === undefined) return [];
+  assertProof(joined.length > 0, 'names of nobody');
+  const get = verifyStateEvidence(history, parseStateEvidence(names)).entries(
+    joined.map(stateKeys.institution),
+  );
+  return joined.map((id) => {
+    const institution = readInstitution(get, id);
+    assertProof(institution !== undefined, 'a name');
+    return institution;
+  });
+}
