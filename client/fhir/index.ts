@@ -1,4 +1,4 @@
-/** `#node/fhir`: a FHIR R4 server for the records of one account. A client of the network like any other. */
+/** A FHIR R4 server for the records of one account. A client of the network like any other. */
 export { AccessScopes } from './auth/access.ts';
 export { PersonAccount, type FhirAccount } from './account/account.ts';
 export { ENROLLED_SCOPES, EnrolledAccount, type PatientEnrolment } from './account/enrolled-account.ts';

@@ -42,7 +42,7 @@ export const GATEWAY_ERROR_CODES = [
 ] as const;
 export type GatewayErrorCode = (typeof GATEWAY_ERROR_CODES)[number];
 
-/** The one error class of `node/gateway/`. Facts are counters, bounds and ids: never values. */
+/** The one error class of the gateway. Facts are counters, bounds and ids: never values. */
 export class GatewayError extends Error {
   override readonly name = 'GatewayError';
   readonly code: GatewayErrorCode;

@@ -1,4 +1,4 @@
-/** `#node/gateway`: a device gateway for one patient or a ward. A process of its own that writes into lanes of its own and reads nothing. */
+/** A device gateway for one patient or a ward. A process of its own that writes into lanes of its own and reads nothing. */
 export { DiskCipher } from './queue/disk-encryption.ts';
 export { Gateway, type EnrolmentEvent, type GatewayInit, type GatewayStatus } from './gateway.ts';
 export { GatewayClock, type ClockSources } from './gateway-clock.ts';

@@ -42,7 +42,7 @@ export type ClientErrorCode = (typeof CLIENT_ERROR_CODES)[number];
 
 export type ClientFacts = Readonly<Record<string, string | number | boolean | null>>;
 
-/** The one error class of `node/client/`. Never carries plaintext, keys, keywords or names. */
+/** The one error class of the SDK. Never carries plaintext, keys, keywords or names. */
 export class ClientError extends Error {
   override readonly name = 'ClientError';
   readonly code: ClientErrorCode;

@@ -1,4 +1,4 @@
-/** #node/copies: that every record keeps its number of copies, whatever happens to disks and institutions. */
+/** Replication: every record keeps its number of copies, whatever happens to disks and institutions. */
 export {
   encodeRepairMessage,
   REPAIR_PROTOCOL,

@@ -34,7 +34,7 @@ import { laneStateKeys, listWriters } from '../search/record-log.ts';
 export interface RecordSelection {
   readonly patient: Uint8Array;
   readonly categories: readonly string[];
-  /** `YYYY-MM` and `all`; `monthsBetween` of #node/records makes a range. */
+  /** `YYYY-MM` and `all`; `monthsBetween` makes a range. */
   readonly months: readonly string[];
 }
 

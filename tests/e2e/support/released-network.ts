@@ -22,7 +22,7 @@ import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededPassphrase, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 
-const FIXTURES = join(import.meta.dirname, '../fixtures/released');
+const FIXTURES = join(import.meta.dirname, '../../fixtures/released');
 const PORT_WAIT_MS = 300_000;
 const START_WAIT_MS = 120_000;
 

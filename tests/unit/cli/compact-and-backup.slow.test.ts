@@ -88,8 +88,8 @@ async function killed(
 ): Promise<string[]> {
   const script = `
     import { writeSync } from 'node:fs';
-    import { createBackup } from './node/cli/backup-files.ts';
-    import { compactLedger } from './node/cli/compact-ledger.ts';
+    import { createBackup } from './cli/commands/backup/create.ts';
+    import { compactLedger } from './cli/commands/compact-ledger.ts';
     import { decodeGenesis } from '#consensus/ledger';
     import { fromHex } from '#crypto';
     const given = JSON.parse(process.argv[1]);

@@ -30,7 +30,7 @@ describe('the lines of the room', () => {
   );
 
   it('are named where no test runs them, and that fails', { timeout: TIMEOUT_MS }, () => {
-    const { code, output } = coverage('--lines', '--tests', 'unit/crypto/draft');
+    const { code, output } = coverage('--lines', '--tests', 'unit/crypto/keystore/draft');
     expect(output).toMatch(/^crypto\/sharing\/sub-dealing\.ts: not run \d/m);
     expect(output).not.toMatch(/^crypto\/keystore\/draft\.ts: not run/m);
     expect(code).toBe(1);

@@ -21,7 +21,7 @@ import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 
-const ENTRY = join(import.meta.dirname, 'pretend-node.ts');
+const ENTRY = join(import.meta.dirname, 'fake-node.ts');
 const directories: string[] = [];
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), 'phr-devnet-'));

@@ -18,9 +18,9 @@ afterEach(() => {
 function treeWith(files: Record<string, string>): string {
   const root = mkdtempSync(join(tmpdir(), 'phr-inputs-'));
   directories.push(root);
-  for (const path of ['dashboard/app', 'crypto', 'consensus', 'node/client', 'node/records'])
+  for (const path of ['dashboard/app', 'crypto', 'consensus', 'node/api', 'client/sdk', 'client/clinical'])
     mkdirSync(join(root, path), { recursive: true });
-  const names = ['build', 'build-chunks', 'assets', 'release'];
+  const names = ['build', 'build-chunks', 'assets', 'build-manifest'];
   const builder = Object.fromEntries(names.map((name) => [`dashboard/${name}.ts`, '']));
   const all = { ...builder, 'package.json': '', 'package-lock.json': '', ...files };
   for (const [path, text] of Object.entries(all)) writeFileSync(join(root, path), text);
@@ -60,7 +60,7 @@ describe('the build', () => {
 
   it('puts the start page and the worker into the offline shell', async () => {
     await ensureBuilt();
-    const worker = new URL('../../../dashboard/dist/service-worker.js', import.meta.url);
+    const worker = new URL('../../../../dashboard/dist/service-worker.js', import.meta.url);
     const shell = readFileSync(worker, 'utf8');
     const needed = [...new BundleGraph().filesFor([...START_SOURCES, WORKER_SOURCE])];
     expect(needed.filter((name) => !shell.includes(`/${name}`))).toEqual([]);

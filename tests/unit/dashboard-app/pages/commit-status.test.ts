@@ -33,13 +33,13 @@ type Written = Exclude<
 /** Every form that writes: by what it calls, where it stands and what it says. Without one, this does not compile. */
 const FORMS: Record<Written, [file: string, says: Says]> &
   Partial<Record<CallName, [file: string, says: Says]>> = {
-  'patient.add-reading': ['pages/patient/add-reading.tsx', 'stored'],
+  'patient.add-reading': ['pages/patient/add-measurement.tsx', 'stored'],
   'patient.add-document': ['pages/patient/upload-list.tsx', 'stored'],
   'patient.discard-upload': ['pages/patient/upload-list.tsx', 'agreed'],
-  'patient.import': ['pages/patient/import-report.tsx', 'stored'],
-  'patient.undo-import': ['pages/patient/import-file.tsx', 'agreed'],
-  'patient.share': ['pages/patient/share.tsx', 'agreed'],
-  'patient.revoke': ['pages/patient/sharing.tsx', 'agreed'],
+  'patient.import': ['pages/patient/import/import-report.tsx', 'stored'],
+  'patient.undo-import': ['pages/patient/import/import-file.tsx', 'agreed'],
+  'patient.share': ['pages/patient/new-share.tsx', 'agreed'],
+  'patient.revoke': ['pages/patient/shares.tsx', 'agreed'],
   'patient.refuse': ['pages/patient/request.tsx', 'agreed'],
   'patient.accept-doctor': ['pages/patient/doctors.tsx', 'agreed'],
   'patient.end-doctor': ['pages/patient/doctors.tsx', 'agreed'],
@@ -51,18 +51,18 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'patient.renew-keys': ['pages/patient/guardians.tsx', 'agreed'],
   'patient.move': ['pages/account/institution.tsx', 'agreed'],
   'patient.stay': ['pages/account/institution.tsx', 'agreed'],
-  'patient.start-anew': ['pages/patient/sealed.tsx', 'agreed'],
-  'patient.unseal-code': ['pages/patient/sealed.tsx', 'agreed'],
-  'patient.unseal-deposit': ['pages/patient/sealed.tsx', 'agreed'],
+  'patient.start-anew': ['pages/patient/unseal-record.tsx', 'agreed'],
+  'patient.unseal-code': ['pages/patient/unseal-record.tsx', 'agreed'],
+  'patient.unseal-deposit': ['pages/patient/unseal-record.tsx', 'agreed'],
   'patient.enrol': ['pages/patient/enrol-device.tsx', 'agreed'],
   'patient.revoke-device': ['pages/patient/devices.tsx', 'agreed'],
-  'contact.send': ['pages/contact/message-form.tsx', 'agreed'],
-  'contact.send-advice': ['pages/contact/advice.tsx', 'node:contact.advice.sent'],
-  'entry.save': ['pages/parts/entry-page.tsx', 'stored'],
-  'entry.save-appointment': ['pages/parts/entry-page.tsx', 'stored'],
-  'entry.cancel-appointment': ['pages/parts/record-acts.tsx', 'agreed'],
-  'entry.strike': ['pages/parts/record-acts.tsx', 'agreed'],
-  'doctor.add-note': ['pages/doctor/note.tsx', 'stored'],
+  'contact.send': ['pages/messaging/message-form.tsx', 'agreed'],
+  'contact.send-advice': ['pages/messaging/consult.tsx', 'node:contact.advice.sent'],
+  'entry.save': ['pages/entry/entry-page.tsx', 'stored'],
+  'entry.save-appointment': ['pages/entry/entry-page.tsx', 'stored'],
+  'entry.cancel-appointment': ['pages/record/record-actions.tsx', 'agreed'],
+  'entry.strike': ['pages/record/record-actions.tsx', 'agreed'],
+  'doctor.add-note': ['pages/doctor/add-note.tsx', 'stored'],
   'doctor.give-keys': ['pages/doctor/patients.tsx', 'agreed'],
   'doctor.request-access': ['pages/doctor/new-request.tsx', 'agreed'],
   'doctor.refuse-request': ['pages/doctor/requests.tsx', 'agreed'],
@@ -73,17 +73,17 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   // An opening is a line of the ledger too.
   'doctor.shared-opened': ['pages/record/receipts.tsx', 'agreed'],
   'doctor.open-emergency': ['pages/record/receipts.tsx', 'agreed'],
-  'researcher.ask': ['pages/researcher/sending.tsx', 'agreed'],
-  'administrator.decide': ['pages/administrator/decide.tsx', 'agreed'],
-  'administrator.assign': ['pages/administrator/assign.tsx', 'agreed'],
+  'researcher.ask': ['pages/researcher/send-requests.tsx', 'agreed'],
+  'administrator.decide': ['pages/administrator/review-application.tsx', 'agreed'],
+  'administrator.assign': ['pages/administrator/assign-doctor.tsx', 'agreed'],
   'administrator.end-assignment': ['pages/administrator/person.tsx', 'agreed'],
-  'administrator.emergency-act': ['pages/parts/emergency-list.tsx', 'agreed'],
-  'administrator.recovery-act': ['pages/administrator/recoveries.tsx', 'agreed'],
+  'administrator.emergency-act': ['pages/common/emergency-list.tsx', 'agreed'],
+  'administrator.recovery-act': ['pages/administrator/open-recoveries.tsx', 'agreed'],
   'administrator.guardian-act': ['pages/administrator/guardians.tsx', 'agreed'],
-  'administrator.receive': ['pages/administrator/move.tsx', 'agreed'],
+  'administrator.receive': ['pages/administrator/review-move.tsx', 'agreed'],
   'administrator.end-sessions': ['pages/administrator/person.tsx', 'node:administrator.standing.ended'],
-  'auditor.review': ['pages/parts/emergency-list.tsx', 'agreed'],
-  'account.register': ['pages/public/register.tsx', 'page:pages/account/application.tsx'],
+  'auditor.review': ['pages/common/emergency-list.tsx', 'agreed'],
+  'account.register': ['pages/public/register.tsx', 'page:pages/account/application-status.tsx'],
   'account.decide': ['pages/account/alerts.tsx', 'agreed'],
   'account.replace-keys': ['pages/account/replace-keys.tsx', 'node:keys.done.lead'],
   'account.add-passkey': ['pages/account/passkeys.tsx', 'node:account.passkeys.added'],
@@ -92,10 +92,10 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'account.recovery-code': ['pages/account/recovery-sheet.tsx', 'node:public.sheet.warning'],
   'account.end-session': ['pages/account/sessions.tsx', 'list'],
   'account.end-other-sessions': ['pages/account/sessions.tsx', 'node:account.sessions.only'],
-  'mail.choose': ['pages/account/mail-notices.tsx', 'node:account.mail.saved'],
-  'mail.confirm': ['pages/account/mail-notices.tsx', 'list'],
-  'mail.stop': ['pages/account/mail-notices.tsx', 'list'],
-  'draft.save': ['design/draft-note.tsx', 'here:clinical.draft.where'],
+  'mail.choose': ['pages/account/email-notifications.tsx', 'node:account.mail.saved'],
+  'mail.confirm': ['pages/account/email-notifications.tsx', 'list'],
+  'mail.stop': ['pages/account/email-notifications.tsx', 'list'],
+  'draft.save': ['design/forms/draft-notice.tsx', 'here:clinical.draft.where'],
 };
 
 /**
@@ -168,8 +168,8 @@ describe('a form that writes', () => {
       }
       return;
     }
-    expect(text).toMatch(/<(?:CommitLine|Agreed)\s[^>]*height=\{/);
-    if (says === 'stored') expect(text).toMatch(/<CommitLine\s[^>]*stored=\{[^>]*total=\{/);
+    expect(text).toMatch(/<(?:CommitStatus|CommitNotice)\s[^>]*height=\{/);
+    if (says === 'stored') expect(text).toMatch(/<CommitStatus\s[^>]*stored=\{[^>]*total=\{/);
   });
 
   it('would be found out: words that speak of an agreement are known in both languages', async () => {

@@ -15,7 +15,7 @@ import { until } from '../../../until.ts';
 
 const rows = vi.hoisted(() => new Map<string, StoredKeyringRow>());
 vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', () => ({
-  ask: (_store: string, _mode: string, request: (objects: object) => unknown) =>
+  storeRequest: (_store: string, _mode: string, request: (objects: object) => unknown) =>
     Promise.resolve(
       request({
         put: (one: StoredKeyringRow) => rows.set(one.slot, one),

@@ -1,2 +1,2 @@
 // expected: eslint(no-restricted-imports)
-export { thing } from '../../node/client/wire/api.ts';
+export { thing } from '../../node/api/routes.ts';
