@@ -22,7 +22,7 @@ export const MEMORY_LIMIT_EXIT_CODE = 75;
 
 const ALIVE_EVERY_MS = 2_000;
 
-const TOOL_FILES = ['instrument', 'operators', 'exclusions', 'trial', 'test-interface'].map(
+const TOOL_FILES = ['instrument', 'operators', 'exclusions', 'run-test', 'test-interface'].map(
   (name) => `scripts/mutation/${name}.ts`,
 );
 
