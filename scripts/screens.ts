@@ -1,6 +1,7 @@
+/** Takes the screenshots in docs/screens/: `npm run screens -- [--only REGEX] [--data DEVNET] [--out FOLDER]`. */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, normalize, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { chromium, type Browser, type Page } from 'playwright-core';
@@ -28,8 +29,7 @@ const { values } = parseArgs({
 });
 const OUT = values.out ?? fileURLToPath(new URL('../docs/screens/', import.meta.url));
 
-/** A window in which somebody is signed in, or nobody is. */
-async function windowOf(browser: Browser, account: SeededAccount, isSignedIn: boolean): Promise<Page> {
+async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: boolean): Promise<Page> {
   const context = await browser.newContext({
     baseURL: account.url,
     viewport: DESK,
@@ -94,6 +94,7 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
     const picture = compressPng(await page.screenshot({ animations: 'disabled', fullPage: true, clip }));
     const name = `${shot.name}-${size.width}.png`;
     if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
+    mkdirSync(dirname(join(OUT, name)), { recursive: true });
     writeFileSync(join(OUT, name), picture);
     names.push(`${name} ${Math.ceil(picture.length / 1024)} kB`);
   }
@@ -109,7 +110,7 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
   };
   const shots = SCREENSHOTS.filter(({ name }) => wanted.test(name));
   for (const [who, own] of Map.groupBy(shots, (shot) => shot.who)) {
-    const page = await windowOf(browser, accountOf(who ?? 'ada-nilsen'), who !== undefined);
+    const page = await openWindow(browser, accountOf(who ?? 'ada-nilsen'), who !== undefined);
     for (const shot of own) {
       const names = await take(page, shot, (name) => accountOf(name).id);
       process.stdout.write(`${names.join(', ')}\n`);
@@ -142,10 +143,12 @@ try {
   const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');
   await takeAll(browser, accounts, new RegExp(values.only ?? '.'));
   const wanted = new Set(
-    SCREENSHOTS.flatMap(({ name }) => [DESK, PHONE].map(({ width }) => `${name}-${width}.png`)),
+    SCREENSHOTS.flatMap(({ name }) => [DESK, PHONE].map(({ width }) => normalize(`${name}-${width}.png`))),
   );
-  // Pictures of pages and widths of before.
-  const stale = readdirSync(OUT).filter((file) => /-\d+\.png$/.test(file) && !wanted.has(file));
+  // Remove the screenshots of pages and widths that are no longer listed.
+  const stale = readdirSync(OUT, { recursive: true, encoding: 'utf8' }).filter(
+    (file) => /-\d+\.png$/.test(file) && !wanted.has(file),
+  );
   if (values.out === undefined) for (const file of stale) rmSync(join(OUT, file));
 } finally {
   await browser.close();

@@ -1,28 +1,32 @@
-/** One page: whose window, where it is, and what its pictures are called in docs/screens. */
 export interface Screenshot {
+  /** Path below docs/screens/, without the width and extension: `patient/home`. */
   name: string;
-  /** Account name; undefined for who has not signed in. */
+  /** Account name; undefined for a visitor who has not signed in. */
   who: string | undefined;
   /** `{account name}` stands for the number of that account. */
   path: string;
-  /** From there, the first link that begins so. */
+  /** Prefix of a link to follow from `path`; the first match is used. */
   follow?: string;
-  /** A button that is pressed first, and the words that come of it. */
+  /** A button to press first, and the text to wait for afterwards. */
   press?: { button: string; until: string };
 }
 
-type Place = string | Omit<Screenshot, 'name' | 'who'>;
+type Target = string | Omit<Screenshot, 'name' | 'who'>;
 
-const by = (who: string | undefined, prefix: string, places: Record<string, Place>): Screenshot[] =>
-  Object.entries(places).map(([name, place]) => ({
-    name: `${prefix}${name}`,
+const screenshotsAs = (
+  who: string | undefined,
+  folder: string,
+  targets: Record<string, Target>,
+): Screenshot[] =>
+  Object.entries(targets).map(([name, target]) => ({
+    name: `${folder}/${name}`,
     who,
-    ...(typeof place === 'string' ? { path: place } : place),
+    ...(typeof target === 'string' ? { path: target } : target),
   }));
 
 /** The main pages of every role, in the scenario `clinic`. */
 export const SCREENSHOTS: readonly Screenshot[] = [
-  ...by(undefined, '', {
+  ...screenshotsAs(undefined, 'public', {
     start: '/',
     network: '/network',
     'register-patient': '/register/patient',
@@ -30,7 +34,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     'recover-code': '/recover/code',
     'recover-clinic': '/recover/clinic',
   }),
-  ...by('ove-lindqvist', 'patient-', {
+  ...screenshotsAs('ove-lindqvist', 'patient', {
     home: '/patient',
     records: '/patient/records',
     record: { path: '/patient/records', follow: '/patient/records/' },
@@ -43,11 +47,12 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     emergency: '/patient/emergency',
     devices: '/patient/devices',
     download: '/patient/download',
+    card: '/patient/card',
   }),
-  ...by('ove-lindqvist', '', { account: '/account', 'patient-card': '/patient/card' }),
-  ...by('amal-haddad', 'patient-', { requests: '/patient/requests' }),
-  ...by('grace-okafor', 'patient-', { guardians: '/patient/guardians' }),
-  ...by('alice-berg', 'doctor-', {
+  ...screenshotsAs('ove-lindqvist', 'account', { settings: '/account' }),
+  ...screenshotsAs('amal-haddad', 'patient', { requests: '/patient/requests' }),
+  ...screenshotsAs('grace-okafor', 'patient', { guardians: '/patient/guardians' }),
+  ...screenshotsAs('alice-berg', 'doctor', {
     home: '/doctor',
     patients: '/doctor/patients',
     patient: '/doctor/patients/{ove-lindqvist}',
@@ -57,11 +62,11 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     delegations: '/doctor/delegations',
     emergency: '/doctor/emergency',
   }),
-  ...by('bob-whitfield', 'doctor-', {
+  ...screenshotsAs('bob-whitfield', 'doctor', {
     shared: '/doctor/shared',
     share: { path: '/doctor/shared', follow: '/doctor/shared/' },
   }),
-  ...by('north-admin-1', 'administrator-', {
+  ...screenshotsAs('north-admin-1', 'administrator', {
     home: '/administrator',
     applications: '/administrator/approvals',
     decide: '/administrator/approvals/{pia-keller}',
@@ -76,7 +81,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     recovery: '/administrator/recovery',
     node: '/administrator/node',
   }),
-  ...by('ada-nilsen', 'auditor-', {
+  ...screenshotsAs('ada-nilsen', 'auditor', {
     events: '/auditor',
     activity: '/auditor/activity',
     chain: { path: '/auditor/chain', press: { button: 'Verify everything', until: 'The chain holds' } },
@@ -84,7 +89,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     refusals: '/auditor/refusals',
     export: '/auditor/export',
   }),
-  ...by('henrik-solberg', 'researcher-', {
+  ...screenshotsAs('henrik-solberg', 'researcher', {
     studies: '/researcher',
     study: '/researcher/studies/PHR-2026-014',
     ask: '/researcher/ask',
