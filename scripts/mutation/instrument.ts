@@ -102,7 +102,7 @@ export function instrument(
 ): Instrumented {
   const instrumenter = new Instrumenter(init.file, init.source, init.original, init.firstId);
   const body = instrumenter.render({ node: program, field: '', ancestors: [] });
-  const prelude = `import { state as $s, touch as $c, turn as $l } from ${JSON.stringify(switchUrl)};`;
+  const prelude = `import { state as $s, markReached as $c, countIteration as $l } from ${JSON.stringify(switchUrl)};`;
   const [before, after] = [init.source.slice(0, program.start), init.source.slice(program.end)];
   return { source: `${prelude}${before}${body}${after}`, mutants: instrumenter.mutants };
 }
