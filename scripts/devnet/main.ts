@@ -1,6 +1,6 @@
+import { runCommandLine, type CliIo, type CommandLine } from '#cli';
 import { DEVNET_COMMANDS } from './commands/index.ts';
 import { DevnetError } from './devnet-error.ts';
-import { runCommandLine, type CliIo, type CommandLine } from './node-cli.ts';
 import { DEVNET_COMMAND } from './entry-points.ts';
 
 const stop = new AbortController();

@@ -64,3 +64,7 @@ export function plannedPorts(plan: DevnetPlan): { port: number; use: string }[] 
     { port: node.apiPort, use: `${node.name} API` },
   ]);
 }
+
+/** The data that a devnet starts with: only its administrators, or a working clinic. */
+export const SCENARIOS = ['empty', 'clinic'] as const;
+export type Scenario = (typeof SCENARIOS)[number];

@@ -19,8 +19,9 @@ import {
   type Institution,
 } from '#consensus/ledger';
 import { createNodeKeyFile, type ConfigInput } from '#node/config';
+import { peerIdFromSeed } from '#node/network';
+import { DEVNET_NAME_PREFIX } from '#cli';
 import { DevnetError } from './devnet-error.ts';
-import { DEVNET_NAME_PREFIX } from './node-cli.ts';
 import { nodeFiles } from './processes/spawn.ts';
 import type { DevnetPlan } from './plan.ts';
 import { DEVNET_COMMAND } from './entry-points.ts';
@@ -36,7 +37,6 @@ export function genesisFile(dataDir: string): string {
 
 /** The genesis of a plan, with rules of this version: the same bytes whenever and wherever it is computed. */
 export async function devnetGenesis(plan: DevnetPlan, version = RULES_KNOWN): Promise<Uint8Array> {
-  const { peerIdFromSeed } = await import('#node/network');
   const institutions = await Promise.all(
     plan.nodes.slice(0, plan.founders).map(async (node): Promise<Institution> => {
       const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(plan.seed, node.name));

@@ -11,8 +11,7 @@ import {
 import { join } from 'node:path';
 import { z } from 'zod';
 import { DevnetError } from './devnet-error.ts';
-import { planDevnet, type DevnetPlan } from './plan.ts';
-import { SCENARIOS, type Scenario } from './scenario/scenario-names.ts';
+import { planDevnet, SCENARIOS, type DevnetPlan, type Scenario } from './plan.ts';
 import { processState, type ProcessId } from './processes/process-table.ts';
 
 export const STATE_FILE = 'devnet.json';

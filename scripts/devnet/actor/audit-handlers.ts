@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { fromHex, toHex } from '#crypto';
-import type { ActorHandlers } from './handlers.ts';
+import type { ActorHandlers } from './protocol.ts';
 
 /** Who saw what. */
 export const auditHandlers: Pick<ActorHandlers, 'whoHasSeen' | 'exportAudit'> = {

@@ -1,5 +1,5 @@
 import { fromHex, toBase64Url, toHex } from '#crypto';
-import type { ActorHandlers } from './handlers.ts';
+import type { ActorHandlers } from './protocol.ts';
 import { openedJson } from './record-handlers.ts';
 
 const LIFETIME_MS = 3_600_000;

@@ -5,12 +5,13 @@ import type {
   ActorArgs,
   ActorCommandName,
   ActorFailure,
+  ActorHandlers,
   ActorRequest,
   ActorResponse,
   BeginArgs,
+  OnProgress,
 } from './protocol.ts';
 import { emergencyHandlers } from './emergency-handlers.ts';
-import type { ActorHandlers, OnProgress } from './handlers.ts';
 import { peopleHandlers } from './people-handlers.ts';
 import { recordHandlers } from './record-handlers.ts';
 import { PersonSession, publicKeysJson } from './session.ts';

@@ -1,7 +1,6 @@
 import { fromBase64Url, fromHex, toBase64Url, toHex, type PublicKeys } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
-import type { ActorHandlers } from './handlers.ts';
-import type { PublicKeysJson } from './protocol.ts';
+import type { ActorHandlers, PublicKeysJson } from './protocol.ts';
 import { publicKeysJson } from './session.ts';
 
 /** Registration, decisions, assignment, devices. */

@@ -2,6 +2,9 @@
  * What can be asked of a person's process, and what it answers: plain JSON. Ids are hex. Keys, passphrases and
  * plaintexts never travel back: of what was opened, the asker gets hashes.
  */
+import type { Progress } from '#client/sdk';
+import type { PersonSession } from './session.ts';
+
 export interface ActorCommands {
   /** Makes the keys (or opens the vault that an earlier process of this person left) and connects. */
   begin: {
@@ -249,3 +252,15 @@ export interface ActorFailure {
 export function actorFailureCode(refusal: ActorFailure): string {
   return refusal.reason ?? refusal.api ?? refusal.code;
 }
+
+/** Reports the progress of a long command to the caller. */
+export type OnProgress = (progress: Progress) => void;
+
+/** A handler for each command except `begin` and `end`, which the process handles itself. */
+export type ActorHandlers = {
+  [K in Exclude<ActorCommandName, 'begin' | 'end'>]: (
+    session: PersonSession,
+    args: ActorArgs<K>,
+    onProgress: OnProgress,
+  ) => Promise<ActorResult<K>>;
+};

@@ -9,8 +9,14 @@ import {
   parseBundle,
   simulateWearable,
 } from '#client/clinical';
-import type { OpenedJson, SearchResultJson, SelectArgs, UploadResultJson } from './protocol.ts';
-import type { ActorHandlers, OnProgress } from './handlers.ts';
+import type {
+  ActorHandlers,
+  OnProgress,
+  OpenedJson,
+  SearchResultJson,
+  SelectArgs,
+  UploadResultJson,
+} from './protocol.ts';
 import type { PersonSession } from './session.ts';
 
 /** Uploading, searching and opening of the records whose keys the person has. */

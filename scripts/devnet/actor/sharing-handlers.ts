@@ -21,7 +21,7 @@ import {
   purposeCommitment,
   type GrantPart,
 } from '#client/sdk';
-import type { ActorHandlers } from './handlers.ts';
+import type { ActorHandlers } from './protocol.ts';
 import { openedJson, rememberedHits, searchResultJson } from './record-handlers.ts';
 import type { PersonSession } from './session.ts';
 

@@ -1,11 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deriveNodeKeys, derivePersonKeys, nobleBackend, toHex, type PublicKeys } from '#crypto';
+import { createNativeBackend } from '#crypto/native';
 import { membershipMajority, signAdmission, type Applicant } from '#consensus/ledger';
 import { createClient, isLedgerRefusal, TRUST_NODE, type PhrClient } from '#client/sdk';
 import { createNodeKeyFile, type ConfigInput } from '#node/config';
+import { peerIdFromSeed } from '#node/network';
+import { EXIT, numberOption, type CliIo, type Command } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
-import { EXIT, numberOption, type CliIo, type Command } from '../node-cli.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
 import { planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
@@ -86,7 +88,6 @@ async function administratorsOf(
   plan: DevnetPlan,
   genesis: Uint8Array,
 ): Promise<PhrClient[]> {
-  const { createNativeBackend } = await import('#crypto/native');
   const backend = await createNativeBackend();
   const views = (await inspectNodes(dataDir)).flatMap((view) => (view.answers ? [view] : []));
   return views.flatMap(({ node, status }) =>
@@ -104,7 +105,6 @@ async function administratorsOf(
 }
 
 async function applicantOf(seed: string, node: NodePlan, expiresAtMs: number): Promise<Applicant> {
-  const { peerIdFromSeed } = await import('#node/network');
   const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(seed, node.name));
   return {
     name: node.name,

@@ -1,4 +1,4 @@
-import { EXIT, UsageError, type Command } from '../node-cli.ts';
+import { EXIT, UsageError, type Command } from '#cli';
 import { requireNode, signalNode, startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
 import { removeDevnet } from '../prepare.ts';
 import { waitReady } from '../processes/readiness.ts';

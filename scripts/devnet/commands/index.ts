@@ -1,8 +1,8 @@
+import type { Command } from '#cli';
 import { addNodeCommand } from './add-node.ts';
 import { accountsCommand, devnetStatusCommand, envCommand, logsCommand } from './inspect.ts';
 import { demoCommand } from '../demo/command.ts';
 import { downCommand, faultCommand, resetCommand } from './fault.ts';
-import type { Command } from '../node-cli.ts';
 import { upCommand } from './up.ts';
 
 /** The commands of `phr devnet`, in the order of its help. */

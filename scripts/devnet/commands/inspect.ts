@@ -8,15 +8,8 @@ import {
   unwatchFile,
   watchFile,
 } from 'node:fs';
+import { describeNetworkCondition, EXIT, flagOption, numberOption, type Command, type ExitCode } from '#cli';
 import { fhirAccess } from '../processes/fhir-server.ts';
-import {
-  describeNetworkCondition,
-  EXIT,
-  flagOption,
-  numberOption,
-  type Command,
-  type ExitCode,
-} from '../node-cli.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { requireNode } from '../processes/lifecycle.ts';
 import { genesisFile } from '../prepare.ts';

@@ -14,7 +14,7 @@ import {
   type Command,
   type ExitCode,
   type OptionValues,
-} from '../node-cli.ts';
+} from '#cli';
 import { startFhir } from '../processes/fhir-server.ts';
 import { startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
 import { DEVNET_COMMAND, NODE_ENTRY } from '../entry-points.ts';

@@ -1,14 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import {
-  EXIT,
-  flagOption,
-  numberOption,
-  textOption,
-  type CliIo,
-  type Command,
-  type ExitCode,
-} from '../node-cli.ts';
+import { EXIT, flagOption, numberOption, textOption, type CliIo, type Command, type ExitCode } from '#cli';
 import { stopNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';

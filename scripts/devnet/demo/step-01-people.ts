@@ -1,5 +1,5 @@
+import { fetchNodeStatus } from '#cli';
 import type { ActorProcess } from '../actor/actor-process.ts';
-import { fetchNodeStatus } from '../node-cli.ts';
 import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { assertRefused, type DemoContext } from './context.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { CliIo } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
-import type { CliIo } from '../node-cli.ts';
 import { lastLogLines, nodeFiles, spawnPhr } from './spawn.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { poll } from '../poll.ts';

@@ -1,4 +1,4 @@
-import { fetchNodeStatus } from '../node-cli.ts';
+import { fetchNodeStatus } from '#cli';
 import type { NodeStatus } from '#client/sdk';
 import { DevnetError } from '../devnet-error.ts';
 import { lastLogLines } from './spawn.ts';

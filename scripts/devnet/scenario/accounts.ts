@@ -1,9 +1,8 @@
 import { nobleBackend, toHex } from '#crypto';
-import type { DevnetPlan } from '../plan.ts';
+import type { DevnetPlan, Scenario } from '../plan.ts';
 import { seededPassphrase, seededPersonKeys } from '../seeded-keys.ts';
 import { CLINIC_PEOPLE, clinicAdministrators, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioPeople } from './cast.ts';
-import type { Scenario } from './scenario-names.ts';
 
 /** Somebody who can sign in: DEV ONLY. */
 export interface SeededAccount {

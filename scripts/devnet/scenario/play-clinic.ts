@@ -1,20 +1,19 @@
 import { deviceAnswer } from '#client/sdk';
-import type { CliIo } from '../node-cli.ts';
+import type { CliIo } from '#cli';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from './accounts.ts';
 import { ScenarioPeople } from './cast.ts';
 import { generateChart } from './clinic-chart.ts';
 import { clinicDisplayName, clinicProfile, type ClinicPerson } from './clinic-people.ts';
-import { WEARABLE_DAYS, type ClinicPlan } from './clinic-plan.ts';
+import { WEARABLE_DAYS, type ClinicPlan, type PlannedGuardianship } from './clinic-plan.ts';
 import { generateDocuments } from './clinic-documents.ts';
 import { playEmergencies } from './play-emergencies.ts';
-import { playGuardians } from './play-guardians.ts';
 import { playMessages } from './play-messages.ts';
-import { playMoves } from './play-moves.ts';
 import { playGrants, playRequests } from './play-sharing.ts';
 import { wearableMonth } from './clinic-wearables.ts';
 
-/** What every part of the scenario is given. */
+const GUARDIANSHIP_MS = 365 * 24 * 3_600_000;
+
 export interface ScenarioContext {
   readonly cast: ScenarioPeople;
   readonly plan: ClinicPlan;
@@ -216,4 +215,40 @@ async function playDocuments({ cast, plan, tell, signal }: ScenarioContext): Pro
     }),
   );
   tell(`${plan.documents.length} documents (PDF, PNG) written by doctors`);
+}
+
+async function playMoves({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+  for (const { patient, to } of plan.moves) {
+    const person = plan.people.find(({ account }) => account === patient);
+    if (person === undefined) continue;
+    const profile = { ...clinicProfile(person), number: '', message: 'I live nearer to you now.' };
+    await cast.client(patient).people.move({ home: cast.nodeId(to), profile }, { signal });
+  }
+  tell(`${plan.moves.length} patients ask another institution to be their home`);
+}
+
+/** One administrator of the patient's home proposes, the other one confirms, and the patient accepts. */
+async function playGuardians(stage: ScenarioContext): Promise<void> {
+  const { plan, tell } = stage;
+  await Promise.all(plan.guardianships.map((planned) => playGuardian(stage, planned)));
+  const confirmed = plan.guardianships.filter(({ isConfirmed }) => isConfirmed).length;
+  tell(`${confirmed} guardian acts for a patient, ${plan.guardianships.length - confirmed} is proposed`);
+}
+
+async function playGuardian(
+  { cast, plan, signal }: ScenarioContext,
+  planned: PlannedGuardianship,
+): Promise<void> {
+  const home = plan.people.find(({ account }) => account === planned.patient)?.home;
+  const [first, second] = plan.administrators.filter((one) => one.home === home);
+  if (first === undefined || second === undefined) return;
+  const [patient, guardian] = [cast.id(planned.patient), cast.id(planned.guardian)];
+  const proposed = await cast
+    .client(first.account)
+    .guardians.propose({ patient, guardian, untilMs: Date.now() + GUARDIANSHIP_MS }, { signal });
+  if (!planned.isConfirmed) return;
+  await cast.reaches(second.account, proposed.height, signal);
+  const { height } = await cast.client(second.account).guardians.confirm(patient, guardian, { signal });
+  await cast.reaches(planned.patient, height, signal);
+  await cast.client(planned.patient).guardians.accept(guardian, { signal });
 }

@@ -1,6 +1,5 @@
-import { UsageError, type CliIo } from '../node-cli.ts';
+import { UsageError, type CliIo } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
-import type { DevnetPlan } from '../plan.ts';
 import { DEVNET_COMMAND } from '../entry-points.ts';
 import { requireDevnetState, writeDevnetState } from '../state-file.ts';
 import { ledgerRefusalOf } from '#client/sdk';
@@ -9,7 +8,7 @@ import { ScenarioPeople } from './cast.ts';
 import { clinicAdministrators } from './clinic-people.ts';
 import { planClinic, requireClinicHomes } from './clinic-plan.ts';
 import { playClinic, type ClinicSizeOptions } from './play-clinic.ts';
-import { SCENARIOS, type Scenario } from './scenario-names.ts';
+import { SCENARIOS, type DevnetPlan, type Scenario } from '../plan.ts';
 
 /** @throws UsageError for another name */
 export function scenarioNamed(name: string | undefined): Scenario {
