@@ -1,7 +1,6 @@
 import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/interface';
 import { encodeFrames, FrameBuffer } from './frame-buffer.ts';
 import { NetworkError } from './network-error.ts';
-import { onStreamData } from './fast-path.ts';
 
 interface Waiting {
   readonly resolve: (frame: Uint8Array | undefined) => void;
@@ -28,7 +27,7 @@ export class FrameStream {
     this.#stream = stream;
     this.#buffer = new FrameBuffer(readBytesMax);
     if (isDropped(stream)) this.#failure = new NetworkError('stream-closed');
-    onStreamData(stream, this.#onData);
+    stream.addEventListener('message', this.#onMessage);
     stream.addEventListener('remoteCloseWrite', this.#deliver);
     stream.addEventListener('close', this.#onClose);
   }
@@ -119,7 +118,7 @@ export class FrameStream {
     this.#stream.abort(new Error('dropped'));
   }
 
-  readonly #onData = (data: StreamMessageEvent['data']): void => {
+  readonly #onMessage = ({ data }: StreamMessageEvent): void => {
     if (this.#failure !== undefined) return;
     if (data instanceof Uint8Array) this.#buffer.append(data);
     else for (const chunk of data) this.#buffer.append(chunk);

@@ -17,7 +17,6 @@ import { memberRouting } from './member-routing.ts';
 import type { Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import { noiseCrypto } from './noise-cipher.ts';
-import { withBatchedWindowUpdates, withCorkedWrites } from './libp2p-patches.ts';
 
 const MIB = 1 << 20;
 const GOSSIP_ID_BYTES = 20;
@@ -50,19 +49,16 @@ export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
     transports: [tcp({ maxConnections: init.limits.connectionsMax })],
     connectionEncrypters: [noise({ crypto: noiseCrypto })],
     streamMuxers: [
-      withBatchedWindowUpdates(
-        yamux({
-          streamOptions: {
-            maxStreamWindowSize: MIB,
-            maxReadBufferLength: 4 * MIB,
-            maxWriteBufferLength: 32 * MIB,
-          },
-        }),
-      ),
+      yamux({
+        streamOptions: {
+          maxStreamWindowSize: MIB,
+          maxReadBufferLength: 4 * MIB,
+          maxWriteBufferLength: 32 * MIB,
+        },
+      }),
     ],
-    connectionProtector: withCorkedWrites,
     connectionGater: memberGater(init.membership),
-    // One ping missed under load would cost every connection; the peer keeper has its own, patient heartbeat.
+    // The monitor drops a connection after one missed ping, which happens under load. Reconnector has a more tolerant heartbeat.
     connectionMonitor: { enabled: false },
     connectionManager: {
       maxConnections: init.limits.connectionsMax,

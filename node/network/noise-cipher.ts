@@ -29,7 +29,7 @@ const cipher = sodium as unknown as ChaCha20Poly1305;
 const TAG_BYTES = 16;
 
 /** Bytes, or a list of them, in one piece. No view is made of what is whole already: this runs for every frame. */
-export const toContiguous = (data: Bytes | { subarray(): Bytes }): Bytes =>
+const toContiguous = (data: Bytes | { subarray(): Bytes }): Bytes =>
   data instanceof Uint8Array ? data : data.subarray();
 const orNull = (bytes: Bytes): Bytes | null => (bytes.length === 0 ? null : bytes);
 

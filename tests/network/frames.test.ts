@@ -1,17 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { Socket } from 'node:net';
-import { noise } from '@chainsafe/libp2p-noise';
 import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto';
 import type { Stream } from '@libp2p/interface';
-import { tcp } from '@libp2p/tcp';
-import { yamux } from '@libp2p/yamux';
-import { createLibp2p } from 'libp2p';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { encodeFrames, FrameBuffer } from '../../node/network/frame-buffer.ts';
 import { FrameQueue } from '../../node/network/frame-queue.ts';
 import { FrameStream } from '../../node/network/frame-stream.ts';
 import { noiseCrypto } from '../../node/network/noise-cipher.ts';
-import { withBatchedWindowUpdates, withCorkedWrites } from '../../node/network/libp2p-patches.ts';
 import { captureRejection, Mesh, text, until } from './mesh.ts';
 
 const never = new AbortController().signal;
@@ -55,7 +49,6 @@ describe('a stream', () => {
     const stream = Object.assign(new EventTarget(), {
       status: 'open',
       writeBufferLength: 0,
-      onData: () => undefined,
       send(bytes: Uint8Array) {
         this.writeBufferLength = bytes.length;
         return false;
@@ -240,48 +233,5 @@ describe('the cipher of links', () => {
       }
     }
     expect(() => noiseCrypto.chaCha20Poly1305Decrypt(new Uint8Array(5), nonce, key, key)).toThrow('bytes');
-  });
-});
-
-describe('thrifty links', () => {
-  it('carry a message in one write, without an answer or an error to each, and a long one without a stop', async () => {
-    const start = (): ReturnType<typeof createLibp2p> =>
-      createLibp2p({
-        addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
-        transports: [tcp()],
-        connectionEncrypters: [noise()],
-        connectionProtector: withCorkedWrites,
-        streamMuxers: [withBatchedWindowUpdates(yamux())],
-      });
-    const [left, right] = [await start(), await start()];
-    try {
-      let received = 0;
-      await right.handle('/links/1.0.0', (stream) =>
-        stream.addEventListener('message', ({ data }) => void (received += data.byteLength)),
-      );
-      const stream = await left.dialProtocol(right.getMultiaddrs(), '/links/1.0.0');
-      const send = async (bytes: number): Promise<void> => {
-        const whole = received + bytes;
-        stream.send(new Uint8Array(bytes));
-        await until(() => received === whole);
-      };
-      await send(1);
-      const writes = [vi.spyOn(Socket.prototype, '_write'), vi.spyOn(Socket.prototype, '_writev')];
-      // A socket puts off its time-out with each read.
-      const reads = vi.spyOn(Socket.prototype as Socket & { _unrefTimer(): void }, '_unrefTimer');
-      const queued = vi.spyOn(Socket.prototype, 'push');
-      const error = vi.fn((Kind: typeof RangeError, _this: unknown, [text]: string[]) => new Kind(text));
-      vi.stubGlobal('RangeError', new Proxy(RangeError, { apply: error }));
-      for (let i = 0; i < 20; i++) await send(1000);
-      expect([reads.mock.calls.length, queued.mock.calls.length]).toEqual([20, 0]);
-      // Past the queue of the socket: this fails when the runtime no longer shows its descriptor.
-      expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBe(0);
-      expect(error).not.toHaveBeenCalled();
-      await send(5 * MIB);
-    } finally {
-      vi.restoreAllMocks();
-      vi.unstubAllGlobals();
-      await Promise.all([left.stop(), right.stop()]);
-    }
   });
 });

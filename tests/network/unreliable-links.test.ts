@@ -130,7 +130,8 @@ it.for(['dialler', 'both'] as const)(
     for (const line of lines) line.mute(whom);
     await speakUntil(() => downs > 0);
     heard.clear();
-    await speakUntil(() => heard.size === 2);
+    // With these short limits, pings that were sent on the dead connection can still cost the new one.
+    await speakUntil(() => heard.size === 2 && networks.every((network) => network.connected().length > 0));
     expect([one.connected(), two.connected()]).toEqual([[idOf(1)], [idOf(0)]]);
   },
 );
