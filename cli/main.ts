@@ -6,11 +6,12 @@ import { dataLayout } from '#node/config';
 
 /** The composition root: the one place that knows every room. Loaded by `phr start` alone. */
 const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
-  const [native, dashboards, { createLogger, systemClock }, { createNode }, { DiskSpace }] =
+  const [native, dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] =
     await Promise.all([
       import('#crypto/native'),
       import('#dashboard'),
-      import('#node/runtime'),
+      import('#node/runtime/clock.ts'),
+      import('#node/runtime/logger.ts'),
       import('#node/node.ts'),
       import('#storage'),
     ]);

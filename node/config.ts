@@ -4,14 +4,6 @@ import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { withEnvironment } from './config-environment.ts';
 
-export {
-  consumeUnusedKeyMarker,
-  createNodeKeyFile,
-  NodeKeyError,
-  readNodeKeyFile,
-  type NodeKey,
-  type NodeKeyErrorCode,
-} from './node-key.ts';
 export { listSettings } from './config-environment.ts';
 
 /**

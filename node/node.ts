@@ -2,30 +2,33 @@ import { equalBytes, toHex } from '#crypto';
 import { hashHeader, quorum } from '#consensus';
 import { readGrantIds } from '#consensus/ledger';
 import type { LostPart, NodeStatus } from '#node/api';
-import { createSelfSealer } from '#node/replication';
+import { createSelfSealer } from './backup/self-sealed-box.ts';
 import {
   PROXY_CONCURRENT_MAX,
   PROXY_PROTOCOL,
   PROXY_REQUEST_BYTES_MAX,
   PROXY_RESPONSE_BYTES_MAX,
-} from '#node/proxy';
-import { readBackupLog, retentionEffects, TRANSACTIONS_TOPIC, type CommittedBlock } from '#node/runtime';
+} from './proxy/reencryption-proxy.ts';
+import { readBackupLog } from './backup/backup-log.ts';
+import { retentionEffects } from './retention/retention-rules.ts';
+import { TRANSACTIONS_TOPIC } from './mempool/transaction-relay.ts';
+import type { CommittedBlock } from './ledger/ledger-application.ts';
+import { CONSULT_LIMITS, CONSULT_PROTOCOL, ConsultRelay } from './services/consult-relay.ts';
+import { createNodeServices } from './services/create-services.ts';
 import {
-  CONSULT_LIMITS,
-  CONSULT_PROTOCOL,
-  ConsultRelay,
-  createNodeServices,
   HARDENING_CONCURRENT_MAX,
   HARDENING_MESSAGE_BYTES_MAX,
   HARDENING_PROTOCOL,
+  signHostStatement,
+} from './services/passphrase-hardening.ts';
+import {
   IDENTITY_CONCURRENT_MAX,
   IDENTITY_MESSAGE_BYTES_MAX,
   IDENTITY_PROTOCOL,
-  identityKeyStatement,
-  signHostStatement,
-  throttle,
-  type NodeServices,
-} from '#node/services';
+} from './services/identity-oracle.ts';
+import { identityKeyStatement } from './services/identity-collector.ts';
+import { throttle } from './runtime/throttle.ts';
+import type { NodeServices } from './services/service-types.ts';
 import { isMaintenanceHeight, lockDirectory } from '#storage';
 import { NodeEventBus } from './monitoring/event-bus.ts';
 import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { decodeBlock } from '#consensus';
 import type { LedgerState } from '#consensus/ledger';
 import { equalBytes } from '#crypto';
-import { createTimeSlicer, StateStore, systemClock } from '#node/runtime';
+import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
+import { StateStore } from '#node/ledger/state-store.ts';
 import {
   compactDatabase,
   COMPACTED_FILE,

@@ -93,7 +93,7 @@ check the fingerprint over a separate channel, for example by telephone.
     const configFile = join(directory, 'config.json');
     if (existsSync(configFile)) throw new UsageError(`${configFile} is there already`);
 
-    const { peerIdFromSeed } = await import('#node/network');
+    const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
     const root = new Uint8Array(randomBytes(ROOT_BYTES));
     const keys = deriveNodeKeys(nobleBackend, root);
     const peerId = await peerIdFromSeed(keys.peerSeed);

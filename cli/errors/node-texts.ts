@@ -1,5 +1,5 @@
 import type { ConsensusErrorCode } from '#consensus';
-import type { StartRefusedCode } from '#node/runtime';
+import type { StartRefusedCode } from '#node/runtime/start-refused.ts';
 import type { ErrorHelp } from './ledger-texts.ts';
 
 /** Why a node does not start, or stops by itself. */

@@ -1,10 +1,11 @@
 import type { CryptoErrorCode } from '#crypto';
 import type { ClientErrorCode } from '#client/sdk';
-import type { NetworkErrorCode } from '#node/network';
-import type { ProxyRefusalCode } from '#node/proxy';
+import type { NetworkErrorCode } from '#node/network/network-error.ts';
+import type { ProxyRefusalCode } from '#node/proxy/proxy-refusal.ts';
 import type { CertificateErrorCode, IdentityRefusalCode } from '#node/services';
 import type { StorageErrorCode } from '#storage';
-import type { ConfigErrorCode, NodeKeyErrorCode } from '#node/config';
+import type { ConfigErrorCode } from '#node/config';
+import type { NodeKeyErrorCode } from '#node/node-key.ts';
 import type { EntryErrorCode } from '../membership/institution-entry.ts';
 import type { ErrorHelp } from './ledger-texts.ts';
 

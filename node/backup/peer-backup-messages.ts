@@ -1,5 +1,5 @@
 import { decode, encode, expectBytes, expectBytesUpTo, expectInteger, expectMap } from '#crypto';
-import { NetworkError } from '#node/network';
+import { NetworkError } from '../network/network-error.ts';
 
 /** How institutions keep for each other what only one of them has. */
 export const PEER_BACKUP_PROTOCOL = '/phr/safekeeping/1.0.0';

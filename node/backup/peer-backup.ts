@@ -1,7 +1,8 @@
 import { concatBytes, toHex, uint64, utf8, type Backend, type NodeKeys } from '#crypto';
-import { NetworkError } from '#node/network';
-import { errorCode, type Clock, type Logger } from '#node/runtime';
-import type { PeerBackupSource } from '#node/services';
+import { NetworkError } from '../network/network-error.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+import type { Clock } from '../runtime/clock.ts';
+import type { PeerBackupSource } from '../services/service-types.ts';
 import type { LedgerStore } from '#storage';
 import { createSelfSealer, type SelfSealer } from './self-sealed-box.ts';
 import {

@@ -9,7 +9,9 @@ import {
   type ForkHeads,
   type StateEvidence,
 } from '#node/api';
-import type { Fork, LedgerApplication, Logger } from '#node/runtime';
+import type { Fork } from './fork-detector.ts';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
+import type { Logger } from '../runtime/logger.ts';
 import type { LedgerStore } from '#storage';
 
 export const EVIDENCE_TOPIC = 'phr/evidence/1';

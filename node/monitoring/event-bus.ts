@@ -1,4 +1,4 @@
-import type { ServiceEvent } from '#node/services';
+import type { ServiceEvent } from '../services/service-types.ts';
 
 /** Passes a node's events to those who watch; a listener that throws does not keep the others from hearing. */
 export class NodeEventBus {

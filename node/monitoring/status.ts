@@ -2,7 +2,7 @@ import { equalBytes, toBase64Url, toHex } from '#crypto';
 import { quorum } from '#consensus';
 import type { InstitutionEntry } from '#consensus/ledger';
 import type { CopyStatus, LostPart, NodeStatus } from '#node/api';
-import type { RulesVersionGate } from '#node/runtime';
+import type { RulesVersionGate } from '../ledger/rules-version-gate.ts';
 import type { PeerVersion } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
 

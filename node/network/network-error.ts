@@ -44,7 +44,7 @@ const TEXT: Record<NetworkErrorCode, string> = {
 export type NetworkFacts = Readonly<Record<string, string | number>>;
 
 /**
- * The one error class of #node/network. `code` is stable. `remoteCode` is the code that the answering peer gave;
+ * The error class of the network layer. `code` is stable. `remoteCode` is the code that the answering peer gave;
  * it is a claim of that peer, already cut to lower-case letters, digits and dashes.
  */
 export class NetworkError extends Error {

@@ -8,7 +8,7 @@ import {
   type Epoch,
   type InstitutionEntry,
 } from '#consensus/ledger';
-import type { LedgerApplication } from '#node/runtime';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import type { NodeContext } from '../startup/node-context.ts';
 
 /** A node that this one may speak with. */

@@ -1,6 +1,6 @@
 import { decode, encode, toHex } from '#crypto';
-import type { Network } from '#node/network';
-import type { Clock } from '#node/runtime';
+import type { Network } from './network.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { RosterPeer } from './roster.ts';
 
 export const VERSION_EXCHANGE_PROTOCOL = '/phr/rules/1.0.0';

@@ -1,5 +1,5 @@
 import { toHex, uint32, type CID } from '#crypto';
-import { NetworkError } from '#node/network';
+import { NetworkError } from '../network/network-error.ts';
 import type { LedgerStore } from '#storage';
 import { decodeInventorySection, decodeInventorySummary, type RepairRequest } from './repair-messages.ts';
 import { PeerInventory } from './peer-inventory.ts';

@@ -7,7 +7,8 @@ import {
   type DecodedTransaction,
   type LedgerState,
 } from '#consensus/ledger';
-import { decodeBlockCached, startTimeSlice } from '#node/runtime';
+import { decodeBlockCached } from '../ledger/block-cache.ts';
+import { startTimeSlice } from '../runtime/clock.ts';
 import type { LedgerStore, PrivateRow } from '#storage';
 
 /** number -> record id. */

@@ -1,5 +1,5 @@
 import { toHex, type CID } from '#crypto';
-import type { Clock } from '#node/runtime';
+import type { Clock } from '../runtime/clock.ts';
 import { placement } from '#storage';
 import type { UnderReplicatedRecord } from './replica-census.ts';
 import type { PeerInventory } from './peer-inventory.ts';

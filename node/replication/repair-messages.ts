@@ -8,7 +8,7 @@ import {
   expectMap,
   type CID,
 } from '#crypto';
-import { NetworkError } from '#node/network';
+import { NetworkError } from '../network/network-error.ts';
 import { SECTION_RECORDS } from './record-bitmap.ts';
 
 /** What nodes ask each other about the records that they hold. */

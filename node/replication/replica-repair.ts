@@ -1,8 +1,10 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { DOMAIN, equalBytes, hash, toHex, type CID } from '#crypto';
 import type { CopyStatus } from '#node/api';
-import { NetworkError, replicaCount } from '#node/network';
-import { createTimeSlicer, errorCode, startTimeSlice, type Clock, type Logger } from '#node/runtime';
+import { NetworkError } from '../network/network-error.ts';
+import { replicaCount } from './replication.ts';
+import { createTimeSlicer, startTimeSlice, type Clock } from '../runtime/clock.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
 import type { LedgerStore } from '#storage';
 import { ReplicaCensus } from './replica-census.ts';
 import {

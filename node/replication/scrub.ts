@@ -1,5 +1,6 @@
 import { concatBytes, uint32, utf8, type CID } from '#crypto';
-import { errorCode, type Clock, type Logger } from '#node/runtime';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { LedgerStore } from '#storage';
 
 /** What is read at most, in bytes a second, so that people do not feel it. */

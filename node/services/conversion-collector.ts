@@ -9,7 +9,12 @@ import {
   type LedgerState,
 } from '#consensus/ledger';
 import type { ReleaseRequest } from '#node/api';
-import { decodeProxyReply, PROXY_PROTOCOL, PROXY_RESPONSE_BYTES_MAX, ReencryptionProxy } from '#node/proxy';
+import {
+  decodeProxyReply,
+  PROXY_PROTOCOL,
+  PROXY_RESPONSE_BYTES_MAX,
+  ReencryptionProxy,
+} from '../proxy/reencryption-proxy.ts';
 import { ServiceError, type CollectedConversions } from './service-types.ts';
 
 /** Once a threshold has answered, the others have this long to add theirs, so that a liar can be replaced. */

@@ -13,16 +13,14 @@ import {
   type Refusal,
 } from '#consensus/ledger';
 import { LOG_BYTES_MAX, rosterKeys, type LaneRange, type NodeStatus } from '#node/api';
-import type { Network } from '#node/network';
-import {
-  TagIndex,
-  type Backfill,
-  type BlockRetention,
-  type LedgerApplication,
-  type PendingUploads,
-  type RecordLog,
-  type TransactionRelay,
-} from '#node/runtime';
+import type { Network } from '../network/network.ts';
+import { TagIndex } from '../indexes/tag-index.ts';
+import type { Backfill } from '../sync/backfill.ts';
+import type { BlockRetention } from '../retention/block-retention.ts';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
+import type { PendingUploads } from '../retention/pending-uploads.ts';
+import type { RecordLog } from '../indexes/record-log.ts';
+import type { TransactionRelay } from '../mempool/transaction-relay.ts';
 import { StorageError, type DiskSpace, type LedgerStore } from '#storage';
 import { notificationTargets } from './notification-targets.ts';
 import { collectConversions, collectReleases, type ConversionCollectorInit } from './conversion-collector.ts';

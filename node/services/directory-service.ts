@@ -10,7 +10,8 @@ import {
 } from '#crypto';
 import { quorum, type ValidatorSet } from '#consensus';
 import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#node/api';
-import type { Clock, DirectoryLists, DirectoryVersion } from '#node/runtime';
+import type { Clock } from '../runtime/clock.ts';
+import type { DirectoryLists, DirectoryVersion } from '../indexes/directory-lists.ts';
 import { ServiceError, type DirectoryQuery, type DirectoryResult } from './service-types.ts';
 
 export const DIRECTORY_PROTOCOL = '/phr/directory/1.0.0';

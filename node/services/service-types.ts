@@ -1,7 +1,7 @@
 import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
 import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest } from '#node/api';
-import type { RecordedRefusal } from '#node/proxy';
+import type { RecordedRefusal } from '../proxy/refusal-log.ts';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';
 

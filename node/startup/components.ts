@@ -2,38 +2,34 @@ import { join } from 'node:path';
 import { DOMAIN, signTagged, verifyTagged, type CID } from '#crypto';
 import { decodeBlock, quorum } from '#consensus';
 import { hashTransaction, storedHashOf } from '#consensus/ledger';
-import type { PeerBackup, ReplicaRepair, Scrub } from '#node/replication';
-import {
-  createNetwork,
-  createReplication,
-  summarizeRecordHeader,
-  type Network,
-  type RecordDag,
-  type Replication,
-} from '#node/network';
-import { ReencryptionProxy, Resharer } from '#node/proxy';
-import {
-  AttachmentFetcher,
-  BlockReferences,
-  createConsensusDriver,
-  createTimeSlicer,
-  errorCode,
-  LedgerApplication,
-  PendingUploads,
-  RestartableDriver,
-  ServingGate,
-  TRANSACTIONS_TOPIC,
-  withBlockSource,
-  withTimeSlicedValidation,
-  type BlockRetention,
-  type Clock,
-  type ConsensusDriver,
-  type ConsensusPorts,
-  type DirectoryLists,
-  type RecordLog,
-  type TransactionRelay,
-} from '#node/runtime';
-import { IdentityOracle, PassphraseHardener, type DirectoryService } from '#node/services';
+import type { PeerBackup } from '../backup/peer-backup.ts';
+import type { ReplicaRepair } from '../replication/replica-repair.ts';
+import type { Scrub } from '../replication/scrub.ts';
+import { createNetwork } from '../network/create-network.ts';
+import { createReplication, type Replication } from '../replication/replication.ts';
+import { summarizeRecordHeader, type RecordDag } from '../replication/record-dag.ts';
+import type { Network } from '../network/network.ts';
+import { ReencryptionProxy } from '../proxy/reencryption-proxy.ts';
+import { Resharer } from '../proxy/resharer.ts';
+import { AttachmentFetcher } from '../replication/attachment-fetcher.ts';
+import { BlockReferences } from '../retention/block-references.ts';
+import { createConsensusDriver } from '../consensus/driver.ts';
+import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
+import { errorCode } from '../runtime/logger.ts';
+import { LedgerApplication } from '../ledger/ledger-application.ts';
+import { PendingUploads } from '../retention/pending-uploads.ts';
+import { RestartableDriver } from '../consensus/restartable-driver.ts';
+import { ServingGate } from '../retention/serving-gate.ts';
+import { TRANSACTIONS_TOPIC, type TransactionRelay } from '../mempool/transaction-relay.ts';
+import { withBlockSource } from '../ledger/block-cache.ts';
+import { withTimeSlicedValidation } from '../ledger/time-sliced-validation.ts';
+import type { BlockRetention } from '../retention/block-retention.ts';
+import type { ConsensusDriver, ConsensusPorts } from '../consensus/ports.ts';
+import type { DirectoryLists } from '../indexes/directory-lists.ts';
+import type { RecordLog } from '../indexes/record-log.ts';
+import { IdentityOracle } from '../services/identity-oracle.ts';
+import { PassphraseHardener } from '../services/passphrase-hardening.ts';
+import type { DirectoryService } from '../services/directory-service.ts';
 import {
   DiskSpace,
   openBlockstore,

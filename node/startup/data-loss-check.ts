@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LostPart } from '#node/api';
-import { BlockReferences } from '#node/runtime';
+import { BlockReferences } from '../retention/block-references.ts';
 import { checkDatabaseIntegrity, hasBlockFile, openLedgerStore } from '#storage';
 import { dataLayout } from '../config.ts';
 

@@ -1,10 +1,12 @@
-import { DirectoryLists, RecordLog, withBlockSource } from '#node/runtime';
+import { DirectoryLists } from '../indexes/directory-lists.ts';
+import { RecordLog } from '../indexes/record-log.ts';
+import { withBlockSource } from '../ledger/block-cache.ts';
 import {
   DIRECTORY_CONCURRENT_MAX,
   DIRECTORY_MESSAGE_BYTES_MAX,
   DIRECTORY_PROTOCOL,
   DirectoryService,
-} from '#node/services';
+} from '../services/directory-service.ts';
 import type { NodeContext } from './node-context.ts';
 import type { NodeComponents } from './components.ts';
 

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { equalBytes } from '#crypto';
-import { BatchLinger, TransactionRelay, TRANSACTIONS_TOPIC } from '#node/runtime';
+import { BatchLinger } from '../mempool/batch-linger.ts';
+import { TransactionRelay, TRANSACTIONS_TOPIC } from '../mempool/transaction-relay.ts';
 import { SubmissionLog } from '#storage';
 import type { NodeContext } from './node-context.ts';
 import type { NodeComponents } from './components.ts';

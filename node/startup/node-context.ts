@@ -2,8 +2,11 @@ import { deriveNodeKeys, equalBytes, type Backend, type NodeKeys } from '#crypto
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { deriveIdentityKeys, type IdentityKeys } from '#crypto/identity';
 import { chainIdOf, decodeGenesis, nodesOf, type Genesis } from '#consensus/ledger';
-import { consumeUnusedKeyMarker, type Config } from '#node/config';
-import { StartRefused, systemClock, type Clock, type Logger } from '#node/runtime';
+import { consumeUnusedKeyMarker } from '../node-key.ts';
+import type { Config } from '../config.ts';
+import { StartRefused } from '../runtime/start-refused.ts';
+import { systemClock, type Clock } from '../runtime/clock.ts';
+import type { Logger } from '../runtime/logger.ts';
 import { withSignatureCache } from '../consensus/signature-cache.ts';
 
 export interface NodeInit {

@@ -2,26 +2,28 @@ import { decodeRecordHeader, type CID } from '#crypto';
 import { quorum } from '#consensus';
 import {
   encodePeerBackupMessage,
-  encodeRepairMessage,
   PEER_BACKUP_MESSAGE_BYTES_MAX,
   PEER_BACKUP_PROTOCOL,
-  PeerBackup,
-  RecordNumbering,
+} from '../backup/peer-backup-messages.ts';
+import {
+  encodeRepairMessage,
   REPAIR_PROTOCOL,
   REPAIR_REQUEST_BYTES_MAX,
   REPAIR_RESPONSE_BYTES_MAX,
-  ReplicaRepair,
-  Scrub,
-} from '#node/replication';
-import { bodyBlocks, type Network, type Replication } from '#node/network';
-import {
-  BlockRetention,
-  type AttachmentFetcher,
-  type BlockReferences,
-  type ChainReaderStore,
-  type LedgerApplication,
-  type ServingGate,
-} from '#node/runtime';
+} from '../replication/repair-messages.ts';
+import { PeerBackup } from '../backup/peer-backup.ts';
+import { RecordNumbering } from '../replication/record-numbering.ts';
+import { ReplicaRepair } from '../replication/replica-repair.ts';
+import { Scrub } from '../replication/scrub.ts';
+import { bodyBlocks } from '../replication/record-dag.ts';
+import type { Network } from '../network/network.ts';
+import type { Replication } from '../replication/replication.ts';
+import { BlockRetention } from '../retention/block-retention.ts';
+import type { AttachmentFetcher } from '../replication/attachment-fetcher.ts';
+import type { BlockReferences } from '../retention/block-references.ts';
+import type { ChainReaderStore } from '../ledger/block-cache.ts';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
+import type { ServingGate } from '../retention/serving-gate.ts';
 import type { DiskSpace, DurableBlockstore } from '#storage';
 import type { NodeContext } from './node-context.ts';
 import type { NodeComponents } from './components.ts';

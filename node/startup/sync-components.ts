@@ -1,25 +1,24 @@
 import { faultBound } from '#consensus';
-import type { Network, ProtocolId } from '#node/network';
+import type { Network, ProtocolId } from '../network/network.ts';
+import { Backfill, BACKFILL_PROTOCOL, BACKFILL_REQUEST_BYTES_MAX, serveBackfill } from '../sync/backfill.ts';
+import { LagDetector } from '../sync/lag-detector.ts';
+import { PEER_MESSAGE_BYTES_MAX } from '../consensus/messages.ts';
 import {
-  Backfill,
-  BACKFILL_PROTOCOL,
-  BACKFILL_REQUEST_BYTES_MAX,
-  LagDetector,
-  PEER_MESSAGE_BYTES_MAX,
-  serveBackfill,
   serveStateDiffs,
+  STATE_DIFF_REQUEST_BYTES_MAX,
+  STATE_DIFF_RESPONSE_BYTES_MAX,
+  StateDiffSync,
+} from '../sync/state-diff-sync.ts';
+import {
   SNAPSHOT_PROTOCOL,
   SNAPSHOT_REQUEST_BYTES_MAX,
   SNAPSHOT_RESPONSE_BYTES_MAX,
   SnapshotServer,
-  SnapshotSync,
-  STATE_DIFF_REQUEST_BYTES_MAX,
-  STATE_DIFF_RESPONSE_BYTES_MAX,
-  StateDiffSync,
-  type LedgerApplication,
-  type RestartableDriver,
-  type ServingGate,
-} from '#node/runtime';
+} from '../sync/snapshot-server.ts';
+import { SnapshotSync } from '../sync/snapshot-sync.ts';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
+import type { RestartableDriver } from '../consensus/restartable-driver.ts';
+import type { ServingGate } from '../retention/serving-gate.ts';
 import type { DiskSpace, LedgerStore } from '#storage';
 import type { NodeContext } from './node-context.ts';
 import type { PeerRoster } from '../network/roster.ts';

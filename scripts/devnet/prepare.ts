@@ -18,8 +18,9 @@ import {
   type Genesis,
   type Institution,
 } from '#consensus/ledger';
-import { createNodeKeyFile, type ConfigInput } from '#node/config';
-import { peerIdFromSeed } from '#node/network';
+import { createNodeKeyFile } from '#node/node-key.ts';
+import type { ConfigInput } from '#node/config';
+import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
 import { DEVNET_NAME_PREFIX } from '#cli';
 import { DevnetError } from './devnet-error.ts';
 import { nodeFiles } from './processes/spawn.ts';

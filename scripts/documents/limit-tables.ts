@@ -1,7 +1,7 @@
 /** The tables of limits in docs/OPERATING.md, with the values that the code enforces. */
 import { FILE_BYTES_MAX, JSON_BODY_BYTES_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
 import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#client/clinical';
-import { PENDING_UPLOAD_BYTES_MAX, PENDING_UPLOAD_TTL_MS } from '#node/runtime';
+import { PENDING_UPLOAD_BYTES_MAX, PENDING_UPLOAD_TTL_MS } from '#node/retention/pending-uploads.ts';
 import { DISK_RESERVE_BYTES } from '#storage';
 import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphrase-quality.ts';
 import { INLINE_DOCUMENT_BYTES_MAX } from '../../dashboard/app/worker/record/write-records.ts';

@@ -2,7 +2,7 @@ import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex, type CID } from '#crypto';
-import { BLOCK_PROTOCOL } from '#node/network';
+import { BLOCK_PROTOCOL } from '../../node/network/block-exchange.ts';
 import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
 
 describe('blocks over the net', () => {

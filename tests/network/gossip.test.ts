@@ -1,6 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { GossipVerdict } from '#node/network';
+import type { GossipVerdict } from '../../node/network/network.ts';
 import { captureRejection, Mesh, nextTimerTurn, text, textOf, TOPIC, until } from './mesh.ts';
 
 interface Seen {

@@ -1,6 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { BLOCK_PROTOCOL, DIRECT_PROTOCOL } from '#node/network';
+import { BLOCK_PROTOCOL } from '../../node/network/block-exchange.ts';
+import { DIRECT_PROTOCOL } from '../../node/network/direct-channel.ts';
 import { captureRejection, Mesh, randomBlock, text, textOf, until } from './mesh.ts';
 
 describe('members only', () => {

@@ -11,14 +11,9 @@ import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import { linkOf, type CID } from '#crypto';
-import {
-  createNetwork,
-  peerIdFromSeed,
-  type Network,
-  type NetworkInit,
-  type NetworkLogger,
-  type NetworkMember,
-} from '#node/network';
+import { createNetwork } from '../../node/network/create-network.ts';
+import { peerIdFromSeed } from '../../node/network/libp2p-host.ts';
+import type { Network, NetworkInit, NetworkLogger, NetworkMember } from '../../node/network/network.ts';
 import { openBlockstore, type DurableBlockstore } from '#storage';
 
 export const TOPIC = 'phr/test';

@@ -18,12 +18,12 @@ import { storedHashOf } from '#consensus/ledger';
 import {
   createReplication,
   receiptsNeeded,
-  REPLICA_PROTOCOL,
   replicaCount,
-  type RecordHeaderParser,
-  type ReplicaReceipt,
   type Replication,
-} from '#node/network';
+} from '../../node/replication/replication.ts';
+import { REPLICA_PROTOCOL } from '../../node/replication/replica-messages.ts';
+import type { RecordHeaderParser } from '../../node/replication/record-dag.ts';
+import type { ReplicaReceipt } from '../../node/replication/receipt-collection.ts';
 import { placement } from '#storage';
 import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
 

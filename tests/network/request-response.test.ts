@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { NetworkError } from '#node/network';
+import { NetworkError } from '../../node/network/network-error.ts';
 import { captureRejection, Mesh, text, textOf, until } from './mesh.ts';
 
 class Refused extends Error {

@@ -2,13 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import {
-  createNetwork,
-  peerIdFromSeed,
-  type Network,
-  type NetworkLimits,
-  type NetworkMember,
-} from '#node/network';
+import { createNetwork } from '../../node/network/create-network.ts';
+import { peerIdFromSeed } from '../../node/network/libp2p-host.ts';
+import type { Network, NetworkMember } from '../../node/network/network.ts';
+import type { NetworkLimits } from '../../node/network/network-limits.ts';
 import { openBlockstore } from '#storage';
 import { SimulatedLink, type LinkQuality } from './simulated-link.ts';
 import { nextTimerTurn, recordingLogger, text, textOf, until } from './mesh.ts';

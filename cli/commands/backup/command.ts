@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { decodeGenesis } from '#consensus/ledger';
-import { recordBackup } from '#node/runtime';
+import { recordBackup } from '#node/backup/backup-log.ts';
 import { lockDirectory } from '#storage';
 import { restoreBackup, verifyBackup, type BackupVerification } from './verify-and-restore.ts';
 import {

@@ -1,13 +1,10 @@
 import { bodyMatchesHeader, decodeBlock, decodeCertificate, hashHeader, verifyCertificate } from '#consensus';
 import { ValidatorHistory, type Genesis, type LedgerState } from '#consensus/ledger';
 import { equalBytes, toHex, type Backend } from '#crypto';
-import {
-  createTimeSlicer,
-  readBackfillProgress,
-  readValidatorSetChanges,
-  StateStore,
-  systemClock,
-} from '#node/runtime';
+import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
+import { readBackfillProgress } from '#node/sync/backfill.ts';
+import { readValidatorSetChanges } from '#node/ledger/validator-set-changes.ts';
+import { StateStore } from '#node/ledger/state-store.ts';
 import type { LedgerStore, StatePages, StoredBlock } from '#storage';
 import type { CheckFinding } from './command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';

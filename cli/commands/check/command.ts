@@ -175,7 +175,7 @@ export async function checkNodeKey(
       ? { part: 'key', state: 'ok', text: `node ${toHex(keys.id)}, which joins a running network` }
       : { part: 'key', state: 'failed', text: 'the genesis has no institution with this key' };
   }
-  const { peerIdFromSeed } = await import('#node/network');
+  const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
   if ((await peerIdFromSeed(keys.peerSeed)) !== self.peerId) {
     return { part: 'key', state: 'failed', text: `the genesis gives ${self.name} another peer id` };
   }

@@ -5,7 +5,7 @@ import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
 export async function diagnoseRunningNode(status: NodeStatus): Promise<Diagnostic[]> {
-  const { CLOCK_OFFSET_MS_MAX } = await import('#node/runtime');
+  const { CLOCK_OFFSET_MS_MAX } = await import('#node/consensus/head-statements.ts');
   return [
     networkDiagnostic(status),
     clockDiagnostic(status, CLOCK_OFFSET_MS_MAX),

@@ -4,8 +4,9 @@ import { deriveNodeKeys, derivePersonKeys, nobleBackend, toHex, type PublicKeys 
 import { createNativeBackend } from '#crypto/native';
 import { membershipMajority, signAdmission, type Applicant } from '#consensus/ledger';
 import { createClient, isLedgerRefusal, TRUST_NODE, type PhrClient } from '#client/sdk';
-import { createNodeKeyFile, type ConfigInput } from '#node/config';
-import { peerIdFromSeed } from '#node/network';
+import { createNodeKeyFile } from '#node/node-key.ts';
+import type { ConfigInput } from '#node/config';
+import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
 import { EXIT, numberOption, type CliIo, type Command } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
 import { nodeFiles } from '../processes/spawn.ts';

@@ -25,7 +25,7 @@ import {
   type Transaction,
   type TransactionKind,
 } from '#consensus/ledger';
-import { LedgerApplication } from '#node/runtime';
+import { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
 import { openLedgerStore } from '#storage';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { getHeapSpaceStatistics } from 'node:v8';
 import type { StateChange } from '#consensus/ledger';
-import { StateStore } from '#node/runtime';
+import { StateStore } from '../../../node/ledger/state-store.ts';
 import { openLedgerStore } from '#storage';
 import { statePlot, type StateMeasurements } from './state-size-plot.ts';
 

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { systemClock } from '#node/runtime';
+import { systemClock } from '../../../node/runtime/clock.ts';
 import { FakeServices } from '../../unit/dashboard/fake-services.ts';
 import { startTestDashboard, type TestDashboard } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';

@@ -17,7 +17,7 @@ import {
   type ValidatorSet,
 } from '#consensus';
 import { decodeMessage } from '#consensus/pbft';
-import { createConsensusDriver } from '#node/runtime';
+import { createConsensusDriver } from '../../../node/consensus/driver.ts';
 import type { ConsensusApplication, ConsensusDriver, ConsensusPorts } from '../../../node/consensus/ports.ts';
 import { decodePeerMessage } from '../../../node/consensus/messages.ts';
 import { Queue } from './queue.ts';

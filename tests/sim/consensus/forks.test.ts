@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
 import { DOMAIN, signTagged, toHex } from '#crypto';
 import { bitmapOf, decodeBlock, encodeBlock, encodeCertificate, hashHeader, voteBytes } from '#consensus';
-import type { Fork } from '#node/runtime';
+import type { Fork } from '../../../node/evidence/fork-detector.ts';
 import { encodePeerMessage, type CertifiedBytes } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 

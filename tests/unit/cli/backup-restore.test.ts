@@ -2,7 +2,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync 
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, utf8 } from '#crypto';
-import { StateStore } from '#node/runtime';
+import { StateStore } from '../../../node/ledger/state-store.ts';
 import { hasBlockFile, openBlockstore, openStatePages } from '#storage';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
 import {

@@ -7,7 +7,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { sha256, toHex, uint32 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { StateStore } from '#node/runtime';
+import { StateStore } from '../../../node/ledger/state-store.ts';
 import {
   copyLedger,
   hashFile,

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { linkOf, utf8 } from '#crypto';
-import { BlockReferences } from '#node/runtime';
+import { BlockReferences } from '../../../node/retention/block-references.ts';
 import { openBlockstore, openLedgerStore } from '#storage';
 import {
   detectDataLoss,

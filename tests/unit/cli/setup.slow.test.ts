@@ -2,7 +2,8 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { loadConfig, readNodeKeyFile } from '#node/config';
+import { loadConfig } from '#node/config';
+import { readNodeKeyFile } from '../../../node/node-key.ts';
 import { nginxSite, systemdUnit } from '../../../cli/commands/setup/service-files.ts';
 import { tlsFiles } from '../tls-files.ts';
 import { phr } from './run-phr.ts';

@@ -1,6 +1,6 @@
 import { linkOf, nobleBackend, sha256, utf8, type CID } from '#crypto';
 import type { BlockEvent, NodeStatus } from '#client/sdk';
-import type { RecordedRefusal } from '#node/proxy';
+import type { RecordedRefusal } from '../../../node/proxy/refusal-log.ts';
 import {
   ServiceError,
   type CertifiedHead,

@@ -4,7 +4,7 @@ import { decodeBlock } from '#consensus';
 import { decodeTransaction, readProvisional, readRecord, readStanding } from '#consensus/ledger';
 import type { Hit, PhrClient } from '#client/sdk';
 import type { Gateway } from '#client/gateway';
-import { RecordNumbering } from '#node/replication';
+import { RecordNumbering } from '../../../node/replication/record-numbering.ts';
 import { retentionEffects } from '../../../node/retention/retention-rules.ts';
 import { failureCode } from '../sdk/support/clinic.ts';
 import { MemoryRows } from '../sdk/support/fake-record-log.ts';

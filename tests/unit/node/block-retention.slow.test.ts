@@ -15,8 +15,11 @@ import {
 } from '#crypto';
 import { decodeTransaction, genesisState } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { bodyBlocks } from '#node/network';
-import { BlockReferences, BlockRetention, ServingGate, systemClock } from '#node/runtime';
+import { bodyBlocks } from '../../../node/replication/record-dag.ts';
+import { BlockReferences } from '../../../node/retention/block-references.ts';
+import { BlockRetention } from '../../../node/retention/block-retention.ts';
+import { ServingGate } from '../../../node/retention/serving-gate.ts';
+import { systemClock } from '../../../node/runtime/clock.ts';
 import { openBlockstore, openLedgerStore } from '#storage';
 import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
 import { genesisOf } from '../ledger/consortium.ts';

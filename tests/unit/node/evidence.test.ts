@@ -15,7 +15,7 @@ import {
 import { encodeGenesis, encodeNodeEvidence, readCount, validatorsOf } from '#consensus/ledger';
 import { encodeEvidence, type SignedVote } from '#consensus/pbft';
 import { verifyTwoCertificates } from '#client/sdk';
-import { LedgerApplication } from '#node/runtime';
+import { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
 import { openLedgerStore } from '#storage';
 import { EVIDENCE_PER_NODE_MAX } from '../../../node/evidence/evidence-pool.ts';
 import { EvidenceRelay } from '../../../node/evidence/evidence-relay.ts';

@@ -10,7 +10,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { consumeUnusedKeyMarker, createNodeKeyFile } from '#node/config';
+import { consumeUnusedKeyMarker, createNodeKeyFile } from '../../../node/node-key.ts';
 
 const root = new Uint8Array(32).fill(1);
 let directory: string;

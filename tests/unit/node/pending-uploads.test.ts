@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, sha256, toHex, utf8, type CID } from '#crypto';
-import { BlockReferences, PENDING_UPLOAD_TTL_MS, PendingUploads } from '#node/runtime';
+import { BlockReferences } from '../../../node/retention/block-references.ts';
+import { PENDING_UPLOAD_TTL_MS, PendingUploads } from '../../../node/retention/pending-uploads.ts';
 import { openLedgerStore, type LedgerStore } from '#storage';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import type { LedgerApplication } from '#node/runtime';
+import type { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
 import type { NodeContext } from '../../../node/startup/node-context.ts';
 import { PeerRoster } from '../../../node/network/roster.ts';
 import { Consortium } from '../ledger/consortium.ts';

@@ -1,6 +1,6 @@
 import { cpSync } from 'node:fs';
 import { bitmapOf, hashHeader, voteBytes, type Block, type CommitCertificate } from '#consensus';
-import { LedgerApplication } from '#node/runtime';
+import { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
 import { openLedgerStore, type LedgerStore } from '#storage';
 import { DOMAIN, equalBytes, signTagged, toHex } from '#crypto';
 import { expect } from 'vitest';

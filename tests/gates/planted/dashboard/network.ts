@@ -1,2 +1,2 @@
 // expected: eslint(no-restricted-imports)
-export { thing } from '#node/network';
+export { thing } from '#node/network/network.ts';

@@ -1,2 +1,2 @@
 // expected: eslint(no-restricted-imports)
-export { thing } from '#node/proxy';
+export { thing } from '#node/proxy/resharer.ts';

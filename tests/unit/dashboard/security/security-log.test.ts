@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { createLogger } from '#node/runtime';
+import { createLogger } from '../../../../node/runtime/logger.ts';
 import { LINES_PER_MINUTE_MAX, SecurityLog } from '../../../../dashboard/security/security-log.ts';
 import { hexOf, idOf, personOf } from '../fake-services.ts';
 import {

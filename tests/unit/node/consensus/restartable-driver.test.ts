@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { RestartableDriver, ServingGate, type ConsensusDriver } from '#node/runtime';
+import { RestartableDriver } from '../../../../node/consensus/restartable-driver.ts';
+import { ServingGate } from '../../../../node/retention/serving-gate.ts';
+import type { ConsensusDriver } from '../../../../node/consensus/ports.ts';
 
 /** Drivers that note what is asked of them; with `isFailing` each fails while it is stopped. */
 function world({ isFailing = false } = {}) {

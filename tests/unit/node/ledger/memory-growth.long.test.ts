@@ -1,6 +1,7 @@
 import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
-import { DirectoryLists, systemClock } from '#node/runtime';
+import { DirectoryLists } from '../../../../node/indexes/directory-lists.ts';
+import { systemClock } from '../../../../node/runtime/clock.ts';
 import { link, node, person } from '../../ledger/consortium.ts';
 import { silentLogger, TestChain } from '../test-chain.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { encode, equalBytes, toHex } from '#crypto';
 import { decodeBlock, encodeBlock } from '#consensus';
 import { membersAt, readRuleChange } from '#consensus/ledger';
-import type { CommittedBlock } from '#node/runtime';
+import type { CommittedBlock } from '../../../../node/ledger/ledger-application.ts';
 import { VersionExchange } from '../../../../node/network/version-exchange.ts';
 import { buildNodeStatus } from '../../../../node/monitoring/status.ts';
 import { Consortium, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';

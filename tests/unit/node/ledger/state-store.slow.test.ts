@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect, it, vi } from 'vitest';
 import { sha256, toHex, utf8 } from '#crypto';
 import { LedgerState, StoredStates, type StateChange } from '#consensus/ledger';
-import { StateStore } from '#node/runtime';
+import { StateStore } from '../../../../node/ledger/state-store.ts';
 import { copyLedger, openLedgerStore, type LedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 

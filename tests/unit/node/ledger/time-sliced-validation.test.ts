@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
-import { withTimeSlicedValidation } from '#node/runtime';
+import { withTimeSlicedValidation } from '../../../../node/ledger/time-sliced-validation.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { TestChain } from '../test-chain.ts';
 

@@ -7,8 +7,8 @@ import {
   readPerson,
   selectTransactions,
 } from '#consensus/ledger';
-import { Mempool } from '#node/runtime';
 import {
+  Mempool,
   MEMPOOL_PARKED_MAX,
   MEMPOOL_SENDER_MAX,
   MEMPOOL_TRANSACTIONS_MAX,

@@ -7,7 +7,7 @@ import {
   verifyReleaseAnswer,
   type ReleaseItem,
 } from '#client/sdk';
-import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { backend, INSTITUTIONS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 

@@ -30,7 +30,7 @@ import {
   type EmergencySharing,
 } from '#consensus/ledger';
 import { decodeReleaseAnswer } from '#client/sdk';
-import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { backend, DAY_MS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ResharingFixture } from './resharing-fixture.ts';
 

@@ -16,7 +16,7 @@ import {
 } from '#crypto';
 import { hashTransaction, nodesOf, readNextSequence, type Bodies } from '#consensus/ledger';
 import { decodeProxyAnswer, type UnverifiedProxyAnswer } from '#client/sdk';
-import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import {
   backend,
   DAY_MS,

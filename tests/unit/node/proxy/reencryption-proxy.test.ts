@@ -13,7 +13,7 @@ import {
 } from '#crypto';
 import { readAccess, readGrant, readRecord } from '#consensus/ledger';
 import { verifyProxyAnswer } from '#client/sdk';
-import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { VerifiedHeaderCache } from '../../../../node/proxy/anchored-header.ts';
 import { backend, DAY_MS, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';

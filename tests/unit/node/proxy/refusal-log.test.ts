@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { sha256, toHex, uint64 } from '#crypto';
-import { ReencryptionProxy, REFUSALS_MAX, REFUSALS_UNKNOWN_MAX } from '#node/proxy';
+import { ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
+import { RefusalLog, REFUSALS_MAX, REFUSALS_UNKNOWN_MAX } from '../../../../node/proxy/refusal-log.ts';
 import { person } from '../../ledger/consortium.ts';
-import { RefusalLog } from '../../../../node/proxy/refusal-log.ts';
 import { openLedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 import { ProxyFixture } from './proxy-fixture.ts';

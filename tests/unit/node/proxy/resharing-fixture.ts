@@ -21,7 +21,7 @@ import {
   type Grant,
   type Transaction,
 } from '#consensus/ledger';
-import { Resharer } from '#node/proxy';
+import { Resharer } from '../../../../node/proxy/resharer.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { deriveNodeKeys, nobleBackend, sha256, toHex, utf8, type NodeKeys } from '#crypto';
-import { encodePeerBackupMessage, PeerBackup } from '#node/replication';
-import { NetworkError } from '#node/network';
+import { encodePeerBackupMessage } from '../../../../node/backup/peer-backup-messages.ts';
+import { PeerBackup } from '../../../../node/backup/peer-backup.ts';
+import { NetworkError } from '../../../../node/network/network-error.ts';
 import { WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
 import { logger, TestClock } from './replication-fixture.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { sha256, utf8 } from '#crypto';
-import { HOLDER_TIMEOUT_MS } from '#node/replication';
+import { HOLDER_TIMEOUT_MS } from '../../../../node/replication/replica-repair.ts';
 import { ReplicationFixture, type Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;

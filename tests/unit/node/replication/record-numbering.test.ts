@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
-import { RecordNumbering } from '#node/replication';
+import { RecordNumbering } from '../../../../node/replication/record-numbering.ts';
 import { openLedgerStore, type LedgerStore } from '#storage';
 import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../../sdk/support/clinic.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { HOLDER_TIMEOUT_MS } from '#node/replication';
+import { HOLDER_TIMEOUT_MS } from '../../../../node/replication/replica-repair.ts';
 import { ReplicationFixture, type Disk } from './replication-fixture.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,7 +1,8 @@
 import { linkOf, sha256, toHex, uint32, utf8, type CID } from '#crypto';
-import { ReplicaRepair } from '#node/replication';
+import { ReplicaRepair } from '../../../../node/replication/replica-repair.ts';
 import { decodeRepairRequest, encodeRepairMessage } from '../../../../node/replication/repair-messages.ts';
-import { NetworkError, replicaCount } from '#node/network';
+import { NetworkError } from '../../../../node/network/network-error.ts';
+import { replicaCount } from '../../../../node/replication/replication.ts';
 import { placement, type PrivateRow } from '#storage';
 
 export const logger = { debug() {}, info() {}, warn() {}, error() {} };

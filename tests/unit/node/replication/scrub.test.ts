@@ -1,7 +1,8 @@
 import { afterEach, expect, it } from 'vitest';
 import { linkOf, sha256, uint32, utf8, type CID } from '#crypto';
-import { Scrub } from '#node/replication';
-import { AttachmentFetcher, BlockReferences } from '#node/runtime';
+import { Scrub } from '../../../../node/replication/scrub.ts';
+import { AttachmentFetcher } from '../../../../node/replication/attachment-fetcher.ts';
+import { BlockReferences } from '../../../../node/retention/block-references.ts';
 import { openLedgerStore, type LedgerStore } from '#storage';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 import { logger, ReplicationFixture, TestClock } from './replication-fixture.ts';

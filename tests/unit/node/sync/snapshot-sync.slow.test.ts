@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode } from '#crypto';
-import { readBackfillProgress, serveBackfill } from '#node/runtime';
+import { readBackfillProgress, serveBackfill } from '../../../../node/sync/backfill.ts';
 import { TestChain } from '../test-chain.ts';
 import {
   forgedResponses,

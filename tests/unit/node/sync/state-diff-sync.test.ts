@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { decode, encode } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
-import { serveStateDiffs, StateDiffSync, withTimeSlicedValidation } from '#node/runtime';
-import { STATE_DIFF_LAG_MIN } from '../../../../node/sync/state-diff-sync.ts';
+import { serveStateDiffs, STATE_DIFF_LAG_MIN, StateDiffSync } from '../../../../node/sync/state-diff-sync.ts';
+import { withTimeSlicedValidation } from '../../../../node/ledger/time-sliced-validation.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { silentLogger, TestChain } from '../test-chain.ts';
 

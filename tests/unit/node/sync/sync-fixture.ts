@@ -2,7 +2,10 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { decode, encode } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
-import { Backfill, LagDetector, serveBackfill, SnapshotServer, SnapshotSync } from '#node/runtime';
+import { Backfill, serveBackfill } from '../../../../node/sync/backfill.ts';
+import { LagDetector } from '../../../../node/sync/lag-detector.ts';
+import { SnapshotServer } from '../../../../node/sync/snapshot-server.ts';
+import { SnapshotSync } from '../../../../node/sync/snapshot-sync.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { silentLogger, TestChain } from '../test-chain.ts';
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import type { DirectoryLists } from '#node/runtime';
+import type { DirectoryLists } from '../../../../node/indexes/directory-lists.ts';
 import type { DirectoryResult } from '#node/services';
 import { failureCode, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 import { MemoryRows } from '../support/fake-record-log.ts';

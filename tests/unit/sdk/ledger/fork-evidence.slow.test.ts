@@ -26,7 +26,7 @@ import {
   type ForkHeads,
   type StateEvidence,
 } from '#client/sdk';
-import { readValidatorSetChanges } from '#node/runtime';
+import { readValidatorSetChanges } from '../../../../node/ledger/validator-set-changes.ts';
 import { EvidenceRelay } from '../../../../node/evidence/evidence-relay.ts';
 import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';
 import { failureCode, openClinic, type Clinic } from '../support/clinic.ts';

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { encode, toHex, utf8 } from '#crypto';
 import { readAudit, readAuditCount } from '#consensus/ledger';
 import { API_PREFIX, recordedBy, ROUTES } from '#client/sdk';
-import { ReencryptionProxy } from '#node/proxy';
+import { ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { ProxyFixture } from '../../node/proxy/proxy-fixture.ts';
 import { failureCode, NOVEMBER, openClinic, selectAllRecords, type Clinic } from '../support/clinic.ts';
 

@@ -1,7 +1,8 @@
 import { fromHex, toBase64Url, toHex, type NodeKeys } from '#crypto';
 import { decodeHeader } from '#consensus';
 import { decodeTransaction, validatorsAt } from '#consensus/ledger';
-import { DirectoryLists, systemClock } from '#node/runtime';
+import { DirectoryLists } from '../../../../node/indexes/directory-lists.ts';
+import { systemClock } from '../../../../node/runtime/clock.ts';
 import { DirectoryService, ServiceError, type DirectoryResult } from '#node/services';
 import { MemoryRows } from './fake-record-log.ts';
 import type { FakeNetwork } from './fake-network.ts';

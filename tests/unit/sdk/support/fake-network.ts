@@ -54,7 +54,8 @@ import {
   type NodeStatus,
   type PhrClient,
 } from '#client/sdk';
-import { readValidatorSetChanges, TagIndex } from '#node/runtime';
+import { readValidatorSetChanges } from '../../../../node/ledger/validator-set-changes.ts';
+import { TagIndex } from '../../../../node/indexes/tag-index.ts';
 import { FakeDirectory } from './fake-directory.ts';
 import { FakeIdentities } from './fake-identities.ts';
 import { FakeProxies } from './fake-proxies.ts';

@@ -7,7 +7,7 @@ import {
   readSharing,
   type LedgerState,
 } from '#consensus/ledger';
-import { decodeProxyReply, ReencryptionProxy } from '#node/proxy';
+import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import {
   jsonResponse,
   refusalResponse,

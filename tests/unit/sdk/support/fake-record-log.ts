@@ -1,7 +1,8 @@
 import { encode, fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
 import { LOG_BYTES_MAX } from '#client/sdk';
-import { RecordLog, systemClock } from '#node/runtime';
+import { RecordLog } from '../../../../node/indexes/record-log.ts';
+import { systemClock } from '../../../../node/runtime/clock.ts';
 import type { LedgerStore, PrivateRow } from '#storage';
 import type { FakeNetwork } from './fake-network.ts';
 import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-responses.ts';

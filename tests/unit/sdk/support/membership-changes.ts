@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { deriveNodeKeys, toHex, type NodeKeys } from '#crypto';
 import { signAdmission, type MembershipAdmitBody } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { Resharer } from '#node/proxy';
+import { Resharer } from '../../../../node/proxy/resharer.ts';
 import { failureCode, type Clinic } from './clinic.ts';
 import type { FakeNetwork } from './fake-network.ts';
 
