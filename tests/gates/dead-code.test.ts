@@ -20,7 +20,7 @@ describe('the search for dead code, with the configuration of the project', () =
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'phr-dead-'));
-    await Promise.all(['crypto', 'cli'].map((room) => mkdir(join(directory, room))));
+    await Promise.all(['crypto', 'cli'].map((folder) => mkdir(join(directory, folder))));
     const files = {
       'package.json': JSON.stringify(PACKAGE),
       'crypto/index.ts': "export { digest } from './digest.ts';\n",

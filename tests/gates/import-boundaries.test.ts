@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { importViolations, parseImports, reachableModules } from './import-graph.ts';
 import { plantedFiles, ROOT } from './planted-tree.ts';
 
-const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
+const FOLDERS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard'];
 const BROWSER_ENTRIES = [
   'crypto/index.ts',
   'consensus/index.ts',
@@ -21,25 +21,27 @@ const BROWSER_ENTRIES = [
 /** Packages that run in a browser as they are. */
 const BROWSER_PACKAGES =
   /^(@noble\/|@ipld\/dag-cbor|multiformats|fflate|papaparse|saxes|xmlchars|zod|preact|@preact\/signals|uplot|lean-qr|@zxcvbn-ts\/)/;
-const RESTRICTED = 'eslint(no-restricted-imports)';
+const IMPORT_RULES = ['eslint(no-restricted-imports)', 'import(no-nodejs-modules)'];
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
-const sourcesPlanted = (await Promise.all(ROOMS.map((room) => plantedFiles(room)))).flat();
-const sources = (await Promise.all(ROOMS.map((room) => sourcesOf(room)))).flat();
+const sourcesPlanted = (await Promise.all(FOLDERS.map((folder) => plantedFiles(folder)))).flat();
+const sources = (await Promise.all(FOLDERS.map((folder) => sourceFiles(folder)))).flat();
 
-async function sourcesOf(room: string): Promise<string[]> {
-  const names = await readdir(join(ROOT, room), { recursive: true });
+async function sourceFiles(folder: string): Promise<string[]> {
+  const names = await readdir(join(ROOT, folder), { recursive: true });
   return names
     .filter((name) => /\.tsx?$/.test(name) && !name.endsWith('.d.ts'))
-    .map((name) => join(room, name));
+    .map((name) => join(folder, name));
 }
 
 describe('where imports lead', () => {
-  it.each(sources)('%s stays within what its room may enter', (path) => {
+  it.each(sources)('%s imports only what its folder may import', (path) => {
     expect(importViolations(path, read(path))).toEqual([]);
   });
 
-  const planted = sourcesPlanted.filter(({ expected }) => expected.includes(RESTRICTED));
+  const planted = sourcesPlanted.filter(({ expected }) =>
+    IMPORT_RULES.some((rule) => expected.includes(rule)),
+  );
   it.each(planted)('finds the planted import of $path', ({ path }) => {
     expect(importViolations(path, read(join('tests/gates/planted', path)))).not.toEqual([]);
   });

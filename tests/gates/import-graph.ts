@@ -5,8 +5,8 @@ import { z } from 'zod';
 import { ROOT } from './planted-tree.ts';
 
 /**
- * A second pair of eyes beside the linter: the linter judges how an import is written, this judges where it leads.
- * It sees what a pattern on the text cannot: paths that wander, and what a browser room reaches through others.
+ * The import graph of the sources. The linter checks how an import is written; this resolves it, and so also finds
+ * roundabout relative paths and server code that a browser would load indirectly.
  */
 const Manifest = z.object({ imports: z.record(z.string(), z.string()) });
 const ALIASES = Manifest.parse(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))).imports;
@@ -24,29 +24,32 @@ const DAEMON = [
 ];
 const SDK = ['crypto', 'node/api', 'client/sdk', 'client/clinical'];
 
-/** Rooms, the narrower first, with the rooms that each may enter besides itself. */
-const PACKAGES: { room: string; may: string[] }[] = [
-  { room: 'crypto/backend/native', may: ['crypto'] },
-  { room: 'crypto/native.ts', may: ['crypto', 'crypto/backend/native'] },
-  { room: 'crypto', may: [] },
-  { room: 'consensus/pbft', may: ['crypto', 'consensus'] },
-  { room: 'consensus/ledger', may: ['crypto', 'consensus'] },
-  { room: 'consensus', may: ['crypto', 'consensus/pbft', 'consensus/ledger'] },
-  { room: 'storage', may: ['crypto'] },
-  { room: 'node/api', may: ['crypto', 'consensus', 'consensus/ledger'] },
-  { room: 'node/main.ts', may: ['cli'] },
-  { room: 'node/services', may: DAEMON },
-  { room: 'node', may: DAEMON },
-  { room: 'client/clinical', may: ['crypto'] },
-  { room: 'client/sdk', may: ['crypto', 'consensus', 'consensus/ledger', 'node/api', 'client/clinical'] },
-  { room: 'client/local-server.ts', may: [] },
-  { room: 'client/gateway', may: [...SDK, 'crypto/native.ts', 'client/local-server.ts'] },
-  { room: 'client/fhir', may: [...SDK, 'client/local-server.ts'] },
-  { room: 'client', may: [...SDK, 'consensus/ledger'] },
-  { room: 'dashboard/app', may: [...SDK, 'consensus/ledger'] },
-  { room: 'dashboard/build.ts', may: ['dashboard', 'dashboard/app'] },
-  { room: 'dashboard', may: ['crypto', 'node/api', 'node/services'] },
-  { room: 'cli', may: [...DAEMON, ...SDK, 'client/gateway', 'client/fhir', 'dashboard'] },
+/** Each package with the others that it may import. A file belongs to the first path that matches. */
+const PACKAGES: { path: string; mayImport: string[] }[] = [
+  { path: 'crypto/backend/native', mayImport: ['crypto'] },
+  { path: 'crypto/native.ts', mayImport: ['crypto', 'crypto/backend/native'] },
+  { path: 'crypto', mayImport: [] },
+  { path: 'consensus/pbft', mayImport: ['crypto', 'consensus'] },
+  { path: 'consensus/ledger', mayImport: ['crypto', 'consensus'] },
+  { path: 'consensus', mayImport: ['crypto', 'consensus/pbft', 'consensus/ledger'] },
+  { path: 'storage', mayImport: ['crypto'] },
+  { path: 'node/api', mayImport: ['crypto', 'consensus', 'consensus/ledger'] },
+  { path: 'node/main.ts', mayImport: ['cli'] },
+  { path: 'node/services', mayImport: DAEMON },
+  { path: 'node', mayImport: DAEMON },
+  { path: 'client/clinical', mayImport: ['crypto'] },
+  {
+    path: 'client/sdk',
+    mayImport: ['crypto', 'consensus', 'consensus/ledger', 'node/api', 'client/clinical'],
+  },
+  { path: 'client/local-server.ts', mayImport: [] },
+  { path: 'client/gateway', mayImport: [...SDK, 'crypto/native.ts', 'client/local-server.ts'] },
+  { path: 'client/fhir', mayImport: [...SDK, 'client/local-server.ts'] },
+  { path: 'client', mayImport: [...SDK, 'consensus/ledger'] },
+  { path: 'dashboard/app', mayImport: [...SDK, 'consensus/ledger'] },
+  { path: 'dashboard/build.ts', mayImport: ['dashboard', 'dashboard/app'] },
+  { path: 'dashboard', mayImport: ['crypto', 'node/api', 'node/services'] },
+  { path: 'cli', mayImport: [...DAEMON, ...SDK, 'client/gateway', 'client/fhir', 'dashboard'] },
 ];
 const BROWSER_SAFE_PACKAGES = [
   'crypto',
@@ -62,8 +65,8 @@ const BROWSER_SAFE_PACKAGES = [
 const SERVER_PACKAGES =
   /^(libp2p|helia|koa|pino|sodium-native|libsodium-wrappers-sumo|blockstore-core|datastore-core|@libp2p\/|@chainsafe\/|@helia\/|@koa\/)/;
 
-export const packageOf = (path: string): string =>
-  PACKAGES.find(({ room }) => path === room || path.startsWith(`${room}/`))?.room ?? '';
+const packageOf = (file: string): string =>
+  PACKAGES.find(({ path }) => file === path || file.startsWith(`${path}/`))?.path ?? '';
 
 export interface ImportStatement {
   specifier: string;
@@ -103,11 +106,10 @@ export function resolveImport(from: string, specifier: string): string | undefin
 function mayImport(from: string, target: string): boolean {
   const [here, there] = [packageOf(from), packageOf(target)];
   if (here === there) return true;
-  const may = PACKAGES.find(({ room }) => room === here)?.may ?? [];
-  return may.includes(there);
+  return PACKAGES.find(({ path }) => path === here)?.mayImport.includes(there) ?? false;
 }
 
-/** What is wrong with the imports of one file of a room. */
+/** The imports of one file that cross a boundary. */
 export function importViolations(path: string, text: string): string[] {
   const browser = BROWSER_SAFE_PACKAGES.includes(packageOf(path));
   return parseImports(text).flatMap(({ specifier }) => {

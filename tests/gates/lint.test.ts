@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { plantedFiles, PlantedTree, ROOT, runTool } from './planted-tree.ts';
 
-const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
+const FOLDERS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
 const LINES_MAX = 800;
 const FUNCTION_LINES_MAX = 100;
 /** A directive that silences nothing is reported without a rule's code. */
@@ -14,10 +14,10 @@ const Report = z.object({
 
 const lines = (count: number): string =>
   Array.from({ length: count }, (_, n) => `export const value${n} = ${n};\n`).join('');
-const functionOf = (bodyLines: number): string =>
+const functionWithLines = (bodyLines: number): string =>
   `export function sum(): number {\n  let total = 0;\n${'  total += 1;\n'.repeat(bodyLines - 2)}  return total;\n}\n`;
 
-const planted = (await Promise.all(ROOMS.map((room) => plantedFiles(room)))).flat();
+const planted = (await Promise.all(FOLDERS.map((folder) => plantedFiles(folder)))).flat();
 const generated = [
   { path: 'storage/too-long.ts', text: lines(LINES_MAX + 1), expected: ['eslint(max-lines)'] },
   {
@@ -27,10 +27,10 @@ const generated = [
   },
   {
     path: 'storage/long-function.ts',
-    text: functionOf(FUNCTION_LINES_MAX),
+    text: functionWithLines(FUNCTION_LINES_MAX),
     expected: ['eslint(max-lines-per-function)'],
   },
-  { path: 'storage/short-function.ts', text: functionOf(FUNCTION_LINES_MAX - 2), expected: [] },
+  { path: 'storage/short-function.ts', text: functionWithLines(FUNCTION_LINES_MAX - 2), expected: [] },
 ];
 
 describe('the linter, with the configuration of the project', () => {
@@ -40,7 +40,7 @@ describe('the linter, with the configuration of the project', () => {
   beforeAll(async () => {
     tree = await PlantedTree.create();
     for (const { path, text } of generated) await tree.write(path, text);
-    const args = ['--type-aware', '--deny-warnings', '-f', 'json', ...ROOMS];
+    const args = ['--type-aware', '--deny-warnings', '-f', 'json', ...FOLDERS];
     const { code, output } = await runTool('oxlint', args, tree.directory);
     expect(code).toBe(1);
     found = new Map();
@@ -62,10 +62,12 @@ describe('the linter, with the configuration of the project', () => {
     expect(reported(path)).toEqual([]);
   });
 
-  it('has a violation and a control for every room', () => {
-    for (const room of ROOMS) {
-      expect(violations.filter(({ path }) => path.startsWith(`${room}/`)).length, room).toBeGreaterThan(0);
-      expect(controls.filter(({ path }) => path.startsWith(`${room}/`)).length, room).toBeGreaterThan(0);
+  it('has a violation and a control for every top-level folder', () => {
+    for (const folder of FOLDERS) {
+      expect(violations.filter(({ path }) => path.startsWith(`${folder}/`)).length, folder).toBeGreaterThan(
+        0,
+      );
+      expect(controls.filter(({ path }) => path.startsWith(`${folder}/`)).length, folder).toBeGreaterThan(0);
     }
   });
 

@@ -8,13 +8,13 @@ export const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 const PLANTED = join(ROOT, 'tests/gates/planted');
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
-export interface Outcome {
+export interface ToolResult {
   code: number;
   output: string;
 }
 
-/** Runs one of the project's own tools and returns what it said; never throws for a non-zero exit. */
-export function runTool(name: string, args: string[], cwd: string): Promise<Outcome> {
+/** Runs one of the project's own tools and returns its output; never throws for a non-zero exit. */
+export function runTool(name: string, args: string[], cwd: string): Promise<ToolResult> {
   return new Promise((resolve) => {
     execFile(
       join(ROOT, 'node_modules/.bin', name),
@@ -28,7 +28,7 @@ export function runTool(name: string, args: string[], cwd: string): Promise<Outc
   });
 }
 
-/** A temporary tree that has the project's configuration and the planted files where they would stand in a room. */
+/** A temporary checkout with the project's configuration and the planted files, whose paths select their lint rules. */
 export class PlantedTree {
   readonly directory: string;
 
@@ -62,9 +62,9 @@ export async function plantedFiles(under: string): Promise<{ path: string; expec
   return Promise.all(
     paths.toSorted().map(async (path) => {
       const first = (await readFile(join(PLANTED, path), 'utf8')).split('\n')[0] ?? '';
-      const said = /^\/\/ expected: (.+)$/.exec(first)?.[1];
-      if (said === undefined) throw new Error(`${path} does not say what is expected of it`);
-      return { path, expected: said === 'nothing' ? [] : said.split(', ').toSorted() };
+      const declared = /^\/\/ expected: (.+)$/.exec(first)?.[1];
+      if (declared === undefined) throw new Error(`${path} does not say what is expected of it`);
+      return { path, expected: declared === 'nothing' ? [] : declared.split(', ').toSorted() };
     }),
   );
 }

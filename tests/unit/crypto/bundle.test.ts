@@ -49,7 +49,7 @@ const packagesOf = (chunks: readonly Chunk[]): string =>
     .map((id) => id.slice(id.lastIndexOf('node_modules/') + 'node_modules/'.length))
     .join('\n');
 
-describe('the room as a browser loads it', async () => {
+describe('crypto/ as a browser loads it', async () => {
   const chunks = await build();
   const atOnce = loadedAtOnce(chunks);
 

@@ -18,7 +18,7 @@ function coverage(...args: string[]): { readonly code: number | null; readonly o
   return { code: done.status, output: `${done.stdout}${done.stderr}` };
 }
 
-describe('the lines of the room', () => {
+describe('the lines of crypto/', () => {
   it(
     'all run in its own tests, those for drafts and the dealing of shares included',
     { timeout: TIMEOUT_MS },

@@ -1,2 +1,2 @@
-// expected: eslint(no-restricted-imports)
+// expected: import(no-nodejs-modules)
 export { thing } from 'node:fs';

@@ -1,2 +1,2 @@
-// expected: eslint(no-restricted-imports), unicorn(prefer-node-protocol)
+// expected: import(no-nodejs-modules), unicorn(prefer-node-protocol)
 export { thing } from 'http';

@@ -1,4 +1,4 @@
-// expected: eslint(no-restricted-imports)
+// expected: import(no-nodejs-modules)
 import { hostname } from 'node:os';
 
 export const Page = () => <p>{hostname()}</p>;

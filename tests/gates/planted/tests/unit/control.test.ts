@@ -2,6 +2,6 @@
 import { expect, it } from 'vitest';
 import { quorum } from '../../consensus/control.ts';
 
-it('reaches into any room', () => {
+it('may import any folder by path', () => {
   expect(quorum(4)).toBe(3);
 });
