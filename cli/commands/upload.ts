@@ -6,13 +6,14 @@ import { toHex } from '#crypto';
 import {
   FILE_BYTES_MAX,
   isLabel,
+  resourceRecord,
   type FileProgress,
   type FileSource,
   type PhrClient,
   type UploadedFile,
   type UploadRecord,
 } from '#client/sdk';
-import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#client/clinical';
+import { documentReference, encodeResource } from '#client/clinical';
 import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '../files/file-metadata.ts';
 import {
   EXIT,
@@ -175,9 +176,11 @@ function recordOf(
   const { patient, labels, ...shown } = init;
   const subject = `Patient/${toHex(patient)}`;
   const reference = documentReference({ ...shown, id: randomUUID(), subject });
-  const [category, month] = [categoryOf(reference), clinicalMonthOf(reference)];
-  const keywords = keywordsOf(reference, { category, month, author: toHex(client.keys.id) });
-  return { resource: encodeResource(reference), category, month, keywords, labels };
+  return resourceRecord(reference, {
+    bytes: encodeResource(reference),
+    author: toHex(client.keys.id),
+    labels,
+  });
 }
 
 function uploadKeywords({ phase, holders, institutions }: FileProgress): string {

@@ -129,6 +129,7 @@ export { verifyFalseConversion, type FalseConversion } from './evidence/false-co
 export { Recoveries, type Resealed } from './account/recovery.ts';
 export type { FalseRelease } from './threshold/collect-releases.ts';
 export { Records, type RecordSelection } from './records/records.ts';
+export { resourceRecord } from './records/resource-record.ts';
 export { Rotation } from './key-rotation/rotation.ts';
 export { purposeCommitment } from './sharing/sealed-note.ts';
 export type { SearchGap } from './search/search-gaps.ts';

@@ -1,12 +1,8 @@
 import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import {
-  categoryOf,
-  clinicalMonthOf,
   DATE_ORDERS,
   IMPORT_FORMATS,
-  KEYWORDS_MAX,
-  keywordsOf,
   RecordsError,
   retractionIn,
   SPREADSHEET_EPOCHS,
@@ -14,9 +10,15 @@ import {
   type ImportAnswers,
   type ImportItem,
   type RejectDetails,
-  type Resource,
 } from '#client/clinical';
-import { ClientError, withdrawImported, type PhrClient, type Progress, type UploadRecord } from '#client/sdk';
+import {
+  ClientError,
+  resourceRecord,
+  withdrawImported,
+  type PhrClient,
+  type Progress,
+  type UploadRecord,
+} from '#client/sdk';
 import { UsageError } from '../../command.ts';
 
 /** Records that are sealed and anchored before the next checkpoint is written. */
@@ -119,20 +121,6 @@ function writeCheckpoint(
   renameSync(`${file}.new`, file);
 }
 
-function uploadOf(
-  resource: Resource,
-  bytes: Uint8Array,
-  author: string,
-  labels: readonly string[],
-): UploadRecord {
-  const category = categoryOf(resource);
-  const month = clinicalMonthOf(resource);
-  // Every lane has the same keywords, and a record's lanes share the tags that it may have.
-  const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
-  const keywords = keywordsOf(resource, { category, month, author, keywordsMax });
-  return { resource: bytes, category, month, keywords, labels };
-}
-
 export interface ImportRun {
   readonly client: PhrClient;
   readonly patient: Uint8Array;
@@ -206,7 +194,9 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
     newest = item.checkpoint;
     if (retractionIn(item) !== undefined) withdrawing.push(item);
     if (item.kind === 'record') {
-      batch.push(uploadOf(item.resource, item.bytes, authorId, run.labels ?? []));
+      batch.push(
+        resourceRecord(item.resource, { bytes: item.bytes, author: authorId, labels: run.labels ?? [] }),
+      );
       batchBytes += item.bytes.length;
       return;
     }

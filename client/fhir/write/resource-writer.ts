@@ -1,6 +1,6 @@
-import { fromHex, toHex, utf8 } from '#crypto';
-import { categoryOf, clinicalMonthOf, keywordsOf, textOf, type Resource } from '#client/clinical';
-import { isLedgerRefusal, type CallOptions, type UploadRecord } from '#client/sdk';
+import { fromHex, toHex } from '#crypto';
+import { textOf, type Resource } from '#client/clinical';
+import { isLedgerRefusal, resourceRecord, type CallOptions, type UploadRecord } from '#client/sdk';
 import type { FhirAccount } from '../account/account.ts';
 import { BundleReferences, type PlannedWrite } from './bundle-references.ts';
 import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
@@ -153,13 +153,9 @@ function uploadOf(
   { resource, replaces }: PlannedWrite,
   about: { author: string; patient: unknown },
 ): UploadRecord {
-  const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
   const hit = replaces?.kept.versions.at(-1)?.hit;
   return {
-    resource: utf8(JSON.stringify(resource)),
-    category,
-    month,
-    keywords: keywordsOf(resource, { category, month, ...about }),
+    ...resourceRecord(resource, about),
     ...(hit === undefined ? {} : { amends: { recordId: hit.recordId, header: hit.header } }),
   };
 }

@@ -1,9 +1,10 @@
 import { toHex } from '#crypto';
-import { encodeResource, keywordsOf, parseResource, PERIOD_ALL } from '#client/clinical';
+import { encodeResource, parseResource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { openPatientResources, parsePatientResource } from './patient-lookup.ts';
 import { isOwner, OWNER_RECORD, ownerResource } from './owner-resource.ts';
+import { resourceRecord } from '../records/resource-record.ts';
 
 type OwnerWriterClient = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
 
@@ -28,9 +29,8 @@ export async function writeOwnerOnce(
   );
   const resource = before?.resource ?? (await ownerFromApplication(client, patient, options));
   if (resource === undefined) return;
-  const place = { category: OWNER_RECORD.category, month: PERIOD_ALL };
-  const keywords = keywordsOf(parseResource(resource), { ...place, author: toHex(client.keys.id) });
-  const record = { resource, ...place, keywords, nonce, ...(before && { amends: before.hit }) };
+  const derived = resourceRecord(parseResource(resource), { bytes: resource, author: toHex(client.keys.id) });
+  const record = { ...derived, nonce, ...(before && { amends: before.hit }) };
   await client.records.upload({ patient, records: [record] }, options);
 }
 

@@ -3,7 +3,6 @@ import {
   CATEGORIES,
   enteredInErrorCopy,
   isRetractedBy,
-  keywordsOf,
   parseResource,
   retractionIn,
   type ImportItem,
@@ -13,6 +12,7 @@ import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { OpenedRecord } from './open-record.ts';
 import type { UploadedRecord, UploadRecord } from './seal-and-upload.ts';
+import { resourceRecord } from './resource-record.ts';
 
 /**
  * Takes back what earlier imports stored of these items: what their source deleted or marked as entered in error. Each
@@ -87,10 +87,7 @@ export function buildNextVersion(
 ): UploadRecord {
   const { category, period: month } = hit.compartment;
   return {
-    resource: new TextEncoder().encode(JSON.stringify(resource)),
-    category,
-    month,
-    keywords: keywordsOf(resource, { category, month, author }),
+    ...resourceRecord(resource, { category, month, author }),
     amends: { recordId: hit.recordId, header: hit.header },
   };
 }

@@ -1,14 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fromHex, sha256, toHex } from '#crypto';
-import type { OpenedRecord, PhrClient, SearchResult, UploadRecord } from '#client/sdk';
-import {
-  categoryOf,
-  clinicalMonthOf,
-  encodeObservation,
-  keywordsOf,
-  parseBundle,
-  simulateWearable,
-} from '#client/clinical';
+import { encodeObservation, parseBundle, simulateWearable } from '#client/clinical';
 import type {
   ActorHandlers,
   OnProgress,
@@ -18,6 +10,13 @@ import type {
   UploadResultJson,
 } from './protocol.ts';
 import type { PersonSession } from './session.ts';
+import {
+  resourceRecord,
+  type OpenedRecord,
+  type PhrClient,
+  type SearchResult,
+  type UploadRecord,
+} from '#client/sdk';
 
 /** Uploading, searching and opening of the records whose keys the person has. */
 export const recordHandlers: Pick<
@@ -26,12 +25,12 @@ export const recordHandlers: Pick<
 > = {
   async uploadBundle(session, { patient, file, ...via }, onProgress) {
     const { entries } = parseBundle(new Uint8Array(readFileSync(file)));
-    const records = entries.map(({ bytes, resource }) => recordOf(bytes, resource));
+    const records = entries.map(({ bytes, resource }) => resourceRecord(resource, { bytes }));
     return await upload(session.client(via), patient, records, onProgress);
   },
   async uploadWearable(session, { patient, via, ...init }, onProgress) {
     const records = [...simulateWearable(init)].map((observation) =>
-      recordOf(encodeObservation(observation), observation),
+      resourceRecord(observation, { bytes: encodeObservation(observation) }),
     );
     return await upload(session.client(via === undefined ? {} : { via }), patient, records, onProgress);
   },
@@ -93,12 +92,6 @@ export function searchResultJson(
     proofs: result.proofs,
     ms: performance.now() - begun,
   };
-}
-
-function recordOf(bytes: Uint8Array, resource: unknown): UploadRecord {
-  const category = categoryOf(resource);
-  const month = clinicalMonthOf(resource);
-  return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
 }
 
 async function upload(

@@ -1,12 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
-  categoryOf,
-  clinicalMonthOf,
   encodeResource,
   HEART_RATE,
   HEIGHT,
-  keywordsOf,
   LOINC,
   measure,
   measureBloodPressure,
@@ -17,7 +14,6 @@ import {
   WEIGHT,
   type Authored,
 } from '#client/clinical';
-import type { UploadRecord } from '#client/sdk';
 import { FHIR_FIXTURES } from '../entry-points.ts';
 import { clinicIdentifier, type ClinicPerson } from './clinic-people.ts';
 import {
@@ -27,6 +23,7 @@ import {
   type LaboratoryTest,
 } from './clinic-profiles.ts';
 import { seededDraws, type SeededDraws } from './seeded-random.ts';
+import { resourceRecord, type UploadRecord } from '#client/sdk';
 
 const DAY_MS = 24 * 3_600_000;
 const SNOMED = 'http://snomed.info/sct';
@@ -40,20 +37,13 @@ const LEFT_OUT = new Set(['Claim', 'ExplanationOfBenefit']);
 /** Visits of this year, in days before its last reading. */
 const VISITS = [301, 214, 122, 48, 6];
 
-/** The record that a resource becomes: category, month and keywords as everywhere. */
-export function recordOfResource(resource: unknown, bytes: Uint8Array): UploadRecord {
-  const category = categoryOf(resource);
-  const month = clinicalMonthOf(resource);
-  return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
-}
-
 /** A patient's chart up to today: of Synthea where there is one, else drawn around the person's profile. */
 export function generateChart(person: ClinicPerson, init: { seed: string; endMs: number }): UploadRecord[] {
   const file = SYNTHEA[person.account];
   if (file !== undefined) return syntheaChart(file);
   const profile = CHART_PROFILES[person.account];
   return [patientOf(person), ...(profile === undefined ? [] : [...authored(person, profile, init)])].map(
-    (resource) => recordOfResource(resource, encodeResource(resource)),
+    (resource) => resourceRecord(resource, { bytes: encodeResource(resource) }),
   );
 }
 
@@ -63,11 +53,11 @@ function syntheaChart(file: string): UploadRecord[] {
   return entries
     .filter(({ resource }) => !LEFT_OUT.has(resource.resourceType))
     .map(({ bytes, resource }) => {
-      if (resource.resourceType !== 'Patient') return recordOfResource(resource, bytes);
+      if (resource.resourceType !== 'Patient') return resourceRecord(resource, { bytes });
       const text = new TextDecoder()
         .decode(bytes)
         .replaceAll(/(?<="[A-Z][a-z]+(?:[A-Z][a-z]+)?)\d{1,3}(?=")/g, '');
-      return recordOfResource(resource, new TextEncoder().encode(text));
+      return resourceRecord(resource, { bytes: new TextEncoder().encode(text) });
     });
 }
 

@@ -1,10 +1,9 @@
 import { crc32, deflateSync } from 'node:zlib';
 import { attach, encodeResource } from '#client/clinical';
-import type { UploadRecord } from '#client/sdk';
-import { recordOfResource } from './clinic-chart.ts';
 import { CLINIC_PEOPLE, clinicDisplayName, type ClinicPerson } from './clinic-people.ts';
 import { seededDraws } from './seeded-random.ts';
 import { CHART_PROFILES } from './clinic-profiles.ts';
+import { resourceRecord, type UploadRecord } from '#client/sdk';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -35,7 +34,7 @@ export function generateDocuments(init: {
   // The file keeps to the month of its reference, so that a grant of documents gives both.
   const month = date.slice(0, 7);
   return [reference, binary].map((resource) => ({
-    ...recordOfResource(resource, encodeResource(resource)),
+    ...resourceRecord(resource, { bytes: encodeResource(resource) }),
     month,
   }));
 }

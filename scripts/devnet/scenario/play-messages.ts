@@ -1,5 +1,4 @@
 import { toHex } from '#crypto';
-import type { UploadRecord } from '#client/sdk';
 import {
   encodeResource,
   messageKeyword,
@@ -7,9 +6,9 @@ import {
   wordsOf,
   type MessageParty,
 } from '#client/clinical';
-import { recordOfResource } from './clinic-chart.ts';
 import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioContext } from './play-clinic.ts';
+import { resourceRecord, type UploadRecord } from '#client/sdk';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -38,7 +37,7 @@ export async function playMessages({ cast, plan, tell, signal }: ScenarioContext
         text,
         ...(i === 0 ? {} : { answers: `message-${i - 1}` }),
       });
-      const record = recordOfResource(resource, encodeResource(resource));
+      const record = resourceRecord(resource, { bytes: encodeResource(resource) });
       const words = [messageKeyword(toHex(doctorId)), ...wordsOf(text)];
       const month = resource.sent.slice(0, 7);
       await upload(isHers ? patient : doctor, [
@@ -78,5 +77,5 @@ function appointmentsOf(init: { patient: string; doctor: string; endMs: number }
       patientInstruction: 'Bring the list of your medicines.',
     }),
     appointment('blood', 'Blood test', [5, 480], { status: 'cancelled' }),
-  ].map((resource) => recordOfResource(resource, new TextEncoder().encode(JSON.stringify(resource))));
+  ].map((resource) => resourceRecord(resource));
 }

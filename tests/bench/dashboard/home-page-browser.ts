@@ -1,11 +1,10 @@
 import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
-import { utf8 } from '#crypto';
-import { ClientError, type UploadRecord } from '#client/sdk';
+import { ClientError, resourceRecord, type UploadRecord } from '#client/sdk';
 import { seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
 import { ScenarioPeople } from '../../../scripts/devnet/scenario/cast.ts';
-import { generateChart, recordOfResource } from '../../../scripts/devnet/scenario/clinic-chart.ts';
+import { generateChart } from '../../../scripts/devnet/scenario/clinic-chart.ts';
 import {
   CLINIC_PEOPLE,
   clinicProfile,
@@ -84,7 +83,7 @@ function longRecord(person: ClinicPerson, count: number): UploadRecord[] {
     const round = 1 + Math.floor(i / results.length);
     const timeMs = Date.parse(String(result['effectiveDateTime'])) - round * 11 * DAY_MS;
     const resource = { ...result, id: `again-${i}`, effectiveDateTime: new Date(timeMs).toISOString() };
-    return recordOfResource(resource, utf8(JSON.stringify(resource)));
+    return resourceRecord(resource);
   });
 }
 

@@ -1,6 +1,13 @@
 import { toHex } from '#crypto';
-import { blobSource, ClientError, FILE_BYTES_MAX, type FileProgress, type UploadRecord } from '#client/sdk';
-import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#client/clinical';
+import {
+  blobSource,
+  ClientError,
+  FILE_BYTES_MAX,
+  resourceRecord,
+  type FileProgress,
+  type UploadRecord,
+} from '#client/sdk';
+import { documentReference, encodeResource } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
 import { addDocument, isInlineDocument, singleDayPeriod, type WriteResult } from '../record/write-records.ts';
@@ -92,9 +99,7 @@ function shownAs(
     subject,
     period: singleDayPeriod(file.date),
   });
-  const [category, month] = [categoryOf(reference), clinicalMonthOf(reference)];
-  const keywords = keywordsOf(reference, { category, month, author: toHex(self.patient) });
-  return { resource: encodeResource(reference), category, month, keywords };
+  return resourceRecord(reference, { bytes: encodeResource(reference), author: toHex(self.patient) });
 }
 
 /**

@@ -1,12 +1,9 @@
 import { toHex } from '#crypto';
-import { ClientError, type UploadedRecord, type UploadRecord } from '#client/sdk';
+import { ClientError, resourceRecord, type UploadedRecord, type UploadRecord } from '#client/sdk';
 import {
   attach,
-  categoryOf,
   clinicalMonthOf,
   encodeResource,
-  KEYWORDS_MAX,
-  keywordsOf,
   measure,
   measureBloodPressure,
   measuredSignOf,
@@ -105,11 +102,8 @@ export function toUploadRecord(
   self: ChartAccess,
   init: { bytes: Uint8Array; resource: unknown; month?: string; words?: readonly string[] },
 ): UploadRecord {
-  const category = categoryOf(init.resource);
-  const month = init.month ?? clinicalMonthOf(init.resource);
-  const found = keywordsOf(init.resource, { category, month, author: toHex(self.client.keys.id) });
-  const keywords = [...new Set([...found, ...(init.words ?? [])])].slice(0, KEYWORDS_MAX);
-  return { resource: init.bytes, category, month, keywords };
+  const { bytes, resource, month, words: keywords } = init;
+  return resourceRecord(resource, { bytes, month, keywords, author: toHex(self.client.keys.id) });
 }
 
 /** Leaves out what is in the record already, byte for byte; its progress is that of the whole file, not of a batch. */

@@ -1,0 +1,37 @@
+import { utf8 } from '#crypto';
+import { categoryOf, clinicalMonthOf, KEYWORDS_MAX, keywordsOf } from '#client/clinical';
+import type { UploadRecord } from './seal-and-upload.ts';
+
+/** Details of a record that its resource does not supply. */
+export interface ResourceRecordInit extends Pick<UploadRecord, 'labels'> {
+  /** Default: `categoryOf(resource)`. */
+  readonly category?: string;
+  /** Default: `clinicalMonthOf(resource)`. */
+  readonly month?: string | undefined;
+  /** The bytes to store, if the resource was parsed from a file. Default: the resource as compact JSON. */
+  readonly bytes?: Uint8Array;
+  /** The writer's account id in hex, which makes the record searchable by `author:`. */
+  readonly author?: string;
+  /** The patient's Patient resource, so that abnormal values are flagged for her age and sex. */
+  readonly patient?: unknown;
+  /** Keywords to add to the derived ones, as far as there is room. */
+  readonly keywords?: readonly string[] | undefined;
+}
+
+/**
+ * Prepares a FHIR resource for `records.upload`. It derives the category, the clinical month and the search keywords, so
+ * every program files and finds a resource the same way.
+ *
+ * @example
+ * const records = resources.map((resource) => resourceRecord(resource));
+ * await client.records.uploadOnce({ patient, records });
+ */
+export function resourceRecord(resource: unknown, init: ResourceRecordInit = {}): UploadRecord {
+  const { category = categoryOf(resource), month = clinicalMonthOf(resource), labels } = init;
+  // Each label adds a lane with the same keywords, and all lanes share the record's tags.
+  const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
+  const derived = keywordsOf(resource, { ...init, category, month, keywordsMax });
+  const keywords = [...new Set([...derived, ...(init.keywords ?? [])])].slice(0, keywordsMax);
+  const bytes = init.bytes ?? utf8(JSON.stringify(resource));
+  return { resource: bytes, category, month, keywords, ...(labels && { labels }) };
+}
