@@ -1,4 +1,4 @@
-import type { ApiErrorBody } from './routes.ts';
+import type { ApiErrorBody } from './schemas/error.ts';
 
 /** Every code with which the client fails; docs/ERRORS.md has a line for each. */
 export const CLIENT_ERROR_CODES = [

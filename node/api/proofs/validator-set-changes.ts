@@ -1,7 +1,7 @@
 import { expectBytes, expectList, expectMap, type Backend } from '#crypto';
 import { VALIDATORS_MAX } from '#consensus';
 import { ValidatorHistory, type Genesis, type SetChange } from '#consensus/ledger';
-import { SET_CHANGES_MAX } from '../routes.ts';
+import { SET_CHANGES_MAX } from '../schemas/ledger.ts';
 import { expectProofBytes } from './assert-proof.ts';
 
 /** For canonical DAG-CBOR, to be spread into a map: the field is there when there is something in it. */

@@ -1,4 +1,4 @@
-import { base64Url, hex32 } from '../routes.ts';
+import { base64Url, hex32 } from './fields.ts';
 import {
   BASE64URL,
   bool,

@@ -1,4 +1,5 @@
-import { base64Url, certifiedHeadSchema, hex32 } from '../routes.ts';
+import { base64Url, hex32 } from './fields.ts';
+import { certifiedHeadSchema } from './ledger.ts';
 import { int, list, object, optional } from '../wire-shape.ts';
 
 /** Lists that one request asks about, and lines of an answer, of all lists together. */

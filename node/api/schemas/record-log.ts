@@ -1,5 +1,5 @@
 import { SEARCH_TAG_BYTES } from '#crypto';
-import { base64Url, hex32 } from '../routes.ts';
+import { base64Url, hex32 } from './fields.ts';
 import { int, list, object, text } from '../wire-shape.ts';
 import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
 

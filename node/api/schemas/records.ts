@@ -1,7 +1,11 @@
-import { base64Url, cidText, hex32, STORE_READ_LINKS_MAX } from '../routes.ts';
+import { base64Url, cidText, hex32 } from './fields.ts';
 import { bool, choice, int, list, nullable, object, optional, text, type ShapeOf } from '../wire-shape.ts';
 
-// Schemas of the endpoints for records and people.
+export const STORE_REQUEST_BYTES_MAX = 4 * 1024 * 1024;
+export const STORE_CONTENT_TYPE = 'application/vnd.ipld.dag-cbor';
+/** Blocks that one request reads, and bytes after which no further one is added to the answer. */
+export const STORE_READ_LINKS_MAX = 128;
+export const STORE_READ_BYTES_MAX = 1024 * 1024;
 
 /** Body of `POST /store`, DAG-CBOR: `{ blocks: [{ codec: 'raw'|'dag-cbor', bytes }] }`. */
 export const storedSchema = object({ cids: list(cidText) });
@@ -68,3 +72,18 @@ export const releasesRequestSchema = object({
   items: list(object({ record: hex32, slot: int({ min: 0, max: 255 }) }), { max: 64 }),
   without: optional(list(hex32, { max: 64 })),
 });
+
+/** What the node's own proxy refused, the newest of it: the node's word, not proven. Times of the first and last try. */
+export const refusalsSchema = object({
+  refusals: list(
+    object({
+      access: hex32,
+      code: text(),
+      about: nullable(object({ grant: hex32, patient: hex32, delegate: hex32 })),
+      firstMs: int(),
+      lastMs: int(),
+      count: int(),
+    }),
+  ),
+});
+export type NodeRefusal = ShapeOf<typeof refusalsSchema>['refusals'][number];
