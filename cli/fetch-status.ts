@@ -1,4 +1,4 @@
-import { API_PREFIX, statusSchema, type NodeStatus } from '#client/sdk';
+import { API_PREFIX, tryParseAnswer, statusSchema, type NodeStatus } from '#client/sdk';
 import type { Config } from '#node/config';
 
 const STATUS_BYTES_MAX = 256 * 1024;
@@ -37,8 +37,8 @@ export async function fetchNodeStatus(
     const response = detailed.status === 404 ? await ask('/status') : detailed;
     const text = await response.text();
     if (!response.ok || text.length > STATUS_BYTES_MAX) return { ok: false, reason: 'not-a-node' };
-    const parsed = statusSchema.safeParseAnswer(JSON.parse(text));
-    return parsed.success ? { ok: true, status: parsed.data } : { ok: false, reason: 'not-a-node' };
+    const status = tryParseAnswer(statusSchema, JSON.parse(text));
+    return status ? { ok: true, status } : { ok: false, reason: 'not-a-node' };
   } catch (error) {
     if (limit.aborted) return { ok: false, reason: 'timeout' };
     return { ok: false, reason: error instanceof SyntaxError ? 'not-a-node' : 'not-reachable' };

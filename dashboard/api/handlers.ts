@@ -3,13 +3,7 @@ import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.t
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
 import { recoveredHandler } from '../accounts/recovered-handler.ts';
-import {
-  basicStatusSchema,
-  CHAIN_BLOCKS_MAX,
-  CHAIN_BYTES_MAX,
-  sessionStatement,
-  STORE_READ_BYTES_MAX,
-} from '#node/api';
+import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, sessionStatement, STORE_READ_BYTES_MAX } from '#node/api';
 import {
   ServiceError,
   type CertifiedHead,
@@ -75,8 +69,8 @@ function networkHandlers({
   | 'GET /openapi.json'
 > {
   return {
-    // Parsing keeps only the fields that the schema lists.
-    'GET /status': () => replyJson(basicStatusSchema.parseAnswer(services.status())),
+    // The route's schema drops the fields that later releases added.
+    'GET /status': () => replyJson(services.status()),
     'GET /status/details': () => {
       const expiresAtMs = certificateExpiresAtMs();
       return replyJson({ ...services.status(), ...(expiresAtMs && { certificateExpiresAtMs: expiresAtMs }) });

@@ -1,3 +1,4 @@
+import * as z from 'zod/mini';
 import {
   API_PREFIX,
   blockEventSchema,
@@ -8,7 +9,7 @@ import {
 } from '#node/api';
 import { ERROR_TEXTS } from '#node/services';
 import { ROUTE_SUMMARIES } from './route-summaries.ts';
-import { REQUEST_SCHEMAS, RESPONSE_SCHEMAS, routeKey, type ApiRoute } from './schemas.ts';
+import { requestSchemaOf, responseSchemaOf, routeKey, type ApiRoute } from './schemas.ts';
 
 const ACCESS_TEXTS: Record<ApiRoute['access'], string> = {
   public: 'Anybody.',
@@ -20,16 +21,19 @@ const ACCESS_TEXTS: Record<ApiRoute['access'], string> = {
 };
 
 /**
- * The OpenAPI 3.1 document, made from ROUTES and the shapes that check requests and answers.
+ * The OpenAPI 3.1 document, made from ROUTES and the schemas that check requests and answers.
  *
  * @param version version of the node
  */
 export function openApiDocument(version: string): object {
-  const schemas = { ...REQUEST_SCHEMAS, ...RESPONSE_SCHEMAS, errorSchema, blockEventSchema };
+  const schemas = new Map<string, z.ZodMiniType>(Object.entries({ errorSchema, blockEventSchema }));
   const paths: Record<string, Record<string, object>> = {};
   for (const route of ROUTES) {
     const path = route.path.replace(/:([a-z]+)/, '{$1}');
     paths[path] = { ...paths[path], [route.method.toLowerCase()]: operation(route) };
+    const [request, answer] = [requestSchemaOf(route), responseSchemaOf(route)];
+    if (request && 'request' in route && route.request !== 'dag-cbor') schemas.set(route.request, request);
+    if (answer) schemas.set(route.response, answer);
   }
   return {
     openapi: '3.1.0',
@@ -43,7 +47,7 @@ export function openApiDocument(version: string): object {
     servers: [{ url: API_PREFIX }],
     paths,
     components: {
-      schemas: Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, schema.schema])),
+      schemas: Object.fromEntries(Array.from(schemas, ([name, schema]) => [name, toJsonSchema(schema)])),
       responses: {
         error: {
           description: errorList(),
@@ -61,6 +65,12 @@ export function openApiDocument(version: string): object {
       },
     },
   };
+}
+
+/** OpenAPI 3.1 implies the dialect, so the schemas do not name it. */
+function toJsonSchema(schema: z.ZodMiniType): object {
+  const { $schema: _, ...converted } = z.toJSONSchema(schema);
+  return converted;
 }
 
 function operation(route: ApiRoute): object {

@@ -1,5 +1,6 @@
 import type { Context } from 'koa';
 import { toHex } from '#crypto';
+import { firstFault } from '#node/api';
 import { ServiceError, type NodeServices } from '#node/services';
 import type { SseHub } from '../server-sent-events.ts';
 import type { DashboardClock, DashboardLimits } from '../options.ts';
@@ -114,7 +115,7 @@ function checked(route: ApiRoute, value: unknown): unknown {
   if (schema === undefined) return undefined;
   const result = schema.safeParse(value);
   if (result.success) return result.data;
-  const { path, problem } = result.fault;
+  const { path, problem } = firstFault(result.error);
   throw new ServiceError('malformed', { field: path.join('.'), problem });
 }
 

@@ -24,4 +24,4 @@ export * from './schemas/record-log.ts';
 export * from './schemas/records.ts';
 export * from './schemas/sessions.ts';
 export * from './schemas/status.ts';
-export * as wire from './wire-shape.ts';
+export * from './validation.ts';

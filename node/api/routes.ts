@@ -1,5 +1,5 @@
 /**
- * The wire of the node's HTTP API, shared by the server and every client.
+ * The routes of the node's HTTP API, shared by the server and every client.
  *
  * Ids, hashes and state keys travel as lowercase hex; longer binaries as base64url without padding.
  * Everything that a client must trust carries a proof: the schema only gives the shape.

@@ -18,6 +18,7 @@ import {
   createClient,
   emptyVault,
   encodeDeviceAnswer,
+  tryParseAnswer,
   genesisSchema,
   isSecureOrigin,
   openVault,
@@ -186,9 +187,9 @@ async function fetchVerifiedGenesis(
     signal: AbortSignal.timeout(GENESIS_TIMEOUT_MS),
   });
   const text = await response.text();
-  const parsed = text.length > GENESIS_TEXT_MAX ? undefined : genesisSchema.safeParseAnswer(jsonOf(text));
-  if (!response.ok || parsed?.success !== true) throw new GatewayError('other-network');
-  const genesis = fromBase64Url(parsed.data.genesis);
+  const parsed = text.length > GENESIS_TEXT_MAX ? undefined : tryParseAnswer(genesisSchema, jsonOf(text));
+  if (!response.ok || parsed === undefined) throw new GatewayError('other-network');
+  const genesis = fromBase64Url(parsed.genesis);
   const { chainId } = createClient({ baseUrl: code.nodeUrl, genesis, nodeId: toHex(code.nodeId), backend });
   if (!equalBytes(chainId, code.chainId)) throw new GatewayError('other-network');
   return genesis;

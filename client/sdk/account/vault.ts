@@ -1,3 +1,4 @@
+import * as z from 'zod/mini';
 import {
   CryptoError,
   decode,
@@ -23,11 +24,10 @@ import {
   type PersonKeys,
 } from '#crypto';
 import { KEYRING_PLACES } from '#consensus/ledger';
-import { base64Url, ClientError, hex32 } from '#node/api';
+import { base64Url, boundedBase64Url, ClientError, hex32 } from '#node/api';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 import { decodeKeyringContents, encodeKeyringContents, type KeyringContents } from '../keyring/contents.ts';
 import type { MemberTrust } from '../ledger/member-history.ts';
-import { BASE64URL, choice, object, text, type ShapeOf } from '#node/api/wire-shape.ts';
 
 /** What the client remembers of one patient's keyring. */
 export interface VaultKeyring extends KeyringContents {
@@ -68,13 +68,13 @@ export const emptyVault = (): Vault => ({
 });
 
 /** A vault at rest, plain JSON: the root under a passphrase, everything else sealed to the root's own keys. */
-export const sealedVaultSchema = object({
-  version: choice([1]),
+export const sealedVaultSchema = z.strictObject({
+  version: z.literal(1),
   person: hex32,
-  wrappedRoot: text({ pattern: BASE64URL, max: 2048 }),
+  wrappedRoot: boundedBase64Url(0, 2048),
   contents: base64Url,
 });
-export type SealedVault = ShapeOf<typeof sealedVaultSchema>;
+export type SealedVault = z.infer<typeof sealedVaultSchema>;
 
 const VAULT_BYTES_MAX = 16 * 1024 * 1024;
 const LIST_MAX = 10_000;

@@ -1,3 +1,4 @@
+import type * as z from 'zod/mini';
 import { DOMAIN, equalBytes, fromBase64Url, fromHex, toHex, verifyTagged } from '#crypto';
 import { hashHeader, quorum, type Header } from '#consensus';
 import { provenReader, verifyProof } from '#consensus/ledger';
@@ -12,9 +13,8 @@ import {
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { ShapeOf } from '#node/api/wire-shape.ts';
 
-type SignedListHeads = NonNullable<ShapeOf<typeof directorySchema>['ends']>;
+type SignedListHeads = NonNullable<z.infer<typeof directorySchema>['ends']>;
 
 /** Ends of lists, as a quorum of the validators has them: as many as certify a block. */
 export class ListHeadVerifier {

@@ -1,3 +1,4 @@
+import * as z from 'zod/mini';
 import {
   decode,
   DOMAIN,
@@ -15,17 +16,23 @@ import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
-import { choice, object, text, type ShapeOf } from '#node/api/wire-shape.ts';
 
 export const PROFILE_RECIPIENTS_MAX = 12;
 
-const line = (max: number, min = 0) => text({ isTrimmed: true, min, max });
+/** Earlier releases count UTF-16 units and zod counts code points. Both limits apply, so that they can read every profile. */
+const line = (max: number, min = 0): z.ZodMiniString<string> =>
+  z.string().check(
+    z.trim(),
+    z.minLength(min),
+    z.maxLength(max),
+    z.refine(({ length }) => length <= max),
+  );
 
 /** Empty, or a day of the calendar. */
-const optionalDate = text({
-  pattern: /^(?:\d{4}-\d{2}-\d{2})?$/,
-  isGood: (day) => day === '' || isDay(day),
-});
+const optionalDate = z.string().check(
+  z.regex(/^(?:\d{4}-\d{2}-\d{2})?$/),
+  z.refine((day) => day === '' || isDay(day)),
+);
 
 function isDay(day: string): boolean {
   const timeMs = Date.parse(`${day}T00:00:00Z`);
@@ -34,13 +41,13 @@ function isDay(day: string): boolean {
 }
 
 /** Who somebody says she is when she applies. Empty texts where nothing was said. */
-export const profileSchema = object({
+export const profileSchema = z.strictObject({
   family: line(80, 1),
   given: line(80, 1),
   /** `YYYY-MM-DD`. */
   birthDate: optionalDate,
   /** FHIR administrative gender. */
-  sex: choice(['', 'female', 'male', 'other', 'unknown']),
+  sex: z.enum(['', 'female', 'male', 'other', 'unknown']),
   /** Number that the institution knows her by: a record number, or a licence to practise. */
   number: line(60),
   speciality: line(120),
@@ -49,7 +56,7 @@ export const profileSchema = object({
   /** For the administrators who decide. */
   message: line(1000),
 });
-export type Profile = ShapeOf<typeof profileSchema>;
+export type Profile = z.infer<typeof profileSchema>;
 
 /** Of a box in the block of a profile. */
 export const profileBoxContext = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>

@@ -1,6 +1,6 @@
-import { API_PREFIX, ClientError, errorSchema } from '#node/api';
+import type * as z from 'zod/mini';
+import { API_PREFIX, ClientError, errorSchema, parseAnswer } from '#node/api';
 import { deadline, toNetworkError, type CallOptions } from './call-options.ts';
-import type { Shape } from '#node/api/wire-shape.ts';
 import { withRetry } from './retry.ts';
 
 /** Largest JSON answer that is read: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
@@ -54,15 +54,12 @@ export class NodeHttpClient {
   /** A JSON answer in the given shape. @throws ClientError */
   async json<T>(
     request: ApiRequest,
-    schema: Shape<T>,
+    schema: z.ZodMiniType<T>,
     options: CallOptions,
     use: SessionUse = 'renewing',
   ): Promise<T> {
     const bytes = await this.bytes(request, ANSWER_BYTES_MAX, options, use);
-    const parsed = schema.safeParseAnswer(parseJson(bytes));
-    if (!parsed.success)
-      throw new ClientError('answer-malformed', { what: request.path.split('/')[1] ?? '' });
-    return parsed.data;
+    return parseAnswer(schema, parseJson(bytes), request.path.split('/')[1] ?? '');
   }
 
   /** The body of a successful answer, at most `bytesMax` bytes. @throws ClientError */
@@ -159,15 +156,12 @@ function parseJson(bytes: Uint8Array): unknown {
 
 async function toApiError(response: Response): Promise<ClientError> {
   const facts = { status: response.status };
-  let parsed: ReturnType<typeof errorSchema.safeParseAnswer>;
   try {
-    parsed = errorSchema.safeParseAnswer(parseJson(await readBounded(response, ERROR_BYTES_MAX)));
+    const body = parseJson(await readBounded(response, ERROR_BYTES_MAX));
+    return new ClientError('refused', facts, { api: parseAnswer(errorSchema, body, 'error').error });
   } catch (cause) {
     return new ClientError('answer-malformed', facts, { cause });
   }
-  return parsed.success
-    ? new ClientError('refused', facts, { api: parsed.data.error })
-    : new ClientError('answer-malformed', facts);
 }
 
 /** Reads no further than the bound, whatever the node claims about the length. */

@@ -1,16 +1,5 @@
-import { base64Url, hex32 } from './fields.ts';
-import {
-  BASE64URL,
-  bool,
-  choice,
-  int,
-  list,
-  nullable,
-  object,
-  optional,
-  text,
-  type ShapeOf,
-} from '../wire-shape.ts';
+import * as z from 'zod/mini';
+import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
 /** Doors of one passphrase: one for each institution but the account's own. */
 const HARDENED_WRAPS_MAX = 255;
@@ -21,70 +10,72 @@ export const LABEL_LENGTH_MAX = 80;
 export const WRAP_KINDS = ['passphrase', 'passkey', 'recovery-code'] as const;
 export type WrapKind = (typeof WRAP_KINDS)[number];
 /** A sealed box of at most ACCOUNT_BOX_BYTES_MAX bytes. */
-const accountBox = text({ pattern: BASE64URL, min: 1, max: 1366 });
+const accountBox = boundedBase64Url(1, 1366);
 
 /** The account's signature over a change of credentials and a challenge from `POST /session/challenge`. */
-const credentialProof = object({
-  challenge: text({ pattern: BASE64URL, min: 1, max: 86 }),
-  signature: text({ pattern: BASE64URL, min: 86, max: 86 }),
+const credentialProof = z.strictObject({
+  challenge: boundedBase64Url(1, 86),
+  signature: boundedBase64Url(86, 86),
 });
-export type CredentialProof = ShapeOf<typeof credentialProof>;
+export type CredentialProof = z.infer<typeof credentialProof>;
 
 /**
  * `box` holds the root, `label` what the person calls this way in; the node opens neither. `doors`: the same under the
  * evaluation of each institution that took part, the one of `lookup` among them.
  */
-export const wrapRequestSchema = object({
+export const wrapRequestSchema = z.strictObject({
   lookup: hex32,
-  kind: choice(WRAP_KINDS),
+  kind: z.enum(WRAP_KINDS),
   box: accountBox,
   label: accountBox,
-  doors: optional(list(object({ lookup: hex32, box: accountBox }), { max: HARDENED_WRAPS_MAX })),
-  proof: optional(credentialProof),
+  doors: z.optional(
+    z.array(z.strictObject({ lookup: hex32, box: accountBox })).check(z.maxLength(HARDENED_WRAPS_MAX)),
+  ),
+  proof: z.optional(credentialProof),
 });
-export const wrapRemovalRequestSchema = object({ lookup: hex32, proof: optional(credentialProof) });
+export const wrapRemovalRequestSchema = z.strictObject({ lookup: hex32, proof: z.optional(credentialProof) });
 /** A request that adds or removes a credential, without its proof. */
-export type CredentialChange = Omit<ShapeOf<typeof wrapRequestSchema>, 'proof'> | { lookup: string };
-export const wrapsSchema = object({
-  wraps: list(
-    object({
+export type CredentialChange = Omit<z.infer<typeof wrapRequestSchema>, 'proof'> | { lookup: string };
+export const wrapsSchema = z.object({
+  wraps: z.array(
+    z.object({
       lookup: hex32,
-      kind: choice(WRAP_KINDS),
+      kind: z.enum(WRAP_KINDS),
       label: base64Url,
-      createdAtMs: int(),
+      createdAtMs: integer,
     }),
   ),
 });
-export const unlockRequestSchema = object({ lookup: hex32 });
+export const unlockRequestSchema = z.strictObject({ lookup: hex32 });
 /**
  * An unknown id gets a box too, which nothing opens. `isFormer`: this door leads to a wrap that was made with a passphrase
  * alone and should be replaced.
  */
-export const unlockedSchema = object({ box: base64Url, isFormer: optional(bool()) });
+export const unlockedSchema = z.object({ box: base64Url, isFormer: z.optional(z.boolean()) });
 
 /** `keys`: the hash of the public keys that a recovery gave, made as an id is. */
-export const recoveredRequestSchema = object({ keys: hex32 });
-export const recoveredSchema = object({ person: nullable(hex32) });
+export const recoveredRequestSchema = z.strictObject({ keys: hex32 });
+export const recoveredSchema = z.object({ person: z.nullable(hex32) });
 
 /** What a passphrase gives, blinded, for other institutions to evaluate; all of them for a new passphrase. */
-export const hardeningRequestSchema = object({ blinded: hex32, isNew: bool() });
+export const hardeningRequestSchema = z.strictObject({ blinded: hex32, isNew: z.boolean() });
 /**
  * `hasFormer`: the node has passphrases of an earlier release that it has not upgraded yet. `hostSignature`: the node's
  * signature over the host name that the request was sent to.
  */
-export const hardeningSchema = object({
-  answers: list(
-    object({ node: hex32, evaluated: hex32, proof: base64Url, publicKey: hex32, signature: base64Url }),
+export const hardeningSchema = z.object({
+  answers: z.array(
+    z.object({ node: hex32, evaluated: hex32, proof: base64Url, publicKey: hex32, signature: base64Url }),
   ),
-  hasFormer: bool(),
-  hostSignature: optional(base64Url),
+  hasFormer: z.boolean(),
+  hostSignature: z.optional(base64Url),
 });
 
 /** Of what a page said last, before it is sealed. */
 export const VIEW_BYTES_MAX = 256 * 1024;
 /** What a page said last, sealed by who read it. `view` names it without saying which page it is. */
-export const viewRequestSchema = object({
+export const viewRequestSchema = z.strictObject({
   view: hex32,
-  box: text({ pattern: BASE64URL, min: 1, max: Math.ceil(((VIEW_BYTES_MAX + 512) * 4) / 3) }),
+  box: boundedBase64Url(1, Math.ceil(((VIEW_BYTES_MAX + 512) * 4) / 3)),
 });
-export const keptViewSchema = object({ box: nullable(base64Url) });
+export const keptViewSchema = z.object({ box: z.nullable(base64Url) });

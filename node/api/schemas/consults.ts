@@ -1,5 +1,5 @@
-import { base64Url, hex32 } from './fields.ts';
-import { BASE64URL, bool, int, list, object, text } from '../wire-shape.ts';
+import * as z from 'zod/mini';
+import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
 /** Characters of one note. */
 export const ADVICE_LENGTH_MAX = 4000;
@@ -10,19 +10,26 @@ export const ADVICE_NOTES_MAX = 32;
 /** Grants with notes that a person is told of, those with the newest first. */
 export const ADVICE_THREADS_MAX = 512;
 
-const adviceBox = text({ pattern: BASE64URL, min: 1, max: Math.ceil((ADVICE_BOX_BYTES_MAX * 4) / 3) });
+const adviceBox = boundedBase64Url(1, Math.ceil((ADVICE_BOX_BYTES_MAX * 4) / 3));
 
 /** One note twice: `box` for the other, `copy` for who wrote it. A `note` that is there already stays as it is. */
-export const adviceRequestSchema = object({ grant: hex32, note: hex32, box: adviceBox, copy: adviceBox });
-export const adviceReadRequestSchema = object({ grant: hex32 });
-/** In the order in which they came. */
-export const adviceNotesSchema = object({
-  notes: list(object({ note: hex32, isOwn: bool(), box: base64Url }), { max: 2 * ADVICE_NOTES_MAX }),
+export const adviceRequestSchema = z.strictObject({
+  grant: hex32,
+  note: hex32,
+  box: adviceBox,
+  copy: adviceBox,
 });
-export const adviceThreadsSchema = object({
-  threads: list(object({ grant: hex32, patient: hex32, isIssuer: bool(), unread: int() }), {
-    max: ADVICE_THREADS_MAX,
-  }),
+export const adviceReadRequestSchema = z.strictObject({ grant: hex32 });
+/** In the order in which they came. */
+export const adviceNotesSchema = z.object({
+  notes: z
+    .array(z.object({ note: hex32, isOwn: z.boolean(), box: base64Url }))
+    .check(z.maxLength(2 * ADVICE_NOTES_MAX)),
+});
+export const adviceThreadsSchema = z.object({
+  threads: z
+    .array(z.object({ grant: hex32, patient: hex32, isIssuer: z.boolean(), unread: integer }))
+    .check(z.maxLength(ADVICE_THREADS_MAX)),
 });
 
 /** A grant under which something was written: the node's word. */

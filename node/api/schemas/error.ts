@@ -1,14 +1,26 @@
-import { facts, object, optional, text, type ShapeOf } from '../wire-shape.ts';
+import * as z from 'zod/mini';
 
-export const errorSchema = object({
-  error: object({
-    code: text(),
-    message: text(),
+const fact = z.union([z.string(), z.number(), z.boolean(), z.null()]);
+
+/** A later release may send a fact of another type. It is dropped, like an unknown field. */
+const facts = z.pipe(
+  z.transform((value: unknown) =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(Object.entries(value).filter(([, each]) => z.validate(fact, each)))
+      : value,
+  ),
+  z.record(z.string(), fact),
+);
+
+export const errorSchema = z.object({
+  error: z.object({
+    code: z.string(),
+    message: z.string(),
     /** What is safe in spite of the error. */
-    safe: text(),
+    safe: z.string(),
     /** What the person can do. */
-    action: text(),
-    facts: optional(facts()),
+    action: z.string(),
+    facts: z.optional(facts),
   }),
 });
-export type ApiErrorBody = ShapeOf<typeof errorSchema>['error'];
+export type ApiErrorBody = z.infer<typeof errorSchema>['error'];

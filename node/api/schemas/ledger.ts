@@ -1,5 +1,5 @@
-import { BASE64URL, int, list, object, optional, text } from '../wire-shape.ts';
-import { base64Url, hex32 } from './fields.ts';
+import * as z from 'zod/mini';
+import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
 export const STATE_KEYS_MAX = 512;
 /** Changes of the validators that a client follows; each puts or takes one institution. */
@@ -10,45 +10,46 @@ const INSTITUTIONS_LISTED_MAX = 255;
 /** Largest block that a registration may bring along. */
 export const PROFILE_BYTES_MAX = 24 * 1024;
 /** `profile`: the block that a `person.register` links. Whoever registers can not store anything yet. */
-export const submitRequestSchema = object({
+export const submitRequestSchema = z.strictObject({
   transaction: base64Url,
-  profile: optional(text({ pattern: BASE64URL, max: Math.ceil((PROFILE_BYTES_MAX * 4) / 3) })),
+  profile: z.optional(boundedBase64Url(0, Math.ceil((PROFILE_BYTES_MAX * 4) / 3))),
 });
-export const submittedSchema = object({ hash: hex32, height: int() });
+export const submittedSchema = z.object({ hash: hex32, height: integer });
 
-export const certifiedHeadSchema = object({ header: base64Url, certificate: base64Url });
+export const certifiedHeadSchema = z.object({ header: base64Url, certificate: base64Url });
 /** Changes of the validators since the genesis, oldest first: each with the last header that the old ones certified. */
-export const setChangesSchema = object({
-  changes: list(
-    object({
-      ...certifiedHeadSchema.fields,
-      validators: list(object({ id: hex32, publicKey: hex32 }), { min: 1, max: 64 }),
-    }),
-    { max: SET_CHANGES_MAX },
-  ),
+export const setChangesSchema = z.object({
+  changes: z
+    .array(
+      z.object({
+        ...certifiedHeadSchema.shape,
+        validators: z.array(z.object({ id: hex32, publicKey: hex32 })).check(z.minLength(1), z.maxLength(64)),
+      }),
+    )
+    .check(z.maxLength(SET_CHANGES_MAX)),
 });
-export const genesisSchema = object({ genesis: base64Url });
-export const stateRequestSchema = object({
-  keys: list(hex32, { min: 1, max: STATE_KEYS_MAX }),
+export const genesisSchema = z.object({ genesis: base64Url });
+export const stateRequestSchema = z.strictObject({
+  keys: z.array(hex32).check(z.minLength(1), z.maxLength(STATE_KEYS_MAX)),
 });
 /** `proof` holds the values and covers every key of the request, present or proven absent. */
-export const provenStateSchema = object({
-  ...certifiedHeadSchema.fields,
+export const provenStateSchema = z.object({
+  ...certifiedHeadSchema.shape,
   proof: base64Url,
 });
 
 /** Every institution that ever belonged, the proposals that admitted some, and the proof of `rosterKeys` of both. */
-export const institutionsSchema = object({
-  ...provenStateSchema.fields,
-  institutions: list(hex32, { max: INSTITUTIONS_LISTED_MAX }),
-  admissions: list(hex32, { max: INSTITUTIONS_LISTED_MAX }),
+export const institutionsSchema = z.object({
+  ...provenStateSchema.shape,
+  institutions: z.array(hex32).check(z.maxLength(INSTITUTIONS_LISTED_MAX)),
+  admissions: z.array(hex32).check(z.maxLength(INSTITUTIONS_LISTED_MAX)),
 });
 
-export const ledgerBlockSchema = object({ block: base64Url, certificate: base64Url });
+export const ledgerBlockSchema = z.object({ block: base64Url, certificate: base64Url });
 /** Blocks in one answer, and bytes of them: the first comes whatever its size. */
 export const CHAIN_BLOCKS_MAX = 64;
 export const CHAIN_BYTES_MAX = 4 * 1024 * 1024;
 /** In order, without a hole, the first of the height that was asked for. */
-export const ledgerBlocksSchema = object({
-  blocks: list(ledgerBlockSchema, { min: 1, max: CHAIN_BLOCKS_MAX }),
+export const ledgerBlocksSchema = z.object({
+  blocks: z.array(ledgerBlockSchema).check(z.minLength(1), z.maxLength(CHAIN_BLOCKS_MAX)),
 });

@@ -1,4 +1,5 @@
-import { bool, choice, list, object, optional, text } from '../wire-shape.ts';
+import * as z from 'zod/mini';
+import { ABORT } from './fields.ts';
 
 /** What somebody can be told of by e-mail. */
 export const MAIL_TOPICS = ['emergency', 'request', 'news'] as const;
@@ -10,17 +11,17 @@ export type MailLanguage = (typeof MAIL_LANGUAGES)[number];
 const ADDRESS =
   /^[\w.!#$%&'*+/=?^`{|}~-]{1,64}@([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)+[A-Za-z]{2,63}$/;
 export const MAIL_ADDRESS_LENGTH_MAX = 254;
-const topics = list(choice(MAIL_TOPICS), { max: MAIL_TOPICS.length });
+const topics = z.array(z.enum(MAIL_TOPICS)).check(z.maxLength(MAIL_TOPICS.length));
 
 /** `isOffered`: the institution has a mail server for it. Without an address nothing is mailed. */
-export const mailSchema = object({ isOffered: bool(), address: optional(text()), topics });
+export const mailSchema = z.object({ isOffered: z.boolean(), address: z.optional(z.string()), topics });
 export type MailPreferences = { isOffered: boolean; address?: string | undefined; topics: MailTopic[] };
 
 /** A new address gets a code first, and no other mail before that was said back. */
-export const mailRequestSchema = object({
-  address: text({ pattern: ADDRESS, max: MAIL_ADDRESS_LENGTH_MAX, isTrimmed: true }),
+export const mailRequestSchema = z.strictObject({
+  address: z.string().check(z.trim(), z.maxLength(MAIL_ADDRESS_LENGTH_MAX, ABORT), z.regex(ADDRESS, ABORT)),
   topics,
-  language: choice(MAIL_LANGUAGES),
+  language: z.enum(MAIL_LANGUAGES),
 });
-export const mailAskedSchema = object({ isConfirmed: bool() });
-export const mailCodeSchema = object({ code: text({ pattern: /^\d{6}$/, isTrimmed: true }) });
+export const mailAskedSchema = z.object({ isConfirmed: z.boolean() });
+export const mailCodeSchema = z.strictObject({ code: z.string().check(z.trim(), z.regex(/^\d{6}$/, ABORT)) });

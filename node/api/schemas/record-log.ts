@@ -1,7 +1,7 @@
+import * as z from 'zod/mini';
 import { SEARCH_TAG_BYTES } from '#crypto';
-import { base64Url, hex32 } from './fields.ts';
-import { int, list, object, text } from '../wire-shape.ts';
 import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
+import { ABORT, base64Url, hex32, integer } from './fields.ts';
 
 /** Lanes that one request asks about, anchors of an answer, and bytes of it: the first anchor comes whatever its size. */
 export const LOG_STRETCHES_MAX = 64;
@@ -12,12 +12,11 @@ export const LOG_ANSWER_BYTES_MAX = 2 * LOG_BYTES_MAX;
  * Stretches of a patient's lanes, `to` left out. The answer is a DAG-CBOR list of anchors with their places in certified
  * blocks, see committed.ts: of each stretch the newest first.
  */
-export const logRequestSchema = object({
+export const logRequestSchema = z.strictObject({
   patient: hex32,
-  lanes: list(object({ writer: hex32, from: int({ min: 0 }), to: int({ min: 1 }) }), {
-    min: 1,
-    max: LOG_STRETCHES_MAX,
-  }),
+  lanes: z
+    .array(z.strictObject({ writer: hex32, from: integer.check(z.gte(0)), to: integer.check(z.gte(1)) }))
+    .check(z.minLength(1), z.maxLength(LOG_STRETCHES_MAX)),
 });
 
 /** Tags in a question: filled up to one of these, so that how much is looked for shows roughly. */
@@ -25,16 +24,16 @@ export const TAG_QUERY_SIZES = [512, 1024, 2048, 4096] as const;
 const textLengthOf = (tags: number): number => Math.ceil((tags * SEARCH_TAG_BYTES * 4) / 3);
 
 /** `tags`: one behind the other, in their own order. */
-export const tagsRequestSchema = object({
+export const tagsRequestSchema = z.strictObject({
   patient: hex32,
-  tags: text({
-    pattern: /^[\w-]+$/,
-    max: textLengthOf(TAG_QUERY_SIZES[3]),
-    isGood: ({ length }) => TAG_QUERY_SIZES.some((tags) => length === textLengthOf(tags)),
-  }),
+  tags: z.string().check(
+    z.maxLength(textLengthOf(TAG_QUERY_SIZES[3]), ABORT),
+    z.regex(/^[\w-]+$/, ABORT),
+    z.refine(({ length }) => TAG_QUERY_SIZES.some((tags) => length === textLengthOf(tags))),
+  ),
 });
 /** A bit for each tag, the lowest first: whether a record of the patient has it. The node's word, not proven. */
-export const tagsFoundSchema = object({ found: base64Url });
+export const tagsFoundSchema = z.object({ found: base64Url });
 
 /** As whose lane a patient's log has the erasures of her records: nobody has this id. */
 export const ERASURE_LANE = new Uint8Array(32);

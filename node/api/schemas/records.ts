@@ -1,5 +1,5 @@
-import { base64Url, cidText, hex32 } from './fields.ts';
-import { bool, choice, int, list, nullable, object, optional, text, type ShapeOf } from '../wire-shape.ts';
+import * as z from 'zod/mini';
+import { base64Url, cidText, hex32, integer } from './fields.ts';
 
 export const STORE_REQUEST_BYTES_MAX = 4 * 1024 * 1024;
 export const STORE_CONTENT_TYPE = 'application/vnd.ipld.dag-cbor';
@@ -8,82 +8,89 @@ export const STORE_READ_LINKS_MAX = 128;
 export const STORE_READ_BYTES_MAX = 1024 * 1024;
 
 /** Body of `POST /store`, DAG-CBOR: `{ blocks: [{ codec: 'raw'|'dag-cbor', bytes }] }`. */
-export const storedSchema = object({ cids: list(cidText) });
+export const storedSchema = z.object({ cids: z.array(cidText) });
 
 /** The answer is a DAG-CBOR list in the same order: bytes, or null for what the node does not have at hand. */
-export const storeReadRequestSchema = object({ cids: list(cidText, { min: 1, max: STORE_READ_LINKS_MAX }) });
-
-export const receiptsRequestSchema = object({
-  patient: hex32,
-  headers: list(cidText, { min: 1, max: 64 }),
+export const storeReadRequestSchema = z.strictObject({
+  cids: z.array(cidText).check(z.minLength(1), z.maxLength(STORE_READ_LINKS_MAX)),
 });
-export const receiptsSchema = object({
-  receipts: list(object({ node: hex32, signature: base64Url })),
+
+export const receiptsRequestSchema = z.strictObject({
+  patient: hex32,
+  headers: z.array(cidText).check(z.minLength(1), z.maxLength(64)),
+});
+export const receiptsSchema = z.object({
+  receipts: z.array(z.object({ node: hex32, signature: base64Url })),
 });
 
 /** `without`: nodes that are not asked (again), because they have answered, honestly or not. */
-export const conversionsRequestSchema = object({
+export const conversionsRequestSchema = z.strictObject({
   access: hex32,
-  without: optional(list(hex32, { max: 64 })),
+  without: z.optional(z.array(hex32).check(z.maxLength(64))),
 });
 /** Each answer is a signed DAG-CBOR proxy answer, see proxy-answer.ts. */
-export const conversionsSchema = object({
-  answers: list(base64Url),
-  refusals: list(object({ node: hex32, code: text() })),
+export const conversionsSchema = z.object({
+  answers: z.array(base64Url),
+  refusals: z.array(z.object({ node: hex32, code: z.string() })),
 });
 
 /** Points of `blinded` are inputs that only the asking client can name. */
-export const identitiesRequestSchema = object({
+export const identitiesRequestSchema = z.strictObject({
   applicant: hex32,
-  blinded: list(hex32, { min: 1, max: 2 }),
+  blinded: z.array(hex32).check(z.minLength(1), z.maxLength(2)),
 });
 /** Whether readings are wanted soon, because somebody looks at them: the node's word. */
-export const watchedSchema = object({ watched: bool() });
+export const watchedSchema = z.object({ watched: z.boolean() });
 
 /** What was backed up of this node and whether a check found it whole: its operator's word, newest first. */
-export const backupsSchema = object({
-  backups: list(
-    object({
-      createdAtMs: int(),
-      height: int(),
-      bytes: int(),
-      verifiedAtMs: nullable(int()),
-      isWhole: nullable(bool()),
-    }),
-    { max: 32 },
-  ),
+export const backupsSchema = z.object({
+  backups: z
+    .array(
+      z.object({
+        createdAtMs: integer,
+        height: integer,
+        bytes: integer,
+        verifiedAtMs: z.nullable(integer),
+        isWhole: z.nullable(z.boolean()),
+      }),
+    )
+    .check(z.maxLength(32)),
 });
-export type NodeBackup = ShapeOf<typeof backupsSchema>['backups'][number];
+export type NodeBackup = z.infer<typeof backupsSchema>['backups'][number];
 
 /** Not judged by the node: a client checks each proof against the published key. */
-export const identitiesSchema = object({
-  answers: list(object({ node: hex32, evaluated: list(hex32, { max: 2 }), proof: base64Url })),
-  refusals: list(object({ node: hex32, code: text() })),
+export const identitiesSchema = z.object({
+  answers: z.array(
+    z.object({ node: hex32, evaluated: z.array(hex32).check(z.maxLength(2)), proof: base64Url }),
+  ),
+  refusals: z.array(z.object({ node: hex32, code: z.string() })),
 });
-export const identityKeySchema = object({ publicKey: hex32, signature: base64Url });
+export const identityKeySchema = z.object({ publicKey: hex32, signature: base64Url });
 /** On what the ledger lets a node give out its part of a shared key: an open emergency, a finished recovery. */
 export const RELEASE_GROUNDS = ['emergency', 'recovery'] as const;
 export type ReleaseGround = (typeof RELEASE_GROUNDS)[number];
 
 /** `items`: the records to open, none for the shared bytes alone; `id`: an emergency, or the person who recovers. */
-export const releasesRequestSchema = object({
-  ground: choice(RELEASE_GROUNDS),
+export const releasesRequestSchema = z.strictObject({
+  ground: z.enum(RELEASE_GROUNDS),
   id: hex32,
-  items: list(object({ record: hex32, slot: int({ min: 0, max: 255 }) }), { max: 64 }),
-  without: optional(list(hex32, { max: 64 })),
+  items: z
+    .array(z.strictObject({ record: hex32, slot: integer.check(z.gte(0), z.lte(255)) }))
+    .check(z.maxLength(64)),
+  without: z.optional(z.array(hex32).check(z.maxLength(64))),
 });
 
 /** What the node's own proxy refused, the newest of it: the node's word, not proven. Times of the first and last try. */
-export const refusalsSchema = object({
-  refusals: list(
-    object({
+export const refusalsSchema = z.object({
+  refusals: z.array(
+    z.object({
       access: hex32,
-      code: text(),
-      about: nullable(object({ grant: hex32, patient: hex32, delegate: hex32 })),
-      firstMs: int(),
-      lastMs: int(),
-      count: int(),
+      code: z.string(),
+      about: z.nullable(z.object({ grant: hex32, patient: hex32, delegate: hex32 })),
+      firstMs: integer,
+      lastMs: integer,
+      count: integer,
     }),
   ),
 });
-export type NodeRefusal = ShapeOf<typeof refusalsSchema>['refusals'][number];
+export type NodeRefusal = z.infer<typeof refusalsSchema>['refusals'][number];

@@ -1,33 +1,33 @@
-import { bool, int, list, object, optional, text, type ShapeOf } from '../wire-shape.ts';
-import { base64Url, hex32 } from './fields.ts';
+import * as z from 'zod/mini';
+import { ABORT, base64Url, hex32, integer } from './fields.ts';
 
-export const challengeRequestSchema = object({ person: hex32 });
-export const challengeSchema = object({ challenge: base64Url, expiresAtMs: int() });
+export const challengeRequestSchema = z.strictObject({ person: hex32 });
+export const challengeSchema = z.object({ challenge: base64Url, expiresAtMs: integer });
 /** `signature` = signTagged(DOMAIN.session, chainId | node id | person id | challenge). */
-export const sessionRequestSchema = object({
+export const sessionRequestSchema = z.strictObject({
   person: hex32,
   challenge: base64Url,
   signature: base64Url,
   /** A suspended account gets a session only by asking for it, so that a running program stops at a suspension. */
-  toObject: optional(bool()),
+  toObject: z.optional(z.boolean()),
 });
-export const sessionSchema = object({ token: base64Url, expiresAtMs: int() });
+export const sessionSchema = z.object({ token: base64Url, expiresAtMs: integer });
 /** Whose session it is, and 32 bytes under which a browser may keep that account for its next page. */
-export const wrappingKeySchema = object({ person: hex32, key: base64Url });
+export const wrappingKeySchema = z.object({ person: hex32, key: base64Url });
 
-export const sessionsSchema = object({
-  sessions: list(
-    object({
+export const sessionsSchema = z.object({
+  sessions: z.array(
+    z.object({
       /** Names the session to its owner; opens nothing. */
-      id: text({ pattern: /^[0-9a-f]{32}$/ }),
-      openedAtMs: int(),
-      usedAtMs: int(),
+      id: z.string().check(z.regex(/^[0-9a-f]{32}$/, ABORT)),
+      openedAtMs: integer,
+      usedAtMs: integer,
       /** The one that asks. */
-      current: bool(),
+      current: z.boolean(),
       /** Words of a fixed list, out of what the browser said of itself. */
-      browser: text(),
-      system: text(),
+      browser: z.string(),
+      system: z.string(),
     }),
   ),
 });
-export type SessionInfo = ShapeOf<typeof sessionsSchema>['sessions'][number];
+export type SessionInfo = z.infer<typeof sessionsSchema>['sessions'][number];

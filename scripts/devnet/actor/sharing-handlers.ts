@@ -168,6 +168,6 @@ async function askProxies(session: PersonSession, access: string, via: { via?: s
     signal: AbortSignal.timeout(30_000),
   });
   const answer: unknown = await response.json();
-  if (!response.ok) throw new ClientError('refused', {}, { api: errorSchema.parseAnswer(answer).error });
-  return conversionsSchema.parseAnswer(answer);
+  if (!response.ok) throw new ClientError('refused', {}, { api: errorSchema.parse(answer).error });
+  return conversionsSchema.parse(answer);
 }

@@ -1,4 +1,4 @@
-import { statusSchema, type NodeStatus } from '#client/sdk';
+import { parseAnswer, statusSchema, type NodeStatus } from '#client/sdk';
 
 let known: NodeStatus | undefined;
 
@@ -10,6 +10,6 @@ export async function fetchFromNode(path: string, signal: AbortSignal): Promise<
 
 /** What the node says of itself and its network: asked once for the life of the worker, its word, not proven. */
 export async function cachedNodeStatus(signal: AbortSignal): Promise<NodeStatus> {
-  known ??= statusSchema.parseAnswer(await fetchFromNode('/status/details', signal));
+  known ??= parseAnswer(statusSchema, await fetchFromNode('/status/details', signal), 'status');
   return known;
 }

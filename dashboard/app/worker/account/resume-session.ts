@@ -8,7 +8,7 @@ import {
   wrapAccount,
   type AccountSecrets,
 } from '#crypto';
-import { ClientError, keysUnderId, wrappingKeySchema } from '#client/sdk';
+import { ClientError, keysUnderId, tryParseAnswer, wrappingKeySchema } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { activateAccount, type UnlockResult } from './sign-in.ts';
 import { fetchFromNode } from './node-status.ts';
@@ -19,9 +19,9 @@ import { getServingNode } from './serving-node.ts';
  * of the browser's own would lie on the same disk as what it locks.
  */
 async function secretsOf(signal: AbortSignal): Promise<AccountSecrets> {
-  const answer = wrappingKeySchema.safeParseAnswer(await fetchFromNode('/session/wrapping-key', signal));
-  if (!answer.success) throw new ClientError('no-keys');
-  return { lookup: fromHex(answer.data.person), key: fromBase64Url(answer.data.key) };
+  const answer = tryParseAnswer(wrappingKeySchema, await fetchFromNode('/session/wrapping-key', signal));
+  if (answer === undefined) throw new ClientError('no-keys');
+  return { lookup: fromHex(answer.person), key: fromBase64Url(answer.key) };
 }
 
 /** The account of who is signed in, wrapped for the next page. @throws ClientError `no-keys` */

@@ -1,6 +1,6 @@
 import { fromBase64Url, fromHex, nobleBackend } from '#crypto';
 import { decodeGenesis, type Genesis } from '#consensus/ledger';
-import { genesisSchema, TRUST_NODE, type AccountNode } from '#client/sdk';
+import { parseAnswer, genesisSchema, TRUST_NODE, type AccountNode } from '#client/sdk';
 import { cachedNodeStatus, fetchFromNode } from './node-status.ts';
 
 /** The node that serves this page, and the network that it belongs to. */
@@ -20,7 +20,7 @@ export async function getServingNode(signal: AbortSignal): Promise<ServingNode> 
   if (known !== undefined) return known;
   const status = await cachedNodeStatus(signal);
   const genesisBytes = fromBase64Url(
-    genesisSchema.parseAnswer(await fetchFromNode('/genesis', signal)).genesis,
+    parseAnswer(genesisSchema, await fetchFromNode('/genesis', signal), 'genesis').genesis,
   );
   known = {
     baseUrl: globalThis.location.origin,

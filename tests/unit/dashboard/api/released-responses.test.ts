@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
+import * as z from 'zod/mini';
 import { errorSchema, ROUTES, type NodeStatus } from '#client/sdk';
 import { responseSchemaOf } from '../../../../dashboard/api/schemas.ts';
 import { startTestDashboard } from '../harness.ts';
@@ -51,12 +52,14 @@ it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0'
   const route = ROUTES.find(({ method, path }) => `${method} ${path}` === key)!;
   // `isFormer` is sent only for doors, which that release never asks for: hardening.test.ts checks this.
   const expected = key === 'POST /unlock' ? `${fields} isFormer` : fields;
-  expect(fieldsOf(responseSchemaOf(route)!.schema).toSorted()).toEqual(expected.split(' ').toSorted());
+  expect(fieldsOf(z.toJSONSchema(responseSchemaOf(route)!)).toSorted()).toEqual(
+    expected.split(' ').toSorted(),
+  );
 });
 
 it('an error has only the fields of release 0.1.0', () => {
   const fields = ['code', 'message', 'safe', 'action', 'facts'].map((name) => `error.${name}`);
-  expect(fieldsOf(errorSchema.schema)).toEqual(fields);
+  expect(fieldsOf(z.toJSONSchema(errorSchema))).toEqual(fields);
 });
 
 it('GET /status leaves out every later field, and GET /status/details has them all', async () => {

@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { ClientError, statusSchema, wire } from '#client/sdk';
-import { fc } from '../../../seeded.ts';
+import {
+  ClientError,
+  receiptsSchema,
+  stateRequestSchema,
+  statusSchema,
+  wire,
+} from '../../../client/index.ts';
+import { fc } from '../../seeded.ts';
 
 const { bool, bytes, choice, facts, int, list, nullable, object, optional, text } = wire;
 const person = object({
@@ -100,5 +106,39 @@ describe('a shape of the wire', () => {
         expect(['boolean']).toContain(typeof person.safeParse(value).success);
       }),
     );
+  });
+});
+
+describe('an exported schema', () => {
+  const id = '0'.repeat(64);
+
+  it('keeps its fields, its JSON Schema and both ways to parse', () => {
+    const answer = { receipts: [{ node: id, signature: 'AA', later: 1 }] };
+    expect(faultOf(receiptsSchema, answer)).toEqual(['receipts.0', 'unrecognized_keys']);
+    expect(receiptsSchema.safeParseAnswer(answer).data).toEqual({
+      receipts: [{ node: id, signature: 'AA' }],
+    });
+    expect(statusSchema).toBeInstanceOf(wire.ObjectShape);
+    expect(statusSchema.fields.fork.isOptional).toBe(true);
+    expect(stateRequestSchema.schema).toEqual({
+      type: 'object',
+      properties: {
+        keys: {
+          type: 'array',
+          items: { type: 'string', pattern: '^[0-9a-f]{64}$' },
+          minItems: 1,
+          maxItems: 512,
+        },
+      },
+      required: ['keys'],
+      additionalProperties: false,
+    });
+  });
+
+  it('combines with a program’s own shapes', () => {
+    const upper = new wire.Shape({}, (value) => String(value).toUpperCase());
+    const shape = object({ ...stateRequestSchema.fields, name: upper });
+    expect(shape.parse({ keys: [id], name: 'a' })).toEqual({ keys: [id], name: 'A' });
+    expect(faultOf(shape, { keys: [], name: 'a' })).toEqual(['keys', 'too_small']);
   });
 });
