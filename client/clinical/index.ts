@@ -36,6 +36,7 @@ export {
 export { messageResource, type MessageInit, type MessageParty } from './fhir/communication.ts';
 export type { SummaryEntry, SummaryInit } from './fhir/ips-composition.ts';
 export { linkSummaryEntries } from './fhir/ips-entries.ts';
+export { elementsOf, type ElementDefinition } from './fhir/structure.ts';
 export { SummaryCollector } from './fhir/ips-collector.ts';
 export {
   measure,

@@ -1,82 +1,30 @@
-import { isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  elementsOf,
+  isObject,
+  textOf,
+  type ElementDefinition,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import { parseDateSpan } from '../search/element-values.ts';
 import { exactJsonNumber } from './exact-json.ts';
 import type { OutcomeIssue } from '../fhir-error.ts';
-import { STRUCTURE_TABLE } from './structure-table.ts';
 
-interface Element {
-  readonly isRequired: boolean;
-  readonly isList: boolean;
-  /** `[x]`: one of the elements that begin with this name. */
-  readonly type: string;
-  readonly codes: readonly string[] | undefined;
-}
-type Elements = ReadonlyMap<string, Element>;
-
-const lines = new Map(
-  STRUCTURE_TABLE.split('\n').map((line) => [
-    line.slice(0, line.indexOf(' ')),
-    line.slice(line.indexOf(' ') + 1),
-  ]),
-);
-const parsed = new Map<string, Elements>();
-
-const WORD = /^([A-Za-z]+)(!?)(\*?):([^{]+)(?:\{(.*)\})?$/;
 const ISSUES_MAX = 50;
 const DEPTH_MAX = 32;
-/** Of every element, and of every resource. */
+/** Inherited elements, which the table does not list: those of every element, and those of every resource. */
 const EVERYWHERE = new Set(['id', 'extension', 'modifierExtension', 'fhir_comments']);
 const OF_RESOURCES = new Set(['resourceType', 'meta', 'implicitRules', 'language', 'text', 'contained']);
 
-/** Elements of `Observation`, or of `Observation.component`; undefined for a type without any. */
-function elementsOf(type: string, part = ''): Elements | undefined {
-  const name = part === '' ? type : `${type}.${part}`;
-  const known = parsed.get(name);
-  if (known !== undefined) return known;
-  const groups = lines.get(type)?.split('; ') ?? [];
-  const group =
-    part === '' ? groups[0] : groups.find((one) => one.startsWith(`.${part} `))?.slice(part.length + 2);
-  if (group === undefined) return undefined;
-  const elements = new Map(
-    group.split(' ').flatMap((word) => {
-      const [, element, required, list, of = '', codes] = WORD.exec(word) ?? [];
-      if (element === undefined) return [];
-      return [
-        [
-          element,
-          { isRequired: required === '!', isList: list === '*', type: of, codes: codes?.split('|') },
-        ] as const,
-      ];
-    }),
-  );
-  parsed.set(name, elements);
-  return elements;
-}
-
-/** Where the elements of something are defined: a type, or a part of one. */
-export interface ElementPath {
-  readonly type: string;
-  readonly part: string;
-}
-
-/** The elements at a place in their order, each with the place of its own. */
-export const childElements = ({ type, part }: ElementPath): ReadonlyMap<string, ElementPath> =>
-  new Map([...(elementsOf(type, part) ?? [])].map(([name, { type: of }]) => [name, placeWithin(type, of)]));
-
-const placeWithin = (type: string, of: string): ElementPath =>
-  of.startsWith('.') ? { type, part: of.slice(1) } : { type: of, part: '' };
-
 /** A single value where the definition has a list, as some programs write it, in a list. */
-export function normalizeLists(value: unknown, place?: ElementPath, depth = 0): unknown {
+export function normalizeLists(value: unknown, type?: string, depth = 0): unknown {
   if (!isObject(value) || depth > DEPTH_MAX) return value;
-  const { type, part } = place ?? { type: textOf(value['resourceType']) ?? '', part: '' };
-  const elements = elementsOf(type, part);
+  const elements = elementsOf(type ?? textOf(value['resourceType']) ?? '');
   if (elements === undefined) return value;
   const members = Object.entries(value).map(([name, member]) => {
     const element = elements.get(name);
     if (element === undefined) return [name, member];
-    const inner = placeWithin(type, element.type);
-    const inLists = (one: unknown): unknown => normalizeLists(one, inner, depth + 1);
+    const inLists = (one: unknown): unknown => normalizeLists(one, element.type, depth + 1);
     if (Array.isArray(member)) return [name, member.map(inLists)];
     return [name, element.isList ? [inLists(member)] : inLists(member)];
   });
@@ -91,19 +39,18 @@ export const allowedCodes = (type: string, element: string): readonly string[] =
 export function validateStructure(resource: Resource): OutcomeIssue[] {
   const issues: OutcomeIssue[] = [];
   const { resourceType: type } = resource;
-  checkObject(resource, { type, part: '', path: type, depth: 0 }, issues);
+  checkObject(resource, { type, path: type, depth: 0 }, issues);
   return issues.slice(0, ISSUES_MAX);
 }
 
 interface Place {
   readonly type: string;
-  readonly part: string;
   readonly path: string;
   readonly depth: number;
 }
 
-function checkObject(object: JsonObject, { type, part, path, depth }: Place, issues: OutcomeIssue[]): void {
-  const elements = elementsOf(type, part);
+function checkObject(object: JsonObject, { type, path, depth }: Place, issues: OutcomeIssue[]): void {
+  const elements = elementsOf(type);
   if (elements === undefined || issues.length >= ISSUES_MAX) return;
   if (depth > DEPTH_MAX) return void issues.push(fault('structure', path, 'is nested too deeply'));
   for (const [name, { isRequired, type: of }] of elements) {
@@ -124,27 +71,27 @@ function checkObject(object: JsonObject, { type, part, path, depth }: Place, iss
     } else if (Array.isArray(value)) {
       if (value.length === 0) issues.push(fault('structure', here, 'must not be an empty list'));
       for (const [i, one] of value.entries())
-        if (one !== null) checkValue(one, element, { type, part, path: `${here}[${i}]`, depth }, issues);
-    } else checkValue(value, element, { type, part, path: here, depth }, issues);
+        if (one !== null) checkValue(one, element, `${here}[${i}]`, depth, issues);
+    } else checkValue(value, element, here, depth, issues);
   }
 }
 
 function checkValue(
   value: unknown,
-  { type: of, codes }: Element,
-  place: Place,
+  { type, codes }: ElementDefinition,
+  path: string,
+  depth: number,
   issues: OutcomeIssue[],
 ): void {
-  const isPart = of.startsWith('.');
-  if (!isPart && elementsOf(of) === undefined) {
-    const wrong = primitiveError(of, value);
-    if (wrong !== undefined) issues.push(fault('value', place.path, wrong));
+  if (elementsOf(type) === undefined) {
+    const wrong = primitiveError(type, value);
+    if (wrong !== undefined) issues.push(fault('value', path, wrong));
     else if (codes !== undefined && !codes.includes(String(value)))
-      issues.push(fault('value', place.path, `must be one of ${codes.join(', ')}`));
+      issues.push(fault('value', path, `must be one of ${codes.join(', ')}`));
   } else if (!isObject(value) || Object.keys(value).length === 0) {
-    issues.push(fault('structure', place.path, 'must be an object with elements'));
+    issues.push(fault('structure', path, 'must be an object with elements'));
   } else {
-    checkObject(value, { ...placeWithin(place.type, of), path: place.path, depth: place.depth + 1 }, issues);
+    checkObject(value, { type, path, depth: depth + 1 }, issues);
   }
 }
 

@@ -1,6 +1,5 @@
 import { SaxesParser } from 'saxes';
-import { escapeMarkup, isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
-import { childElements, type ElementPath } from './structure.ts';
+import { elementsOf, escapeMarkup, isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
 
 const FIRST = [
   'id',
@@ -19,13 +18,13 @@ export const encodeFhirXml = (resource: Resource): string =>
   `<?xml version="1.0" encoding="UTF-8"?>${resourceXml(resource, ' xmlns="http://hl7.org/fhir"')}`;
 
 function resourceXml({ resourceType, ...members }: Resource, attributes = ''): string {
-  const content = membersXml(members, { type: resourceType, part: '' });
+  const content = membersXml(members, resourceType);
   return `<${resourceType}${attributes}>${content}</${resourceType}>`;
 }
 
 /** In the order of the definition, which readers of XML may insist on. */
-function membersXml(object: JsonObject, place: ElementPath | undefined): string {
-  const parts = place === undefined ? undefined : childElements(place);
+function membersXml(object: JsonObject, type = ''): string {
+  const parts = elementsOf(type);
   const order = [...FIRST, ...(parts?.keys() ?? [])];
   const rankOf = (name: string): number => (order.includes(name) ? order.indexOf(name) : order.length);
   const names = [...new Set(Object.keys(object).map((name) => name.replace(/^_/, '')))];
@@ -34,17 +33,17 @@ function membersXml(object: JsonObject, place: ElementPath | undefined): string 
     .map((name) => {
       const [value, rest] = [object[name], object[`_${name}`]];
       if (!Array.isArray(value) && !Array.isArray(rest))
-        return elementXml(name, value, rest, parts?.get(name));
+        return elementXml(name, value, rest, parts?.get(name)?.type);
       const [values, rests] = [[value ?? []].flat(), [rest ?? []].flat()];
       return Array.from({ length: Math.max(values.length, rests.length) }, (_, i) =>
-        elementXml(name, values[i], rests[i], parts?.get(name)),
+        elementXml(name, values[i], rests[i], parts?.get(name)?.type),
       ).join('');
     })
     .join('');
 }
 
 /** @param rest id and extensions of a plain value, which stand beside it in JSON */
-function elementXml(name: string, value: unknown, rest: unknown, place: ElementPath | undefined): string {
+function elementXml(name: string, value: unknown, rest: unknown, type = ''): string {
   if (name === 'div' && typeof value === 'string') return markupOf(value);
   const isPart = isObject(value) && !('rawJSON' in value);
   if (isPart && typeof value['resourceType'] === 'string')
@@ -56,7 +55,7 @@ function elementXml(name: string, value: unknown, rest: unknown, place: ElementP
     .map(([key, text]) => (typeof text === 'string' ? ` ${key}="${attributeOf(text)}"` : ''))
     .join('');
   const members = isExtension || url === undefined ? others : { ...others, url };
-  const content = membersXml(members, place);
+  const content = membersXml(members, type);
   return content === '' ? `<${name}${attributes}/>` : `<${name}${attributes}>${content}</${name}>`;
 }
 

@@ -1,3 +1,7 @@
+/**
+ * The search parameters of each resource type, read from the generated table. A row is a type followed by its parameters,
+ * each written as `kind:name=path|path`. The paths are left out where the element has the parameter's name.
+ */
 import { SEARCH_PARAMETER_TABLE } from './parameter-table.ts';
 
 export type SearchParameterKind =
@@ -43,28 +47,29 @@ const TARGETS: Readonly<Record<string, string>> = {
   practitioner: 'Practitioner',
 };
 
+const rows = new Map(
+  SEARCH_PARAMETER_TABLE.split('\n').map((row) => {
+    const [type = '', ...words] = row.split(' ');
+    return [type, words];
+  }),
+);
 const parsed = new Map<string, ReadonlyMap<string, SearchParameter>>();
 
-export const SUPPORTED_RESOURCE_TYPES: readonly string[] = Object.keys(SEARCH_PARAMETER_TABLE);
+export const SUPPORTED_RESOURCE_TYPES: readonly string[] = [...rows.keys()];
 
-export const isSupportedType = (type: string): boolean => Object.hasOwn(SEARCH_PARAMETER_TABLE, type);
+export const isSupportedType = (type: string): boolean => rows.has(type);
 
 /** What resources of a type can be searched by, besides what all types have. */
 export function searchParametersFor(type: string): ReadonlyMap<string, SearchParameter> {
   const known = parsed.get(type);
   if (known !== undefined) return known;
-  const groups = (SEARCH_PARAMETER_TABLE[type] ?? '').split('; ').filter((group) => group !== '');
-  const parameters = new Map<string, SearchParameter>(
-    groups.flatMap((group) => {
-      const [kind, ...words] = group.split(' ');
-      return words.map((word) => {
-        const [name = '', paths = name] = word.split('=');
-        const target = kind === 'reference' && paths !== name ? TARGETS[name] : undefined;
-        const parameter = { name, kind: kind as SearchParameterKind, paths: paths.split('|') };
-        return [name, target === undefined ? parameter : { ...parameter, target }] as const;
-      });
-    }),
-  );
+  const parameters = new Map<string, SearchParameter>();
+  for (const word of rows.get(type) ?? []) {
+    const [kind, name = '', paths = name] = word.split(/[:=]/);
+    const target = kind === 'reference' && paths !== name ? TARGETS[name] : undefined;
+    const parameter = { name, kind: kind as SearchParameterKind, paths: paths.split('|') };
+    parameters.set(name, target === undefined ? parameter : { ...parameter, target });
+  }
   for (const [name, [paths, ...parts]] of Object.entries(COMPOSITES[type] ?? {}))
     parameters.set(name, {
       name,

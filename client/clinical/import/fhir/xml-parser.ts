@@ -2,54 +2,26 @@ import { SaxesParser } from 'saxes';
 import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
 import { RecordsError } from '../../records-error.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
-import { FHIR_ELEMENTS } from './element-table.ts';
+import { elementsOf, type ElementDefinition } from '../../fhir/structure.ts';
 import type { ByteSource } from '../import-item.ts';
 import type { ByteCounter } from '../deduplicate.ts';
 
-interface Shape {
-  readonly isList: boolean;
-  readonly kind: 'text' | 'number' | 'boolean';
-  /** Where the shapes of its parts stand. */
-  readonly type: string;
-}
-const TEXT: Shape = { isList: false, kind: 'text', type: '' };
-const LIST: Shape = { ...TEXT, isList: true };
+type Shape = Pick<ElementDefinition, 'isList' | 'type'>;
 
-const SHAPES = new Map<string, Shape>();
-for (const row of FHIR_ELEMENTS.trim().split('\n')) {
-  const [type = '', ...elements] = row.split(' ');
-  for (const element of elements) {
-    const [, name = '', list, kind, part] = /^(\w+)(\*?)([#?]?)(:?.*)$/.exec(element) ?? [];
-    SHAPES.set(`${type}.${name}`, {
-      isList: list === '*',
-      kind: kind === '#' ? 'number' : kind === '?' ? 'boolean' : 'text',
-      type: part === ':' ? `${type}.${name}` : (part ?? '').slice(1),
-    });
-  }
-}
-/** The same in every type. */
-const SHARED: Readonly<Record<string, Shape>> = {
-  coding: LIST,
-  extension: LIST,
-  modifierExtension: LIST,
-  contained: { ...LIST, type: 'Resource' },
-  profile: LIST,
-  security: LIST,
-  tag: LIST,
-  userSelected: { ...TEXT, kind: 'boolean' },
-};
+/** Elements that every type inherits, and those that look the same in types that R4 does not define. */
+const COMMON_ELEMENTS: ReadonlyMap<string, Shape> = new Map([
+  ['meta', { isList: false, type: 'Meta' }],
+  ['contained', { isList: true, type: 'Resource' }],
+  ['extension', { isList: true, type: 'Extension' }],
+  ['modifierExtension', { isList: true, type: 'Extension' }],
+  ['coding', { isList: true, type: 'Coding' }],
+]);
 
-function shapeOf(type: string, name: string): Shape {
-  const shape = SHAPES.get(`${type}.${name}`) ?? (Object.hasOwn(SHARED, name) ? SHARED[name] : undefined);
-  if (shape) return shape;
-  // An extension names the type of its value.
-  const [, valueType = ''] = /^(?:value|defaultValue)([A-Z]\w*)$/.exec(name) ?? [];
-  if (valueType === 'Boolean') return { ...TEXT, kind: 'boolean' };
-  if (/^(?:Integer|Decimal|PositiveInt|UnsignedInt)$/.test(valueType)) return { ...TEXT, kind: 'number' };
-  return /^(?:Age|Count|Distance|Duration|Money)$/.test(valueType)
-    ? { ...TEXT, type: 'Quantity' }
-    : { ...TEXT, type: valueType };
-}
+/** A `value[x]` that its type does not define is read like that of an extension; any other such element as text. */
+const shapeOf = (type: string, name: string): Shape =>
+  elementsOf(type)?.get(name) ??
+  COMMON_ELEMENTS.get(name) ??
+  elementsOf('Extension')?.get(name) ?? { isList: false, type: '' };
 
 /** One element on its way to JSON. */
 interface OpenElement {
@@ -60,8 +32,9 @@ interface OpenElement {
 }
 
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
-const jsonOf = ({ kind }: Shape, value: string): string =>
-  (kind === 'number' && NUMBER.test(value)) || (kind === 'boolean' && /^(?:true|false)$/.test(value))
+const NUMBER_TYPES = new Set(['decimal', 'integer', 'positiveInt', 'unsignedInt']);
+const jsonOf = ({ type }: Shape, value: string): string =>
+  (NUMBER_TYPES.has(type) && NUMBER.test(value)) || (type === 'boolean' && /^(?:true|false)$/.test(value))
     ? value
     : JSON.stringify(value);
 
@@ -129,7 +102,7 @@ export async function fhirXmlToJson(source: ByteSource, reading: ByteCounter): P
     const isResource = /^[A-Z]/.test(tag.local);
     const shape =
       isResource || parent === undefined
-        ? { ...TEXT, type: tag.local }
+        ? { isList: false, type: tag.local }
         : shapeOf(parent.shape.type, tag.local);
     const members: OpenElement['members'] = new Map();
     if (isResource) members.set('resourceType', JSON.stringify(tag.local));

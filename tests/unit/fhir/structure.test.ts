@@ -1,0 +1,43 @@
+import { describe, expect, it } from 'vitest';
+import { convertFhirXml, elementsOf } from '#client/clinical';
+import { validateStructure } from '../../../client/fhir/format/structure.ts';
+import { encodeFhirXml } from '../../../client/fhir/format/xml-encoder.ts';
+
+const issuesOf = (resource: object): string[] =>
+  validateStructure(resource as never).map(({ diagnostics }) => diagnostics);
+
+describe('validation', () => {
+  const task = { resourceType: 'Task', status: 'draft', intent: 'order' };
+
+  it('accepts every type of a choice, and requires one of them', () => {
+    const type = { text: 'scan' };
+    expect(issuesOf({ ...task, input: [{ type, valueBase64Binary: 'AA==' }] })).toEqual([]);
+    expect(issuesOf({ ...task, input: [{ type }] })).toEqual(['Task.input[0].value is missing']);
+  });
+
+  it('rejects a code that is in the code system but not in the value set', () => {
+    expect(issuesOf({ ...task, intent: 'directive' })).toEqual([expect.stringContaining('must be one of')]);
+  });
+
+  it.each([
+    ['Meta', 'project'],
+    ['Binary', 'url'],
+    ['ResearchStudy', 'studyDesign'],
+  ])('does not know %s.%s, which Medplum adds to R4', (type, name) => {
+    expect(elementsOf(type)?.has(name)).toBe(false);
+  });
+});
+
+it.each([
+  { resourceType: 'ExplanationOfBenefit', adjudication: [{ amount: { value: 12.5 }, value: 0.8 }] },
+  { resourceType: 'MolecularSequence', coordinateSystem: 0, variant: [{ start: 1, end: 2 }] },
+  { resourceType: 'Subscription', channel: { type: 'rest-hook', header: ['Accept: */*'] } },
+  {
+    resourceType: 'Patient',
+    meta: { profile: ['urn:a'], tag: [{ code: '1', userSelected: true }] },
+    extension: [{ url: 'urn:b', extension: [{ url: 'c', valueAge: { value: 3 } }] }],
+  },
+])('keeps the lists and numbers of $resourceType through XML', async (resource) => {
+  const json = await convertFhirXml([new TextEncoder().encode(encodeFhirXml(resource))]);
+  expect(JSON.parse(new TextDecoder().decode(json))).toEqual(resource);
+});
