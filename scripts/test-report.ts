@@ -7,7 +7,7 @@ export interface TestTally {
   failed: number;
   skipped: number;
   /** A line for each failure, to stand at the end of a long output. */
-  faults: readonly string[];
+  failures: readonly string[];
   files: readonly FileTime[];
 }
 
@@ -17,7 +17,7 @@ export interface FileTime {
   ms: number;
 }
 
-export const EMPTY_TALLY: TestTally = { passed: 0, failed: 0, skipped: 0, faults: [], files: [] };
+export const EMPTY_TALLY: TestTally = { passed: 0, failed: 0, skipped: 0, failures: [], files: [] };
 
 const SLOWEST_FILES_SHOWN = 20;
 
@@ -46,9 +46,9 @@ const VitestReport = z.object({
  */
 export function tallyFromReport(report: unknown, exitCode: number): TestTally {
   const parsed = VitestReport.safeParse(report);
-  if (!parsed.success) return { ...EMPTY_TALLY, failed: 1, faults: ['vitest left no report'] };
+  if (!parsed.success) return { ...EMPTY_TALLY, failed: 1, failures: ['vitest left no report'] };
   const { testResults } = parsed.data;
-  const tally = { ...EMPTY_TALLY, faults: [] as string[] };
+  const tally = { ...EMPTY_TALLY, failures: [] as string[] };
   for (const file of testResults) {
     const statuses = file.assertionResults.map(({ status }) => status);
     const failed = statuses.filter((status) => status === 'failed').length;
@@ -56,14 +56,14 @@ export function tallyFromReport(report: unknown, exitCode: number): TestTally {
     tally.failed += file.status === 'failed' && failed === 0 ? 1 : failed;
     tally.skipped += statuses.filter((status) => status !== 'passed' && status !== 'failed').length;
     for (const { status, fullName = '', failureMessages } of file.assertionResults)
-      if (status === 'failed') tally.faults.push(failureLine(file.name, fullName, failureMessages?.[0]));
+      if (status === 'failed') tally.failures.push(failureLine(file.name, fullName, failureMessages?.[0]));
     if (file.status === 'failed' && failed === 0)
-      tally.faults.push(failureLine(file.name, 'before its first test', file.message));
+      tally.failures.push(failureLine(file.name, 'before its first test', file.message));
   }
   const endedBadly = exitCode !== 0 || !parsed.data.success;
   if (tally.failed === 0 && (endedBadly || tally.passed === 0)) {
     tally.failed = 1;
-    tally.faults.push(`vitest ended with ${exitCode}, though no test failed`);
+    tally.failures.push(`vitest ended with ${exitCode}, though no test failed`);
   }
   return tally;
 }
@@ -76,7 +76,7 @@ export function addTallies(a: TestTally, b: TestTally): TestTally {
     passed: a.passed + b.passed,
     failed: a.failed + b.failed,
     skipped: a.skipped + b.skipped,
-    faults: [...a.faults, ...b.faults],
+    failures: [...a.failures, ...b.failures],
     files: [...a.files, ...b.files],
   };
 }
@@ -92,6 +92,6 @@ export function slowestFilesReport({ files }: Pick<TestTally, 'files'>): string[
 }
 
 /** The last line of `npm test`, alone on its line. */
-export function summaryLine({ passed, failed, skipped }: Omit<TestTally, 'faults' | 'files'>): string {
+export function summaryLine({ passed, failed, skipped }: Omit<TestTally, 'failures' | 'files'>): string {
   return `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
 }

@@ -68,7 +68,7 @@ async function staticChecks(environment: NodeJS.ProcessEnv): Promise<TestTally> 
     const startMs = performance.now();
     const ok = (await run(join(TOOLS, command), args, environment, BACKGROUND)) === 0;
     say(`${ok ? 'passed' : 'FAILED'}  gate: ${name} (${seconds(startMs)})`);
-    const result = ok ? { passed: 1 } : { failed: 1, faults: [`gate: ${name}`] };
+    const result = ok ? { passed: 1 } : { failed: 1, failures: [`gate: ${name}`] };
     tally = addTallies(tally, { ...EMPTY_TALLY, ...result });
   }
   return tally;
@@ -160,6 +160,6 @@ async function wholeTier(): Promise<TestTally> {
 const tally = rest.length === 0 ? await wholeTier() : await vitest(rest, environment);
 for (const line of slowestFilesReport(tally)) say(line);
 say(`the run took ${seconds(startMs)} on Node ${process.version}`);
-for (const fault of tally.faults) say(`FAILED  ${fault}`);
+for (const fault of tally.failures) say(`FAILED  ${fault}`);
 say(summaryLine(tally));
 process.exitCode = tally.failed === 0 && tally.passed > 0 ? 0 : 1;

@@ -15,7 +15,7 @@ const INNER: ReadonlySet<string> = new Set([
 /** Told to nodes alone, which act by themselves. */
 const BETWEEN_NODES = ['reshare-not-due', 'reshare-unknown', 'not-a-holder'];
 
-/** Codes with what they mean and what to do: first those of the API, then room by room. None stands twice. */
+/** Error codes with their meaning and remedy, each listed once: first the API's, then each package's. */
 export function errorTables(): string {
   const said = new Set<string>([...API_ERROR_CODES, ...BETWEEN_NODES]);
   const api = Object.entries(ERROR_TEXTS).map(([code, { status, message, safe, action }]) => [

@@ -15,18 +15,18 @@ const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-demo-'));
 const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
 const outcomes: StepOutcome[] = [];
-let world: DemoContext;
+let demo: DemoContext;
 
 beforeAll(async () => {
   const plan = planDevnet({ seed: 'e2e', nodes: 4, basePort: await findFreeBasePort(4, 24_000) });
   await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
-  world = new DemoContext({ dataDir, plan, signal, progress: () => undefined });
-  await beginCapture(world);
+  demo = new DemoContext({ dataDir, plan, signal, progress: () => undefined });
+  await beginCapture(demo);
 });
 
 afterAll(async () => {
-  await world.capture?.end();
-  await world.endActors();
+  await demo.capture?.end();
+  await demo.endActors();
   if (readDevnetState(dataDir) !== undefined) await stopNodes(dataDir);
   // What failed is left for whoever looks into it; its place stands in the failure.
   if (outcomes.length === DEMO_STEPS.length && outcomes.every(({ kind }) => kind === 'true')) {
@@ -42,7 +42,7 @@ describe('the mission on four node processes', () => {
         (need) => outcomes.find(({ number }) => number === need)?.kind === 'true',
       );
       expect(ready, `needs ${step.needs.join(', ')}; data in ${dataDir}`).toBe(true);
-      const [outcome] = await playSteps(world, [{ ...step, needs: [] }], (played) => outcomes.push(played));
+      const [outcome] = await playSteps(demo, [{ ...step, needs: [] }], (played) => outcomes.push(played));
       expect(outcome, `data in ${dataDir}`).toMatchObject({ kind: 'true' });
     },
   );

@@ -36,7 +36,7 @@ const HOSPITALS = ['north', 'east', 'south', 'west', 'harbour'];
 const WAIT_MS = 150_000;
 /** From the first key to the first patient it takes less than a quarter of an hour. */
 const HALF_MS = 450_000;
-/** Room for every voice, one a block. */
+/** Enough blocks for every vote, at one vote per block. */
 const BLOCKS_AHEAD = 14;
 
 interface Block {

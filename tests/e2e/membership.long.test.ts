@@ -36,7 +36,7 @@ const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
 const plan = planDevnet({ seed: 'members', nodes: 4, basePort: await findFreeBasePort(5, 28_000) });
 const quiet = { out: () => undefined, signal };
-let world: RaceFixture;
+let fixture: RaceFixture;
 let passed = 0;
 /** Tina, of west, has made deposits, and her client is away from then on. Bob’s emergency runs the whole time. */
 const tina = derivePersonKeys(nobleBackend, seededPersonRoot(plan.seed, 'tina'));
@@ -45,7 +45,7 @@ let emergency: Uint8Array = new Uint8Array();
 
 beforeAll(async () => {
   await startDevnet(dataDir, plan, { fresh: true, io: quiet });
-  world = await openRaceFixture(dataDir, plan);
+  fixture = await openRaceFixture(dataDir, plan);
   await depositOfTina();
 });
 
@@ -69,9 +69,9 @@ async function clientAt(name: string, keys: PersonKeys, members?: string): Promi
   if (view === undefined) throw new Error(`${name} does not answer`);
   return createClient({
     baseUrl: view.node.apiUrl,
-    genesis: world.genesis,
+    genesis: fixture.genesis,
     nodeId: view.status.node,
-    backend: world.backend,
+    backend: fixture.backend,
     keys,
     fetch: (input, init) => {
       asked.push(input instanceof Request ? input.url : input.toString());
@@ -82,11 +82,11 @@ async function clientAt(name: string, keys: PersonKeys, members?: string): Promi
 }
 
 const administrator = (name: string): PersonKeys =>
-  derivePersonKeys(world.backend, seededPersonRoot(plan.seed, name));
+  derivePersonKeys(fixture.backend, seededPersonRoot(plan.seed, name));
 
 /** The grant as its shares are held now, as a node proves it. */
 async function held(name: string, id: Uint8Array): Promise<Grant> {
-  const grants = await world.maria.at(name).sharing.grantsOf(world.maria.keys.id);
+  const grants = await fixture.maria.at(name).sharing.grantsOf(fixture.maria.keys.id);
   const grant = grants.find((one) => toHex(one.id) === toHex(id));
   if (grant === undefined) throw new Error('no such grant');
   return grant;
@@ -115,13 +115,13 @@ async function depositOfTina(): Promise<void> {
     text: 'unconscious',
     lifetimeMs: 86_400_000,
   } as const;
-  ({ emergency } = await world.bob.at('east').emergencies.request(request));
+  ({ emergency } = await fixture.bob.at('east').emergencies.request(request));
   await (await clientAt('east', administrator('east-admin-1'))).emergencies.countersign(emergency);
 }
 
 /** Both of Tina's deposits as they are held now. */
 async function deposits(): Promise<EmergencySharing[]> {
-  const { get } = await world.bob
+  const { get } = await fixture.bob
     .at('east')
     .read([stateKeys.sharing(tina.id), stateKeys.recoverySharing(tina.id)]);
   return [readSharing(get, tina.id), readRecoverySharing(get, tina.id)].flatMap((one) => one ?? []);
@@ -129,9 +129,9 @@ async function deposits(): Promise<EmergencySharing[]> {
 
 /** What Bob reads of Tina's, and how many institutions released it. */
 async function readInEmergency(): Promise<{ texts: string[]; nodes: number; liars: number }> {
-  const { records, receipts, liars } = await world.bob.at('east').emergencies.open(emergency);
+  const { records, receipts, liars } = await fixture.bob.at('east').emergencies.open(emergency);
   const counts = receipts.map(
-    (file) => verifyEmergencyReceipt(nobleBackend, world.genesis, file).nodes.length,
+    (file) => verifyEmergencyReceipt(nobleBackend, fixture.genesis, file).nodes.length,
   );
   const texts = records.map(({ resource }) => new TextDecoder().decode(resource));
   return { texts, nodes: Math.min(...counts), liars: liars.length };
@@ -155,8 +155,8 @@ async function opened(client: PhrClient, grant: Uint8Array): Promise<Uint8Array[
 
 describe('institutions that join and leave a running network', () => {
   it('a fifth node joins, catches up, and decides: without one of the first four, with five as a set', async () => {
-    for (const name of ['north', 'east', 'south', 'west']) await world.maria.at(name).head();
-    const before = await held('north', world.grant);
+    for (const name of ['north', 'east', 'south', 'west']) await fixture.maria.at(name).head();
+    const before = await held('north', fixture.grant);
     expect(before.threshold).toBe(3);
     const depositsBefore = await deposits();
     expect(depositsBefore.map(({ threshold, epoch }) => [threshold, epoch])).toEqual([
@@ -174,8 +174,11 @@ describe('institutions that join and leave a running network', () => {
       expect(status.quorum).toBe(4);
     }
     // the grant of before is shared again among five, by themselves; what it was held by is gone from every disk
-    await wait('five hold the old grant', async () => (await held('east', world.grant)).shares.length === 5);
-    expect(await held('east', world.grant)).toMatchObject({ threshold: 4, epoch: 1 });
+    await wait(
+      'five hold the old grant',
+      async () => (await held('east', fixture.grant)).shares.length === 5,
+    );
+    expect(await held('east', fixture.grant)).toMatchObject({ threshold: 4, epoch: 1 });
     await wait('five hold the deposits', async () => (await deposits()).every(({ epoch }) => epoch === 1));
     for (const [i, deposit] of (await deposits()).entries()) {
       expect(deposit).toMatchObject({ threshold: 4, id: depositsBefore[i]!.id, endedHeight: null });
@@ -190,14 +193,14 @@ describe('institutions that join and leave a running network', () => {
       for (const name of first) expect(isOnDisk(name, sealed)).toBe(true);
     // 4 of 5 is the quorum: with south away nothing is agreed without the fifth's own vote
     await signalNode(dataDir, 'south', 'SIGKILL');
-    const { height } = await world.maria
+    const { height } = await fixture.maria
       .at('east')
-      .records.upload({ patient: world.maria.keys.id, records: heartRateRecords(4) })
-      .then(() => world.maria.at('east').head());
+      .records.upload({ patient: fixture.maria.keys.id, records: heartRateRecords(4) })
+      .then(() => fixture.maria.at('east').head());
     expect(height).toBeGreaterThanOrEqual(fromHeight);
     // and so is the threshold: the delegate opens with the fifth's conversions, under a grant older than the fifth
-    for (const receipt of await opened(world.bob.at('east'), world.grant)) {
-      const { proxies } = verifyReceipt(nobleBackend, world.genesis, receipt);
+    for (const receipt of await opened(fixture.bob.at('east'), fixture.grant)) {
+      const { proxies } = verifyReceipt(nobleBackend, fixture.genesis, receipt);
       expect(proxies.map(toHex)).toContain(all.find(({ node: { name } }) => name === 'n5')!.status.node);
     }
     // nor do those who are left release too little: four of five, the fifth among them
@@ -211,7 +214,7 @@ describe('institutions that join and leave a running network', () => {
   });
 
   it('new grants name the fifth, which converts; people register there', async () => {
-    const { maria, bob } = world;
+    const { maria, bob } = fixture;
     const { grant } = await maria.at('west').sharing.grant({
       patient: maria.keys.id,
       delegate: bob.keys.id,
@@ -221,9 +224,9 @@ describe('institutions that join and leave a running network', () => {
       expiresAtMs: Date.now() + 86_400_000,
     });
     const receipts = await opened(bob.at('east'), grant);
-    const { proxies } = verifyReceipt(nobleBackend, world.genesis, receipts[0]!);
+    const { proxies } = verifyReceipt(nobleBackend, fixture.genesis, receipts[0]!);
     expect(proxies.length).toBe(4);
-    const keys = derivePersonKeys(world.backend, seededPersonRoot(plan.seed, 'newcomer'));
+    const keys = derivePersonKeys(fixture.backend, seededPersonRoot(plan.seed, 'newcomer'));
     const fifth = (await views()).find(({ node }) => node.name === 'n5')!;
     const { fingerprint } = await maria.at('west').consortium.view();
     const newcomer = await clientAt('n5', keys, fingerprint);
@@ -242,17 +245,17 @@ describe('institutions that join and leave a running network', () => {
   });
 
   it('the first institution leaves: the others drop it, and go on with old grants and new records', async () => {
-    const { maria, bob, grant } = world;
+    const { maria, bob, grant } = fixture;
     const { fingerprint, members } = await maria.at('west').consortium.view();
     const north = members.find(({ name }) => name === 'north')!;
-    const voices = [];
+    const voters = [];
     for (const home of ['east', 'south', 'west', 'n5'])
       for (const which of [1, 2])
-        voices.push(await clientAt(home, administrator(`${home}-admin-${which}`), fingerprint));
-    const [first] = voices;
+        voters.push(await clientAt(home, administrator(`${home}-admin-${which}`), fingerprint));
+    const [first] = voters;
     const { height } = await first!.head();
     const { hash } = await first!.consortium.remove({ institution: north.id, fromHeight: height + 10 });
-    const fromHeight = await voteUntilDecided(voices, hash, signal);
+    const fromHeight = await voteUntilDecided(voters, hash, signal);
     await wait('the change is in force', async () =>
       (await views())
         .filter(({ node }) => node.name !== 'north')
@@ -270,19 +273,19 @@ describe('institutions that join and leave a running network', () => {
     await signalNode(dataDir, 'south', 'SIGKILL');
     const receipts = await opened(bob.at('east'), grant);
     for (const receipt of receipts)
-      expect(verifyReceipt(nobleBackend, world.genesis, receipt).proxies).toHaveLength(3);
+      expect(verifyReceipt(nobleBackend, fixture.genesis, receipt).proxies).toHaveLength(3);
     expect(await readInEmergency()).toEqual({ texts: [CARD], nodes: 3, liars: 0 });
     startDevnetNode(dataDir, 'south');
     await wait('south is back', async () =>
       (await views()).some(({ node, status }) => node.name === 'south' && status.condition === 'working'),
     );
     const audit = await maria.at('south').audit.export(maria.keys.id);
-    expect(verifyAudit(nobleBackend, world.genesis, audit).lines.length).toBeGreaterThan(3);
+    expect(verifyAudit(nobleBackend, fixture.genesis, audit).lines.length).toBeGreaterThan(3);
     passed += 1;
   });
 
   it('a client with the genesis alone is asked to compare the fingerprint, and a node restarts on its own ledger', async () => {
-    const { maria } = world;
+    const { maria } = fixture;
     const { fingerprint } = await maria.at('east').consortium.view();
     const fresh = await clientAt('west', maria.keys);
     const refused: unknown = await fresh.head().catch((error: unknown) => error);

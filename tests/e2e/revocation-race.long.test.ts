@@ -35,14 +35,14 @@ type Outcome =
 
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-race-'));
 const dataDir = join(scratch, 'data');
-let world: RaceFixture;
+let fixture: RaceFixture;
 let passed = false;
 
 beforeAll(async () => {
   const plan = planDevnet({ seed: 'race', nodes: 4, basePort: await findFreeBasePort(4, 26_000) });
   const signal = new AbortController().signal;
   await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
-  world = await openRaceFixture(dataDir, plan);
+  fixture = await openRaceFixture(dataDir, plan);
 });
 
 afterAll(async () => {
@@ -55,7 +55,7 @@ afterAll(async () => {
 });
 
 it('gives every one of 200 reads against a revocation either a receipt below it or nothing', async () => {
-  const { bob, maria, grant } = world;
+  const { bob, maria, grant } = fixture;
   for (const name of [...AWAKE, 'west']) await bob.at(name).signIn();
   await Promise.all([...AWAKE, 'west'].map((name) => bob.at(name).sharing.open(grant)));
   const banked = await bank(BANKED);
@@ -92,7 +92,7 @@ it('gives every one of 200 reads against a revocation either a receipt below it 
   // None after: neither by its height nor by when it began.
   expect(read.filter(({ begunAfter }) => begunAfter)).toEqual([]);
   for (const { receipt, access } of read) {
-    const shown = verifyReceipt(nobleBackend, world.genesis, receipt);
+    const shown = verifyReceipt(nobleBackend, fixture.genesis, receipt);
     expect(toHex(shown.access)).toBe(toHex(access.hash));
     expect(shown.height).toBeLessThan(revoked.height);
     expect(shown.proxies.length).toBeGreaterThanOrEqual(3);
@@ -111,7 +111,7 @@ it('gives every one of 200 reads against a revocation either a receipt below it 
 
 /** Requests that were committed in time and are used only when it is too late. */
 async function bank(count: number): Promise<{ access: Submitted; hit: Hit }[]> {
-  const { bob, grant, hits, rekey } = world;
+  const { bob, grant, hits, rekey } = fixture;
   const kept: { access: Submitted; hit: Hit }[] = [];
   for (const hit of hits.slice(0, count)) {
     const nonce = await bob.nonce('east');
@@ -123,7 +123,7 @@ async function bank(count: number): Promise<{ access: Submitted; hit: Hit }[]> {
 
 /** One reader: asks in its turn, and opens through the proxies what was committed. */
 function readerOf(isRevoked: () => boolean): (i: number) => Promise<Outcome> {
-  const { bob, grant, hits, rekey } = world;
+  const { bob, grant, hits, rekey } = fixture;
   const turns = new Turns(UNDER_WAY_MAX);
   let next: Promise<{ nonce: number; height: number }> | undefined;
   const numbered = async (name: string): Promise<{ nonce: number; height: number }> => {
@@ -158,7 +158,7 @@ function readerOf(isRevoked: () => boolean): (i: number) => Promise<Outcome> {
  * the revocation is why, for another reason (too old, a stale view) would prove nothing.
  */
 async function claimBankedRefused(banked: { access: Submitted; hit: Hit }[]): Promise<void> {
-  const { bob, grant } = world;
+  const { bob, grant } = fixture;
   for (const name of [...AWAKE, 'west']) {
     const at = bob.at(name);
     for (const { access, hit } of banked) {
@@ -185,7 +185,7 @@ async function claimBankedRefused(banked: { access: Submitted; hit: Hit }[]): Pr
 
 /** What was read is what Maria sees, line by line, and nothing was asked for with success after her word. */
 async function claimAuditHolds(read: readonly { access: Submitted }[], revokedHeight: number): Promise<void> {
-  const { maria, genesis } = world;
+  const { maria, genesis } = fixture;
   const file = await maria.at('north').audit.export(maria.keys.id);
   const { lines } = verifyAudit(nobleBackend, genesis, file);
   const asked = lines.filter(({ kind }) => kind === 'access.request');

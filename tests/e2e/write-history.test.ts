@@ -116,7 +116,7 @@ class Patient {
     try {
       const { hits, height, complete } = await client.records.search({ ...selection, limit: 10_000 });
       const contents = (await client.records.openAll(hits)).map(({ resource }) => resource);
-      const faults = history.faults(`${this.name}-`, { height, contents });
+      const faults = history.problems(`${this.name}-`, { height, contents });
       return complete ? faults : [...faults, 'the search left something out'];
     } catch (error) {
       return [
@@ -336,7 +336,7 @@ describe('its checker', () => {
     const altered = a.slice();
     altered[50] = 0;
     const faults = (height: number, ...contents: Uint8Array[]): number =>
-      known.faults('a-', { height, contents }).length;
+      known.problems('a-', { height, contents }).length;
     expect([faults(6, a, b), faults(6, a, b, c), faults(5, a)]).toEqual([0, 0, 0]);
     expect([faults(6, a), faults(6, altered, b), faults(6, a, b, b), faults(6, a, b, utf8('a-9 '))]).toEqual([
       1, 1, 1, 1,

@@ -139,14 +139,14 @@ export function asvsProblems(rows: readonly AsvsRow[], disk: RepositoryFiles): s
 }
 
 function rowProblems({ id, status, note, code, tests }: AsvsRow, disk: RepositoryFiles): string[] {
-  const faults: string[] = [];
-  if (requirementsOf(id).length === 0) faults.push(`${id}: no requirement of level 1 or 2`);
-  if (!(ASVS_STATUSES as readonly string[]).includes(status)) faults.push(`${id}: status ${status}`);
-  if (note === '') faults.push(`${id}: says nothing`);
-  faults.push(...code.filter((path) => !disk.exists(path)).map((path) => `${id}: no file ${path}`));
-  faults.push(...claimProblems(tests, disk).map((fault) => `${id}: ${fault}`));
-  if (status !== 'met' && status !== 'partly') return faults;
-  if (code.length === 0) faults.push(`${id}: names no code`);
-  if (tests.length === 0) faults.push(`${id}: names no test`);
-  return faults;
+  const problems: string[] = [];
+  if (requirementsOf(id).length === 0) problems.push(`${id}: no requirement of level 1 or 2`);
+  if (!(ASVS_STATUSES as readonly string[]).includes(status)) problems.push(`${id}: status ${status}`);
+  if (note === '') problems.push(`${id}: says nothing`);
+  problems.push(...code.filter((path) => !disk.exists(path)).map((path) => `${id}: no file ${path}`));
+  problems.push(...claimProblems(tests, disk).map((fault) => `${id}: ${fault}`));
+  if (status !== 'met' && status !== 'partly') return problems;
+  if (code.length === 0) problems.push(`${id}: names no code`);
+  if (tests.length === 0) problems.push(`${id}: names no test`);
+  return problems;
 }

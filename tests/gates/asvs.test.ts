@@ -69,7 +69,7 @@ describe('the gate over it', () => {
       [SOUND, { ...SOUND, id: '6.1', status: 'not applicable' }],
       ['6.1.1: twice', '6.1.2: twice', '6.1.3: twice'],
     ],
-  ])('reports %s, and nothing else', (_, others, faults) => {
-    expect(asvsProblems(changed(...others), CHECKOUT_FILES)).toEqual(faults);
+  ])('reports %s, and nothing else', (_, others, problems) => {
+    expect(asvsProblems(changed(...others), CHECKOUT_FILES)).toEqual(problems);
   });
 });

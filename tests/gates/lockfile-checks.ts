@@ -56,24 +56,24 @@ export const SOURCES_WORKSPACE = 'scripts/package/sources';
 
 /** What is wrong with a package-lock.json; empty when nothing is. */
 export function lockfileProblems(lock: unknown): string[] {
-  const faults: string[] = [];
+  const problems: string[] = [];
   const { packages } = Lock.parse(lock);
   const locked = new Set(Object.keys(packages).map((path) => path.replace(/^.*node_modules\//, '')));
   for (const [path, entry] of Object.entries(packages)) {
     // npm ci refuses a lock that lacks a package some entry names, platforms of other machines included.
     for (const name of Object.keys({ ...entry.dependencies, ...entry.optionalDependencies })) {
-      if (!locked.has(name)) faults.push(`${path}: names ${name}, which is not locked`);
+      if (!locked.has(name)) problems.push(`${path}: names ${name}, which is not locked`);
     }
     // The project itself, and the list of what its sources need (SOURCES).
     if (path === '' || path === SOURCES_WORKSPACE || entry.resolved === SOURCES_WORKSPACE) continue;
-    if (entry.link === true || entry.version === undefined) faults.push(`${path}: not a published version`);
+    if (entry.link === true || entry.version === undefined) problems.push(`${path}: not a published version`);
     if (entry.inBundle !== true && entry.integrity?.startsWith('sha512-') !== true)
-      faults.push(`${path}: no sha512 integrity`);
-    if (entry.hasInstallScript === true) faults.push(`${path}: runs a script at installation`);
-    if (entry.resolved !== undefined) faults.push(`${path}: names a host`);
-    if (!licenseAllowed(entry.license ?? '')) faults.push(`${path}: licence ${entry.license ?? 'unknown'}`);
+      problems.push(`${path}: no sha512 integrity`);
+    if (entry.hasInstallScript === true) problems.push(`${path}: runs a script at installation`);
+    if (entry.resolved !== undefined) problems.push(`${path}: names a host`);
+    if (!licenseAllowed(entry.license ?? '')) problems.push(`${path}: licence ${entry.license ?? 'unknown'}`);
   }
-  return faults;
+  return problems;
 }
 
 /** Dependencies of a package.json that are not pinned to one version. */

@@ -37,7 +37,7 @@ describe('the count of npm test', () => {
     );
     expect(tallyFromReport(mixed, 1)).toMatchObject({ passed: 2, failed: 1, skipped: 2 });
     expect(tallyFromReport(report(true, file('passed', ['passed'])), 0)).toEqual({
-      faults: [],
+      failures: [],
       files: [],
       passed: 1,
       failed: 0,
@@ -58,7 +58,7 @@ describe('the count of npm test', () => {
       name: join(process.cwd(), 'b.test.ts'),
       message: 'no such module',
     };
-    expect(tallyFromReport(report(false, failed, before), 1).faults).toEqual([
+    expect(tallyFromReport(report(false, failed, before), 1).failures).toEqual([
       'tests/a.test.ts, a node starts: Error: no',
       'b.test.ts, before its first test: no such module',
     ]);
@@ -86,10 +86,10 @@ describe('the count of npm test', () => {
   it('ends with a line that says how many passed and failed', () => {
     const tally = addTallies(
       { ...EMPTY_TALLY, passed: 4 },
-      { ...EMPTY_TALLY, passed: 10, failed: 1, faults: ['a: b'] },
+      { ...EMPTY_TALLY, passed: 10, failed: 1, failures: ['a: b'] },
     );
     expect(summaryLine(tally)).toBe('14 passed, 1 failed');
-    expect(tally.faults).toEqual(['a: b']);
+    expect(tally.failures).toEqual(['a: b']);
     expect(summaryLine({ passed: 1, failed: 0, skipped: 2 })).toBe('1 passed, 0 failed, 2 skipped');
   });
 });

@@ -19,7 +19,7 @@ const END_TIMEOUT_MS = 15_000;
 
 /** A command that the person's process, her node or the network refused. */
 export class ActorCommandError extends Error {
-  override readonly name = 'ActorRefused';
+  override readonly name = 'ActorCommandError';
   readonly refusal: ActorFailure;
   /** The most telling code. */
   readonly code: string;

@@ -60,13 +60,13 @@ export async function addNode(
   const node = grown.nodes.at(-1);
   if (node === undefined) throw new DevnetError('node-unknown', ['no node to add']);
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
-  const voices = await administratorsOf(dataDir, plan, genesis);
-  const [first] = voices;
+  const voters = await administratorClients(dataDir, plan, genesis);
+  const [first] = voters;
   if (first === undefined) throw new DevnetError('not-running', ['no node answers']);
   const fromHeight =
     init.fromHeight ?? (await first.head({ signal: io.signal })).height + ACTIVATION_DELAY_BLOCKS;
   const expiresAtMs = (await first.head({ signal: io.signal })).time + 24 * 3_600_000;
-  const applicant = await applicantOf(grown.seed, node, expiresAtMs);
+  const applicant = await seededApplicant(grown.seed, node, expiresAtMs);
   const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(grown.seed, node.name));
   const signature = signAdmission(nobleBackend, first.chainId, applicant, keys.validator.secretKey);
   const { members } = await first.consortium.view({ signal: io.signal });
@@ -75,7 +75,7 @@ export async function addNode(
     { signal: io.signal },
   );
   io.out(`${node.name} applies; administrators vote\n`);
-  const effective = await voteUntilDecided(voices, hash, io.signal);
+  const effective = await voteUntilDecided(voters, hash, io.signal);
   writeNode(dataDir, grown.seed, node, members);
   writeDevnetState(dataDir, { plan: grown, processes });
   startDevnetNode(dataDir, node.name);
@@ -84,7 +84,7 @@ export async function addNode(
 }
 
 /** Clients of every administrator whose node answers, those of one institution one after the other. */
-async function administratorsOf(
+async function administratorClients(
   dataDir: string,
   plan: DevnetPlan,
   genesis: Uint8Array,
@@ -105,7 +105,7 @@ async function administratorsOf(
   );
 }
 
-async function applicantOf(seed: string, node: NodePlan, expiresAtMs: number): Promise<Applicant> {
+async function seededApplicant(seed: string, node: NodePlan, expiresAtMs: number): Promise<Applicant> {
   const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(seed, node.name));
   return {
     name: node.name,
@@ -122,22 +122,22 @@ async function applicantOf(seed: string, node: NodePlan, expiresAtMs: number): P
 
 /** Votes until the proposal is decided. Gives the first height of the change. @throws DevnetError `not-ready` */
 export async function voteUntilDecided(
-  voices: readonly PhrClient[],
+  voters: readonly PhrClient[],
   proposal: Uint8Array,
   signal: AbortSignal,
 ): Promise<number> {
-  for (const voice of voices) {
+  for (const voter of voters) {
     try {
-      const { proposal: after } = await voice.consortium.vote(proposal, { signal });
+      const { proposal: after } = await voter.consortium.vote(proposal, { signal });
       if (after?.effectiveHeight !== undefined && after.effectiveHeight !== null)
         return after.effectiveHeight;
     } catch (error) {
-      // The proposer has spoken; who left or is not in yet has no voice.
+      // The proposer has already voted, and only current members can vote.
       if (!isLedgerRefusal(error, 'already-decided-by-sender', 'institution-not-member')) throw error;
     }
   }
   throw new DevnetError('not-ready', [
-    `too few administrators agree; ${membershipMajority(voices.length / 2)} institutions are needed`,
+    `too few administrators agree; ${membershipMajority(voters.length / 2)} institutions are needed`,
   ]);
 }
 

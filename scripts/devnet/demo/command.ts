@@ -62,7 +62,7 @@ export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): 
     basePort: await findFreeBasePort(NODES, port),
   });
   await startDevnet(dataDir, plan, { fresh: true, io });
-  const world = new DemoContext({
+  const demo = new DemoContext({
     dataDir,
     plan,
     signal: io.signal,
@@ -70,14 +70,14 @@ export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): 
   });
   let allTrue = false;
   try {
-    await beginCapture(world);
-    const outcomes = await playSteps(world, DEMO_STEPS, (outcome) => io.out(`${outcomeText(outcome)}\n`));
+    await beginCapture(demo);
+    const outcomes = await playSteps(demo, DEMO_STEPS, (outcome) => io.out(`${outcomeText(outcome)}\n`));
     const count = outcomes.filter(({ kind }) => kind === 'true').length;
     allTrue = count === DEMO_STEPS.length;
     io.out(`${count} of ${DEMO_STEPS.length} true, ${((performance.now() - begun) / 1000).toFixed(0)} s\n`);
   } finally {
-    await world.capture?.end();
-    await world.endActors();
+    await demo.capture?.end();
+    await demo.endActors();
     await stopNodes(dataDir);
     if (allTrue && !keep) rmSync(dataDir, { recursive: true, force: true });
     else io.out(`data, logs and vaults are in ${dataDir}\n`);

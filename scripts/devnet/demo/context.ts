@@ -51,7 +51,7 @@ export class DemoContext {
   readonly genesis: Genesis;
   readonly chainId: string;
   readonly canaries: Canaries = generateCanaries('kq');
-  readonly notes: DemoResults = { marias: [], toms: [], granted: [], accesses: [], opened: [] };
+  readonly results: DemoResults = { marias: [], toms: [], granted: [], accesses: [], opened: [] };
   /** When the next calendar month begins. */
   readonly nextMonthMs = startOfNextMonth(new Date());
   readonly progress: (text: string) => void;
@@ -130,7 +130,7 @@ export class DemoContext {
   }
 }
 
-/** A fact that an earlier step must have noted. @throws DemoAssertionError */
+/** A result that an earlier step must have recorded. @throws DemoAssertionError */
 export function requireResult<T>(value: T | undefined, what: string): T {
   if (value === undefined) throw new DemoAssertionError(`${what} from an earlier step`, 'nothing');
   return value;

@@ -9,14 +9,14 @@ import { assertRefused, requireResult, type DemoContext } from './context.ts';
 const CARD = ['allergic to penicillin: anaphylaxis', 'blood group 0 negative', 'has a pacemaker'];
 
 /** Maria has a card for emergencies and lets institutions, three of them together, open it. */
-export async function prepareEmergencyCard(world: DemoContext): Promise<void> {
-  const maria = world.actor('maria');
+export async function prepareEmergencyCard(demo: DemoContext): Promise<void> {
+  const maria = demo.actor('maria');
   const patient = maria.person;
   await maria.call('shareForEmergency', { patient });
   for (const text of CARD) {
     const note = { patient, category: 'emergency', month: 'all', text, keywords: ['card'] };
     const { records } = await maria.call('uploadNote', note);
-    world.notes.marias.push(...records);
+    demo.results.marias.push(...records);
   }
 }
 
@@ -24,22 +24,22 @@ export async function prepareEmergencyCard(world: DemoContext): Promise<void> {
  * At night, with one institution away: Bob, who has no grant for it, needs Maria's card. Nothing opens on his word alone;
  * it does when somebody of his institution vouches; Maria sees it, and when it is over Bob opens nothing any more.
  */
-export async function playEmergencyAccess(world: DemoContext, awake: readonly string[]): Promise<string> {
-  const [maria, bob] = [world.actor('maria'), world.actor('bob')];
+export async function playEmergencyAccess(demo: DemoContext, awake: readonly string[]): Promise<string> {
+  const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];
   const patient = maria.person;
   const asked = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
   const { emergency } = asked;
   await assertRefused(bob, 'openEmergency', { emergency }, ['no-access'], 'an emergency on one word alone');
   await assertRefused(
-    world.actor('north-admin-1'),
+    demo.actor('north-admin-1'),
     'countersignEmergency',
     { emergency },
     ['other-institution'],
     'a countersignature from elsewhere',
   );
-  await world.actor('east-admin-1').call('countersignEmergency', { emergency });
+  await demo.actor('east-admin-1').call('countersignEmergency', { emergency });
   const opening = await bob.call('openEmergency', { emergency }, { timeoutMs: 60_000 });
-  const card = world.notes.marias.filter(({ category }) => category === 'emergency');
+  const card = demo.results.marias.filter(({ category }) => category === 'emergency');
   const ofCard = opening.opened.filter((one) => card.some(({ digest }) => digest === one.digest));
   assertEqual(opening.opened.length - ofCard.length, 1, 'summaries that her software keeps beside the card');
   assertSameItems(
@@ -47,7 +47,7 @@ export async function playEmergencyAccess(world: DemoContext, awake: readonly st
     card.map(({ digest }) => digest),
     'the emergency card that Bob opens, byte for byte',
   );
-  const genesis = new Uint8Array(readFileSync(genesisFile(world.dataDir)));
+  const genesis = new Uint8Array(readFileSync(genesisFile(demo.dataDir)));
   const [, receipt] = opening.receipts;
   const shown = verifyEmergencyReceipt(
     nobleBackend,
@@ -57,7 +57,7 @@ export async function playEmergencyAccess(world: DemoContext, awake: readonly st
   assertEqual(toHex(shown.emergency), emergency, 'the emergency of the receipt');
   assertSameItems(
     shown.nodes.map(
-      (node) => world.genesis.institutions.find(({ id }) => toHex(id) === toHex(node))?.name ?? '',
+      (node) => demo.genesis.institutions.find(({ id }) => toHex(id) === toHex(node))?.name ?? '',
     ),
     awake,
     'institutions that released, by the receipt',
@@ -66,7 +66,7 @@ export async function playEmergencyAccess(world: DemoContext, awake: readonly st
   assertEqual(`${notice?.phase} by ${notice?.doctor}`, `open by ${bob.person}`, 'what Maria is told');
   await bob.call('endEmergency', { emergency });
   await assertRefused(bob, 'openEmergency', { emergency }, ['not-enough-conversions'], 'a try after the end');
-  const [review] = (await world.actor('north-admin-1').call('emergencyNotices', {})).notices;
+  const [review] = (await demo.actor('north-admin-1').call('emergencyNotices', {})).notices;
   assertThat(
     review?.duty === 'review',
     'a review due at the institution of the patient',

@@ -6,24 +6,24 @@ import type { DemoContext } from './context.ts';
 
 /** The status of the named nodes (all by default) that answer now. */
 export async function fetchStatuses(
-  world: DemoContext,
-  names: readonly string[] = world.nodeNames,
+  demo: DemoContext,
+  names: readonly string[] = demo.nodeNames,
 ): Promise<NodeStatus[]> {
-  const views = await inspectNodes(world.dataDir);
+  const views = await inspectNodes(demo.dataDir);
   return views.flatMap((view) => (view.answers && names.includes(view.node.name) ? [view.status] : []));
 }
 
 /** Waits until the named nodes show the same height, block and state root. @throws DemoAssertionError at the deadline */
 export async function waitForAgreement(
-  world: DemoContext,
-  names: readonly string[] = world.nodeNames,
+  demo: DemoContext,
+  names: readonly string[] = demo.nodeNames,
   options: { timeoutMs?: number; heightMin?: number } = {},
 ): Promise<NodeStatus> {
   const { timeoutMs = 30_000, heightMin = 0 } = options;
   let last: NodeStatus[] = [];
   const agreed = await poll(
     async () => {
-      last = await fetchStatuses(world, names);
+      last = await fetchStatuses(demo, names);
       const [first] = last;
       if (first === undefined || last.length !== names.length || first.height < heightMin) return undefined;
       const same = last.every(
@@ -34,21 +34,21 @@ export async function waitForAgreement(
       );
       return same ? first : undefined;
     },
-    { timeoutMs, signal: world.signal },
+    { timeoutMs, signal: demo.signal },
   );
   if (agreed !== undefined) return agreed;
-  const came = last
+  const actual = last
     .map((status) => `${status.name} ${status.height}/${status.stateRoot.slice(0, 8)}`)
     .join(', ');
   throw new DemoAssertionError(
     `${names.join(', ')} at one height and state root within ${timeoutMs / 1000} s`,
-    came || 'no answer',
+    actual || 'no answer',
   );
 }
 
 /** Waits until a node's status fulfils a condition. @throws DemoAssertionError at the deadline */
 export async function waitForStatus(
-  world: DemoContext,
+  demo: DemoContext,
   name: string,
   condition: (status: NodeStatus) => boolean,
   what: string,
@@ -57,10 +57,10 @@ export async function waitForStatus(
   let last: NodeStatus | undefined;
   const found = await poll(
     async () => {
-      [last] = await fetchStatuses(world, [name]);
+      [last] = await fetchStatuses(demo, [name]);
       return last !== undefined && condition(last) ? last : undefined;
     },
-    { timeoutMs, signal: world.signal },
+    { timeoutMs, signal: demo.signal },
   );
   if (found !== undefined) return found;
   throw new DemoAssertionError(

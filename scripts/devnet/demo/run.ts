@@ -31,7 +31,7 @@ export const DEMO_STEPS: readonly DemoStep[] = [
 
 export type StepOutcome = { number: number; title: string; ms: number } & (
   | { kind: 'true'; facts: string }
-  | { kind: 'untrue'; expected: string; came: string }
+  | { kind: 'untrue'; expected: string; actual: string }
   | { kind: 'not-tried'; because: number[] }
 );
 
@@ -41,7 +41,7 @@ export type StepOutcome = { number: number; title: string; ms: number } & (
  * @param onOutcome called after each step, in order
  */
 export async function playSteps(
-  world: DemoContext,
+  demo: DemoContext,
   steps: readonly DemoStep[],
   onOutcome: (outcome: StepOutcome) => void,
 ): Promise<StepOutcome[]> {
@@ -50,7 +50,7 @@ export async function playSteps(
     const because = step.needs.filter(
       (need) => outcomes.find(({ number }) => number === need)?.kind !== 'true',
     );
-    const outcome = because.length > 0 ? notTried(step, because) : await play(world, step);
+    const outcome = because.length > 0 ? notTried(step, because) : await play(demo, step);
     outcomes.push(outcome);
     onOutcome(outcome);
   }
@@ -58,10 +58,10 @@ export async function playSteps(
 }
 
 /** Starts to capture loopback traffic, or notes why not. */
-export async function beginCapture(world: DemoContext): Promise<void> {
-  const capture = await startCapture(join(world.peopleDir, 'loopback.capture'), generateCanaries('ct').stem);
-  if ('skipped' in capture) world.captureSkipped = capture.skipped;
-  else world.capture = capture;
+export async function beginCapture(demo: DemoContext): Promise<void> {
+  const capture = await startCapture(join(demo.peopleDir, 'loopback.capture'), generateCanaries('ct').stem);
+  if ('skipped' in capture) demo.captureSkipped = capture.skipped;
+  else demo.capture = capture;
 }
 
 /** One readable line. */
@@ -71,25 +71,25 @@ export function outcomeText(outcome: StepOutcome): string {
     case 'true':
       return `${head} true (${(outcome.ms / 1000).toFixed(1)} s): ${outcome.title}: ${outcome.facts}`;
     case 'untrue':
-      return `${head} UNTRUE: ${outcome.title}: expected ${outcome.expected}; came ${outcome.came}`;
+      return `${head} UNTRUE: ${outcome.title}: expected ${outcome.expected}; came ${outcome.actual}`;
     case 'not-tried':
       return `${head} not tried: ${outcome.title}: needs ${outcome.because.join(', ')}`;
   }
 }
 
-async function play(world: DemoContext, step: DemoStep): Promise<StepOutcome> {
+async function play(demo: DemoContext, step: DemoStep): Promise<StepOutcome> {
   const begun = performance.now();
   const base = { number: step.number, title: step.title };
   try {
-    const facts = await step.run(world);
+    const facts = await step.run(demo);
     return { ...base, kind: 'true', facts, ms: performance.now() - begun };
   } catch (error) {
-    world.signal.throwIfAborted();
-    const [expected, came] =
+    demo.signal.throwIfAborted();
+    const [expected, actual] =
       error instanceof DemoAssertionError
-        ? [error.expected, error.came]
+        ? [error.expected, error.actual]
         : ['the step to go through', error instanceof Error ? error.message : 'an unknown failure'];
-    return { ...base, kind: 'untrue', expected, came, ms: performance.now() - begun };
+    return { ...base, kind: 'untrue', expected, actual, ms: performance.now() - begun };
   }
 }
 

@@ -25,53 +25,53 @@ export const peopleStep: DemoStep = {
   number: 1,
   title: 'nobody can do anything until their institution approves',
   needs: [],
-  async run(world) {
-    await assertGenesis(world);
-    await Promise.all([...APPLICANTS, ...OTHERS].map(({ name, home }) => world.begin(name, home)));
+  async run(demo) {
+    await assertGenesis(demo);
+    await Promise.all([...APPLICANTS, ...OTHERS].map(({ name, home }) => demo.begin(name, home)));
     await Promise.all(
       APPLICANTS.map(async ({ name, home, role }) => {
-        const { status } = await world.actor(name).call('register', { role, home: world.nodeId(home) });
+        const { status } = await demo.actor(name).call('register', { role, home: demo.nodeId(home) });
         assertEqual(status, 'pending', `${name} after registering`);
       }),
     );
-    await assertNoAccessBeforeApproval(world);
+    await assertNoAccessBeforeApproval(demo);
     await Promise.all([
-      approvePatients(world),
-      approveDoctor(world, 'bob', 'east'),
-      approveDoctor(world, 'alice', 'north'),
+      approvePatients(demo),
+      approveDoctor(demo, 'bob', 'east'),
+      approveDoctor(demo, 'alice', 'north'),
     ]);
-    await approveDoctor(world, 'carl', 'east');
-    await assertRejectedHasNoAccess(world);
+    await approveDoctor(demo, 'carl', 'east');
+    await assertRejectedHasNoAccess(demo);
     for (const name of ['maria', 'tom', 'alice', 'bob', 'carl']) {
-      assertEqual((await world.actor(name).call('myself', {})).status, 'active', name);
+      assertEqual((await demo.actor(name).call('myself', {})).status, 'active', name);
     }
-    return `${world.plan.nodes.length} institutions, chain ${world.chainId.slice(0, 12)}; 5 of 6 applicants approved (doctors by two administrators), early, foreign and repeated tries refused, the refused one stays out`;
+    return `${demo.plan.nodes.length} institutions, chain ${demo.chainId.slice(0, 12)}; 5 of 6 applicants approved (doctors by two administrators), early, foreign and repeated tries refused, the refused one stays out`;
   },
 };
 
-async function assertGenesis(world: DemoContext): Promise<void> {
-  assertEqual(world.genesis.institutions.length, world.plan.nodes.length, 'institutions in the genesis');
-  for (const node of world.plan.nodes) {
+async function assertGenesis(demo: DemoContext): Promise<void> {
+  assertEqual(demo.genesis.institutions.length, demo.plan.nodes.length, 'institutions in the genesis');
+  for (const node of demo.plan.nodes) {
     const answer = await fetchNodeStatus(node.apiUrl, 5_000);
     assertThat(answer.ok, `${node.name} answers`, answer.ok ? '' : answer.reason);
-    assertEqual(answer.status.chainId, world.chainId, `chain of ${node.name}`);
-    assertEqual(answer.status.node, world.nodeId(node.name), `id of ${node.name}`);
+    assertEqual(answer.status.chainId, demo.chainId, `chain of ${node.name}`);
+    assertEqual(answer.status.node, demo.nodeId(node.name), `id of ${node.name}`);
   }
 }
 
-async function assertNoAccessBeforeApproval(world: DemoContext): Promise<void> {
-  const [maria, alice, bob] = [world.actor('maria'), world.actor('alice'), world.actor('bob')];
-  const answer = await world.actor('gateway').call('answerPatient', { patient: maria.person });
+async function assertNoAccessBeforeApproval(demo: DemoContext): Promise<void> {
+  const [maria, alice, bob] = [demo.actor('maria'), demo.actor('alice'), demo.actor('bob')];
+  const answer = await demo.actor('gateway').call('answerPatient', { patient: maria.person });
   const device = { ...answer, categories: ['vital-signs'], months: ['2026-11'] };
   await assertRefused(maria, 'enrolDevice', device, NOT_ACTIVE, 'a device enrolled before approval');
   const request = { patient: maria.person, to: alice.person, message: 'now' };
   await assertRefused(bob, 'requestAccess', request, NOT_ACTIVE, 'a request before approval');
-  const { people } = await world.actor('north-admin-1').call('waiting', { home: world.nodeId('north') });
+  const { people } = await demo.actor('north-admin-1').call('waiting', { home: demo.nodeId('north') });
   const applied = APPLICANTS.filter(({ home }) => home === 'north').map(
-    ({ name }) => world.actor(name).person,
+    ({ name }) => demo.actor(name).person,
   );
   assertSameItems(people, applied, 'applications that wait at north');
-  const foreign = world.actor('east-admin-1');
+  const foreign = demo.actor('east-admin-1');
   await assertRefused(
     foreign,
     'approve',
@@ -81,17 +81,17 @@ async function assertNoAccessBeforeApproval(world: DemoContext): Promise<void> {
   );
 }
 
-async function approvePatients(world: DemoContext): Promise<void> {
+async function approvePatients(demo: DemoContext): Promise<void> {
   for (const name of ['maria', 'tom']) {
-    await approve(world.actor('north-admin-1'), world.actor(name), 0);
+    await approve(demo.actor('north-admin-1'), demo.actor(name), 0);
   }
 }
 
-async function approveDoctor(world: DemoContext, name: string, home: string): Promise<void> {
+async function approveDoctor(demo: DemoContext, name: string, home: string): Promise<void> {
   const [first, second, doctor] = [
-    world.actor(`${home}-admin-1`),
-    world.actor(`${home}-admin-2`),
-    world.actor(name),
+    demo.actor(`${home}-admin-1`),
+    demo.actor(`${home}-admin-2`),
+    demo.actor(name),
   ];
   await approve(first, doctor, 1);
   assertEqual((await doctor.call('myself', {})).status, 'pending', `${name} after one approval`);
@@ -111,19 +111,19 @@ async function approve(administrator: ActorProcess, person: ActorProcess, remain
   assertEqual(answer.remaining, remaining, `approvals that ${person.name} still needs`);
 }
 
-async function assertRejectedHasNoAccess(world: DemoContext): Promise<void> {
+async function assertRejectedHasNoAccess(demo: DemoContext): Promise<void> {
   const [mallory, first, second] = [
-    world.actor('mallory'),
-    world.actor('north-admin-1'),
-    world.actor('north-admin-2'),
+    demo.actor('mallory'),
+    demo.actor('north-admin-1'),
+    demo.actor('north-admin-2'),
   ];
   const person = mallory.person;
   await first.call('refuse', { person, reason: 'not employed here' });
   assertEqual((await first.call('statusOf', { person })).status, 'refused', 'mallory');
   await assertRefused(mallory, 'myself', {}, NOT_ACTIVE, 'reading the ledger as a refused applicant');
   const late = {
-    patient: world.actor('maria').person,
-    to: world.actor('alice').person,
+    patient: demo.actor('maria').person,
+    to: demo.actor('alice').person,
     message: 'let me in',
   };
   await assertRefused(mallory, 'requestAccess', late, NOT_ACTIVE, 'a request by a refused applicant');

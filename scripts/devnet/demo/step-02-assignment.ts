@@ -6,10 +6,10 @@ export const assignmentStep: DemoStep = {
   number: 2,
   title: 'an assigned doctor holds keys only after the patient accepts',
   needs: [1],
-  async run(world) {
-    const [maria, alice, bob] = [world.actor('maria'), world.actor('alice'), world.actor('bob')];
+  async run(demo) {
+    const [maria, alice, bob] = [demo.actor('maria'), demo.actor('alice'), demo.actor('bob')];
     const patient = maria.person;
-    const { height: assigned } = await world
+    const { height: assigned } = await demo
       .actor('north-admin-1')
       .call('assign', { patient, doctor: alice.person });
     assertEqual(

@@ -14,14 +14,14 @@ export const uploadStep: DemoStep = {
   number: 3,
   title: 'records are sealed by their writers and held by several institutions',
   needs: [1, 2],
-  async run(world) {
-    const [maria, tom] = [world.actor('maria'), world.actor('tom')];
-    const gateway = world.actor('gateway');
+  async run(demo) {
+    const [maria, tom] = [demo.actor('maria'), demo.actor('tom')];
+    const gateway = demo.actor('gateway');
     const answer = await gateway.call('answerPatient', { patient: maria.person });
-    const nextMonth = new Date(world.nextMonthMs).toISOString().slice(0, 7);
+    const nextMonth = new Date(demo.nextMonthMs).toISOString().slice(0, 7);
     const months = [...new Set([...WEARABLE_MONTHS, '2026-12', nextMonth])];
     const { device } = await maria.call('enrolDevice', { ...answer, categories: ['vital-signs'], months });
-    world.notes.device = device;
+    demo.results.device = device;
     assertEqual(device, gateway.person, 'the enrolled device');
 
     const wearable = {
@@ -38,26 +38,26 @@ export const uploadStep: DemoStep = {
       maria.call(
         'uploadBundle',
         { patient: maria.person, file: MARIA_BUNDLE, via: 'north' },
-        progressReporter(world, 'Maria'),
+        progressReporter(demo, 'Maria'),
       ),
       tom.call(
         'uploadBundle',
         { patient: tom.person, file: TOM_BUNDLE, via: 'east' },
-        progressReporter(world, 'Tom'),
+        progressReporter(demo, 'Tom'),
       ),
-      gateway.call('uploadWearable', wearable, progressReporter(world, 'the gateway')),
+      gateway.call('uploadWearable', wearable, progressReporter(demo, 'the gateway')),
     ]);
     const planted = await gateway.call('uploadNote', {
       patient: maria.person,
       category: 'vital-signs',
       month: '2026-11',
-      text: `seen ${world.canaries.word('record')} at night`,
-      keywords: ['*', world.canaries.word('keyword')],
+      text: `seen ${demo.canaries.word('record')} at night`,
+      keywords: ['*', demo.canaries.word('keyword')],
       via: 'south',
     });
-    world.notes.marias.push(...fromMaria.records, ...fromGateway.records, ...planted.records);
-    world.notes.toms.push(...fromTom.records);
-    world.notes.noteRecord = planted.records[0]?.record ?? '';
+    demo.results.marias.push(...fromMaria.records, ...fromGateway.records, ...planted.records);
+    demo.results.toms.push(...fromTom.records);
+    demo.results.noteRecord = planted.records[0]?.record ?? '';
 
     assertSameItems(
       fromMaria.records.map(({ digest }) => digest),
@@ -77,7 +77,7 @@ export const uploadStep: DemoStep = {
     const uploads = [fromMaria, fromTom, fromGateway, planted];
     const holders = Math.min(...uploads.map(({ holdersMin }) => holdersMin));
     assertThat(holders >= 2, 'at least f+1 = 2 institutions that signed for every record', holders);
-    const { height } = await waitForAgreement(world);
+    const { height } = await waitForAgreement(demo);
     const records = uploads.reduce((sum, upload) => sum + upload.records.length, 0);
     const anchors = uploads.reduce((sum, upload) => sum + upload.heights.length, 0);
     const seconds = Math.max(fromMaria.ms, fromTom.ms, fromGateway.ms) / 1000;
@@ -85,10 +85,10 @@ export const uploadStep: DemoStep = {
   },
 };
 
-export function progressReporter(world: DemoContext, who: string) {
+export function progressReporter(demo: DemoContext, who: string) {
   return {
     timeoutMs: 120_000,
     onProgress: (what: string, done: number, total: number) =>
-      world.progress(`${who}: ${what} ${done} of ${total}`),
+      demo.progress(`${who}: ${what} ${done} of ${total}`),
   };
 }

@@ -15,9 +15,9 @@ export const searchStep: DemoStep = {
   title:
     'a doctor finds by keyword over ciphertext, through a node that is not hers, and sees what was put in',
   needs: [2, 3],
-  async run(world) {
-    const alice = world.actor('alice');
-    const patient = world.actor('maria').person;
+  async run(demo) {
+    const alice = demo.actor('alice');
+    const patient = demo.actor('maria').person;
     const weight = {
       patient,
       categories: ['vital-signs'],
@@ -35,15 +35,15 @@ export const searchStep: DemoStep = {
       'body weights, byte for byte',
     );
 
-    await assertWearableSearch(world);
+    await assertWearableSearch(demo);
     const byCanary = await alice.call('search', {
       ...weight,
       months: ['2026-11'],
-      keywords: world.canaries.word('keyword'),
+      keywords: demo.canaries.word('keyword'),
     });
     assertSameItems(
       byCanary.hits.map(({ record }) => record),
-      [requireResult(world.notes.noteRecord, 'the note')],
+      [requireResult(demo.results.noteRecord, 'the note')],
       'hits of the planted keyword',
     );
     const nothing = await alice.call('search', { ...weight, months: ['2026-11'], keywords: 'no-such-word' });
@@ -55,10 +55,10 @@ export const searchStep: DemoStep = {
 };
 
 /** Everything of November is found and nothing else. */
-async function assertWearableSearch(world: DemoContext): Promise<void> {
-  const alice = world.actor('alice');
-  const patient = world.actor('maria').person;
-  const expected = world.notes.marias.filter(
+async function assertWearableSearch(demo: DemoContext): Promise<void> {
+  const alice = demo.actor('alice');
+  const patient = demo.actor('maria').person;
+  const expected = demo.results.marias.filter(
     ({ category, month }) => category === 'vital-signs' && month === '2026-11',
   );
   const listing = await alice.call('search', {

@@ -15,9 +15,9 @@ export const grantStep: DemoStep = {
   number: 5,
   title: 'a doctor shares one category with a colleague elsewhere, new records included, and goes away',
   needs: [3, 4],
-  async run(world) {
-    const [alice, bob] = [world.actor('alice'), world.actor('bob')];
-    const patient = world.actor('maria').person;
+  async run(demo) {
+    const [alice, bob] = [demo.actor('alice'), demo.actor('bob')];
+    const patient = demo.actor('maria').person;
     const { request } = await bob.call('requestAccess', {
       patient,
       to: alice.person,
@@ -48,7 +48,7 @@ export const grantStep: DemoStep = {
       'a grant with fewer proxies than the quorum',
     );
     const { grant, height } = await alice.call('grant', { ...terms, threshold: GRANT_THRESHOLD, request });
-    world.notes.grant = requireResult(grant, 'a grant');
+    demo.results.grant = requireResult(grant, 'a grant');
     const pid = alice.pid ?? 0;
     const id = identifyProcess(pid);
     const { vaultBytes } = await alice.leave();
@@ -58,10 +58,10 @@ export const grantStep: DemoStep = {
     assertSameItems(opened.categories, [GRANTED_CATEGORY], 'categories that Bob was given');
     const months = [...new Set([GRANTED_MONTH, ...monthsUntil(nowMs, terms.expiresAtMs)])];
     assertSameItems(opened.months, months, 'months that Bob was given');
-    world.notes.granted = world.notes.marias.filter(
+    demo.results.granted = demo.results.marias.filter(
       ({ category, month }) => category === GRANTED_CATEGORY && months.includes(month),
     );
     assertEqual(opened.purpose, 'TREAT', 'purpose');
-    return `Bob asks and Alice grants in block ${height}: ${GRANTED_CATEGORY} of ${GRANTED_MONTH} and of every month from now until the share ends in ${DAYS} days, through ${GRANT_THRESHOLD} of ${world.plan.nodes.length} proxies; Alice's process (pid ${pid}) has ended, her vault of ${vaultBytes} bytes is sealed`;
+    return `Bob asks and Alice grants in block ${height}: ${GRANTED_CATEGORY} of ${GRANTED_MONTH} and of every month from now until the share ends in ${DAYS} days, through ${GRANT_THRESHOLD} of ${demo.plan.nodes.length} proxies; Alice's process (pid ${pid}) has ended, her vault of ${vaultBytes} bytes is sealed`;
   },
 };

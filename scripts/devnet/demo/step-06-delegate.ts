@@ -7,10 +7,10 @@ export const delegateStep: DemoStep = {
   number: 6,
   title: 'the colleague opens what was granted through other institutions; everything else stays shut',
   needs: [5],
-  async run(world) {
-    const bob = world.actor('bob');
-    const grant = requireResult(world.notes.grant, 'the grant');
-    const { granted } = world.notes;
+  async run(demo) {
+    const bob = demo.actor('bob');
+    const grant = requireResult(demo.results.grant, 'the grant');
+    const { granted } = demo.results;
     const found = await bob.call('searchShared', { grant, keywords: '*' });
     assertSameItems(
       found.hits.map(({ record }) => record),
@@ -30,8 +30,8 @@ export const delegateStep: DemoStep = {
       );
     }
     assertEqual(opening.opened.length, granted.length, 'records that Bob opened');
-    world.notes.accesses.push(...opening.accesses);
-    world.notes.opened.push(...opening.opened.map(({ record }) => record));
+    demo.results.accesses.push(...opening.accesses);
+    demo.results.opened.push(...opening.opened.map(({ record }) => record));
     const [access] = opening.accesses;
     const { answers } = await bob.call('convert', { access: requireResult(access, 'an access request') });
     const elsewhere = answers.filter((name) => name !== 'east');
@@ -40,17 +40,17 @@ export const delegateStep: DemoStep = {
       `${GRANT_THRESHOLD} proxies, of which ${GRANT_THRESHOLD - 1} not Bob's`,
       answers.join(', '),
     );
-    const shut = await assertOutOfScopeRefused(world);
+    const shut = await assertOutOfScopeRefused(demo);
     return `${opening.opened.length} records opened in ${opening.ms.toFixed(0)} ms through ${answers.toSorted().join(', ')}, byte for byte; ${shut}`;
   },
 };
 
 /** Other category, other month, other patient: tried with everything that Bob has, with ids that he could not even know. */
-async function assertOutOfScopeRefused(world: DemoContext): Promise<string> {
-  const bob = world.actor('bob');
-  const grant = requireResult(world.notes.grant, 'the grant');
-  const maria = world.actor('maria').person;
-  const { marias, toms, granted } = world.notes;
+async function assertOutOfScopeRefused(demo: DemoContext): Promise<string> {
+  const bob = demo.actor('bob');
+  const grant = requireResult(demo.results.grant, 'the grant');
+  const maria = demo.actor('maria').person;
+  const { marias, toms, granted } = demo.results;
   const otherCategory = requireResult(
     marias.find(({ category }) => category === 'laboratory'),
     'a laboratory record',
@@ -67,9 +67,9 @@ async function assertOutOfScopeRefused(world: DemoContext): Promise<string> {
   // The same tools do open what is granted: a try that could never succeed would show nothing.
   const inside = await bob.call('forceOpen', {
     grant,
-    record: requireResult(world.notes.opened[0], 'an opened record'),
+    record: requireResult(demo.results.opened[0], 'an opened record'),
   });
-  world.notes.accesses.push(inside.access);
+  demo.results.accesses.push(inside.access);
   assertThat(inside.opened, 'the attack tools to open a granted record', 'it stayed shut');
   for (const [what, { record, category, month }] of [
     ['category', otherCategory],
@@ -78,7 +78,7 @@ async function assertOutOfScopeRefused(world: DemoContext): Promise<string> {
     const select = { patient: maria, categories: [category], months: [month], keywords: '*' };
     await assertRefused(bob, 'search', select, ['no-access'], `a search in another ${what}`);
     const forced = await bob.call('forceOpen', { grant, record });
-    world.notes.accesses.push(forced.access);
+    demo.results.accesses.push(forced.access);
     assertThat(
       forced.conversions >= GRANT_THRESHOLD,
       `conversions of a record of another ${what} (the proxies do not know the condition)`,

@@ -9,37 +9,37 @@ export const newRecordsStep: DemoStep = {
   number: 7,
   title: 'the share keeps up with new keys and a new month while the doctor stays away',
   needs: [6],
-  async run(world) {
-    const [maria, bob] = [world.actor('maria'), world.actor('bob')];
-    const grant = requireResult(world.notes.grant, 'the grant');
-    const ended = await endAnotherShare(world);
+  async run(demo) {
+    const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];
+    const grant = requireResult(demo.results.grant, 'the grant');
+    const ended = await endAnotherShare(demo);
 
-    const { records } = await world.actor('gateway').call('uploadWearable', {
+    const { records } = await demo.actor('gateway').call('uploadWearable', {
       patient: maria.person,
       subject: 'urn:uuid:maria',
       seed: 13,
-      startMs: world.nextMonthMs,
-      endMs: world.nextMonthMs + HOUR_MS,
+      startMs: demo.nextMonthMs,
+      endMs: demo.nextMonthMs + HOUR_MS,
       intervalMs: HOUR_MS,
     });
-    world.notes.marias.push(...records);
+    demo.results.marias.push(...records);
     const reading = requireResult(records[0], 'a new reading');
-    assertEqual(reading.month, new Date(world.nextMonthMs).toISOString().slice(0, 7), 'month of the reading');
+    assertEqual(reading.month, new Date(demo.nextMonthMs).toISOString().slice(0, 7), 'month of the reading');
 
     const found = await bob.call('searchShared', { grant, keywords: '*' });
     assertThat(found.complete, 'a complete answer', 'one that may miss records');
     assertSameItems(
       found.hits.map(({ record }) => record),
-      [...world.notes.granted, reading].map(({ record }) => record),
+      [...demo.results.granted, reading].map(({ record }) => record),
       'records in the grant',
     );
     const generation = found.hits.find(({ record }) => record === reading.record)?.generation ?? 0;
     assertThat(generation >= 1, 'a reading under new keys', `generation ${generation}`);
     const { opened, accesses } = await bob.call('openShared', { grant, records: [reading.record] });
-    world.notes.accesses.push(...accesses);
+    demo.results.accesses.push(...accesses);
     assertEqual(opened[0]?.digest ?? 'none', reading.digest, 'content of the new reading');
-    world.notes.opened.push(reading.record);
-    world.notes.newReading = reading.record;
+    demo.results.opened.push(reading.record);
+    demo.results.newReading = reading.record;
 
     const { lines } = await maria.call('whoHasSeen', { patient: maria.person });
     assertSameItems(
@@ -47,17 +47,17 @@ export const newRecordsStep: DemoStep = {
       [maria.person],
       'people who extended the share',
     );
-    assertThat(!world.actor('alice').running, 'no process of Alice', 'a running one');
+    assertThat(!demo.actor('alice').running, 'no process of Alice', 'a running one');
     return `Maria stops a share with Carl in block ${ended}, so her software changes her keys and extends Bob's share to them; her device then sends a reading for ${reading.month} (the demo dates it next month instead of waiting; no clock is changed); Bob finds it in key generation ${generation} and opens it, byte for byte; Alice has not signed in again`;
   },
 };
 
 /** Ending any share starts a new key generation. @returns the block of the revocation */
-async function endAnotherShare(world: DemoContext): Promise<number> {
-  const maria = world.actor('maria');
+async function endAnotherShare(demo: DemoContext): Promise<number> {
+  const maria = demo.actor('maria');
   const { grant } = await maria.call('grant', {
     patient: maria.person,
-    delegate: world.actor('carl').person,
+    delegate: demo.actor('carl').person,
     categories: [GRANTED_CATEGORY],
     months: [GRANTED_MONTH],
     purpose: 'TREAT',

@@ -15,19 +15,19 @@ export const faultsStep: DemoStep = {
   title:
     'one node is killed and all goes on, an emergency at night too; with two dead nothing commits and nothing is lost',
   needs: [1, 3],
-  async run(world) {
-    const one = await oneDown(world);
-    const two = await twoDown(world);
+  async run(demo) {
+    const one = await oneDown(demo);
+    const two = await twoDown(demo);
     return `${one}; ${two}`;
   },
 };
 
-async function oneDown(world: DemoContext): Promise<string> {
-  const maria = world.actor('maria');
-  await prepareEmergencyCard(world);
-  const before = await waitForAgreement(world);
+async function oneDown(demo: DemoContext): Promise<string> {
+  const maria = demo.actor('maria');
+  await prepareEmergencyCard(demo);
+  const before = await waitForAgreement(demo);
   let killed: Promise<unknown> | undefined;
-  const progress = progressReporter(world, 'Maria');
+  const progress = progressReporter(demo, 'Maria');
   const uploaded = await maria.call(
     'uploadWearable',
     {
@@ -43,7 +43,7 @@ async function oneDown(world: DemoContext): Promise<string> {
       onProgress(what, done, total) {
         progress.onProgress(what, done, total);
         // In the middle: something of it is agreed, and something is not.
-        if (what === 'anchored' && done < total) killed ??= signalNode(world.dataDir, 'south', 'SIGKILL');
+        if (what === 'anchored' && done < total) killed ??= signalNode(demo.dataDir, 'south', 'SIGKILL');
       },
     },
   );
@@ -51,18 +51,18 @@ async function oneDown(world: DemoContext): Promise<string> {
     throw new DemoAssertionError('a kill in the middle of an upload', 'the upload was over before');
   await killed;
   assertEqual(uploaded.records.length, BURST_RECORDS, 'records uploaded over the death of a node');
-  world.notes.marias.push(...uploaded.records);
-  const rest = world.nodeNames.filter((name) => name !== 'south');
-  const without = await waitForAgreement(world, rest);
+  demo.results.marias.push(...uploaded.records);
+  const rest = demo.nodeNames.filter((name) => name !== 'south');
+  const without = await waitForAgreement(demo, rest);
   assertThat(
     without.height > before.height,
     `blocks after ${before.height} with three nodes`,
     without.height,
   );
-  const night = await playEmergencyAccess(world, rest);
+  const night = await playEmergencyAccess(demo, rest);
   const begun = performance.now();
-  startDevnetNode(world.dataDir, 'south');
-  const together = await waitForAgreement(world, world.nodeNames, {
+  startDevnetNode(demo.dataDir, 'south');
+  const together = await waitForAgreement(demo, demo.nodeNames, {
     timeoutMs: CATCH_UP_TIMEOUT_MS,
     heightMin: without.height,
   });
@@ -70,12 +70,12 @@ async function oneDown(world: DemoContext): Promise<string> {
   return `south killed in the middle of ${BURST_RECORDS} records, three went on from block ${before.height} to ${without.height}, south is back at ${together.height} and state root ${together.stateRoot.slice(0, 8)} after ${seconds} s; ${night}`;
 }
 
-async function twoDown(world: DemoContext): Promise<string> {
-  const maria = world.actor('maria');
+async function twoDown(demo: DemoContext): Promise<string> {
+  const maria = demo.actor('maria');
   const patient = maria.person;
-  for (const name of ['south', 'west']) await signalNode(world.dataDir, name, 'SIGKILL');
+  for (const name of ['south', 'west']) await signalNode(demo.dataDir, name, 'SIGKILL');
   const stopped = await waitForStatus(
-    world,
+    demo,
     'north',
     ({ condition }) => condition === 'stopped',
     'says that it is stopped',
@@ -94,7 +94,7 @@ async function twoDown(world: DemoContext): Promise<string> {
     ['no-quorum'],
     'an upload with two nodes dead',
   );
-  const still = await fetchStatuses(world, ['north', 'east']);
+  const still = await fetchStatuses(demo, ['north', 'east']);
   for (const { name, height } of still)
     assertEqual(height, stopped.height, `height of ${name} while two are dead`);
   // Reading one's own goes on: every record has a holder among the living.
@@ -107,18 +107,18 @@ async function twoDown(world: DemoContext): Promise<string> {
   );
   assertSameItems(
     opened.map(({ digest }) => digest),
-    digestsOf(world, '2026-11'),
+    digestsOf(demo, '2026-11'),
     'records that Maria reads while two are dead',
   );
 
-  for (const name of ['south', 'west']) startDevnetNode(world.dataDir, name);
-  await waitForAgreement(world, world.nodeNames, {
+  for (const name of ['south', 'west']) startDevnetNode(demo.dataDir, name);
+  await waitForAgreement(demo, demo.nodeNames, {
     timeoutMs: CATCH_UP_TIMEOUT_MS,
     heightMin: stopped.height,
   });
   const again = await maria.call('uploadNote', note);
-  world.notes.marias.push(...again.records);
-  const months = [...new Set(vitalSigns(world).map(({ month }) => month))];
+  demo.results.marias.push(...again.records);
+  const months = [...new Set(vitalSigns(demo).map(({ month }) => month))];
   const all = await maria.call('search', { ...select, months });
   assertThat(all.complete, 'a complete answer', 'an open lane');
   const everything = await maria.call(
@@ -128,18 +128,18 @@ async function twoDown(world: DemoContext): Promise<string> {
   );
   assertSameItems(
     everything.opened.map(({ digest }) => digest),
-    vitalSigns(world).map(({ digest }) => digest),
+    vitalSigns(demo).map(({ digest }) => digest),
     'vital signs after all faults',
   );
   return `with south and west dead nothing commits (${refused.code}: "${refused.refusal.message}"), height stays ${stopped.height}, own records stay readable; back with four, all ${everything.opened.length} vital signs are there, byte for byte`;
 }
 
-function vitalSigns(world: DemoContext) {
-  return world.notes.marias.filter(({ category }) => category === 'vital-signs');
+function vitalSigns(demo: DemoContext) {
+  return demo.results.marias.filter(({ category }) => category === 'vital-signs');
 }
 
-function digestsOf(world: DemoContext, month: string): string[] {
-  return vitalSigns(world)
+function digestsOf(demo: DemoContext, month: string): string[] {
+  return vitalSigns(demo)
     .filter((record) => record.month === month)
     .map(({ digest }) => digest);
 }

@@ -7,20 +7,20 @@ export const revokeStep: DemoStep = {
   number: 9,
   title: 'one revocation ends the whole share: every proxy refuses, and later records get new keys',
   needs: [7],
-  async run(world) {
-    const [maria, bob, gateway] = [world.actor('maria'), world.actor('bob'), world.actor('gateway')];
-    const grant = requireResult(world.notes.grant, 'the grant');
-    const old = await bankRequest(world, requireResult(world.notes.opened[0], 'a record that Bob opened'));
-    const recent = await bankRequest(world, requireResult(world.notes.newReading, 'the new reading'));
+  async run(demo) {
+    const [maria, bob, gateway] = [demo.actor('maria'), demo.actor('bob'), demo.actor('gateway')];
+    const grant = requireResult(demo.results.grant, 'the grant');
+    const old = await bankRequest(demo, requireResult(demo.results.opened[0], 'a record that Bob opened'));
+    const recent = await bankRequest(demo, requireResult(demo.results.newReading, 'the new reading'));
 
     const { height } = await maria.call('revoke', { grant });
-    world.notes.revokedHeight = height;
+    demo.results.revokedHeight = height;
     for (const { access, records } of [old, recent]) {
       const after = await bob.call('convert', { access });
       assertEqual(after.answers.length, 0, 'proxies that convert a banked request after the revocation');
       assertSameItems(
         after.refusals.map(({ node }) => node),
-        world.nodeNames,
+        demo.nodeNames,
         'proxies that refuse',
       );
       for (const { node, code } of after.refusals) assertEqual(code, 'grant-revoked', `reason of ${node}`);
@@ -35,7 +35,7 @@ export const revokeStep: DemoStep = {
       text: 'after the revocation',
       keywords: ['*', 'later'],
     });
-    world.notes.marias.push(...newer.records);
+    demo.results.marias.push(...newer.records);
     const seen = await bob.call('searchShared', { grant, keywords: '*' });
     assertSameItems(
       seen.hits.map((hit) => hit.record),
@@ -56,20 +56,20 @@ export const revokeStep: DemoStep = {
     const generation = own.hits[0]?.generation ?? 0;
     const reached = Math.max(...seen.hits.map((hit) => hit.generation));
     assertThat(generation > reached, `a generation after ${reached}`, generation);
-    return `Maria revokes once, in block ${height}; for an old record and for the new reading alike, a request committed before that is refused by ${world.nodeNames.join(', ')}, and a new one by the ledger; what was written since is in key generation ${generation}, which Bob cannot even list`;
+    return `Maria revokes once, in block ${height}; for an old record and for the new reading alike, a request committed before that is refused by ${demo.nodeNames.join(', ')}, and a new one by the ledger; what was written since is in key generation ${generation}, which Bob cannot even list`;
   },
 };
 
 /** Commits two requests for a record: one shows that they work, and the other is kept for after the revocation. */
 async function bankRequest(
-  world: DemoContext,
+  demo: DemoContext,
   record: string,
 ): Promise<{ access: string; records: string[] }> {
-  const bob = world.actor('bob');
-  const request = { grant: requireResult(world.notes.grant, 'the grant'), records: [record] };
+  const bob = demo.actor('bob');
+  const request = { grant: requireResult(demo.results.grant, 'the grant'), records: [record] };
   const used = await bob.call('bankAccess', request);
   const banked = await bob.call('bankAccess', request);
-  world.notes.accesses.push(used.access, banked.access);
+  demo.results.accesses.push(used.access, banked.access);
   const { answers } = await bob.call('convert', { access: used.access });
   assertThat(answers.length >= GRANT_THRESHOLD, 'proxies that convert before the revocation', answers.length);
   return { access: banked.access, records: request.records };

@@ -13,14 +13,14 @@ export const auditStep: DemoStep = {
   number: 10,
   title: 'the patient sees who saw what, and the list verifies offline',
   needs: [6, 9],
-  async run(world) {
-    const [maria, bob, alice] = [world.actor('maria'), world.actor('bob'), world.actor('alice')];
-    const grant = requireResult(world.notes.grant, 'the grant');
+  async run(demo) {
+    const [maria, bob, alice] = [demo.actor('maria'), demo.actor('bob'), demo.actor('alice')];
+    const grant = requireResult(demo.results.grant, 'the grant');
     const seen = await maria.call('whoHasSeen', { patient: maria.person });
     const bobs = seen.lines.filter(({ kind, actor }) => kind === 'access.request' && actor === bob.person);
     assertSameItems(
       bobs.map(({ transaction }) => transaction),
-      world.notes.accesses,
+      demo.results.accesses,
       "Bob's accesses, the forced ones included",
     );
     assertThat(
@@ -30,7 +30,7 @@ export const auditStep: DemoStep = {
     );
     const named = new Set(bobs.flatMap(({ records }) => records));
     assertEqual(
-      world.notes.opened.filter((record) => !named.has(record)).length,
+      demo.results.opened.filter((record) => !named.has(record)).length,
       0,
       'opened records that no line names',
     );
@@ -40,13 +40,13 @@ export const auditStep: DemoStep = {
     assertEqual(kinds('grant.revoke', maria.person), 2, "revocations by Maria, of Carl's share and of Bob's");
     assertThat(kinds('access.report', alice.person) > 0, "reports of Alice's openings", 0);
 
-    const file = join(world.peopleDir, 'audit.export');
+    const file = join(demo.peopleDir, 'audit.export');
     const { bytes } = await maria.call('exportAudit', { patient: maria.person, file });
     const forged = forgeriesOf(file);
     const answer = await verifyOffline({
-      genesis: genesisFile(world.dataDir),
+      genesis: genesisFile(demo.dataDir),
       exports: [file, ...forged],
-      probeUrl: world.plan.nodes[0]?.apiUrl ?? '',
+      probeUrl: demo.plan.nodes[0]?.apiUrl ?? '',
     });
     assertThat(!answer.reachedNetwork, 'a verifier that reaches no network', 'it reached a node');
     const [verified, ...refused] = answer.verdicts;

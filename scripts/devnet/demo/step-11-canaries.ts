@@ -20,26 +20,26 @@ export const canariesStep: DemoStep = {
   number: 11,
   title: 'no node has seen a plaintext, a keyword or a passphrase',
   needs: [3],
-  async run(world) {
-    const needles = [...encodedNeedles(world.canaries.stem), ...FAMILY_NAMES.flatMap(plainNeedles)];
+  async run(demo) {
+    const needles = [...encodedNeedles(demo.canaries.stem), ...FAMILY_NAMES.flatMap(plainNeedles)];
     const controls = await assertPositiveControl();
-    assertOwnersHoldCanaries(world, needles);
+    assertOwnersHoldCanaries(demo, needles);
     const files = mergeScans(
       await Promise.all(
-        world.nodeNames.map((name) => scanDirectory(nodeFiles(world.dataDir, name).directory, needles)),
+        demo.nodeNames.map((name) => scanDirectory(nodeFiles(demo.dataDir, name).directory, needles)),
       ),
     );
     assertNoMatches(files, 'node directories and logs');
-    const memory = scanNodes(world, needles);
+    const memory = scanNodes(demo, needles);
     assertNoMatches(memory, 'node memory');
-    const traffic = await scanTraffic(world, needles);
+    const traffic = await scanTraffic(demo, needles);
     return `nothing in ${files.parts} files (${megabytes(files)}), ${describeMemory(memory)}, ${traffic}; ${needles.length} forms of canary and names; the same search finds ${controls}`;
   },
 };
 
 /** The very same words are in the memory of the person who has them; where that can be read, they must be found. */
-function assertOwnersHoldCanaries(world: DemoContext, needles: readonly Needle[]): void {
-  const own = scanMemory(world.actor('gateway').pid ?? 0, needles);
+function assertOwnersHoldCanaries(demo: DemoContext, needles: readonly Needle[]): void {
+  const own = scanMemory(demo.actor('gateway').pid ?? 0, needles);
   if (own.bytes > 0) assertThat(own.hits.length > 0, "the canary in its own person's process", 'not found');
 }
 
@@ -52,13 +52,13 @@ function assertNoMatches(scan: ScanResult, what: string): void {
     );
 }
 
-function scanNodes(world: DemoContext, needles: readonly Needle[]): ScanResult {
-  const alive = aliveProcesses(requireDevnetState(world.dataDir));
-  assertEqual(alive.length, world.nodeNames.length, 'node processes to search');
+function scanNodes(demo: DemoContext, needles: readonly Needle[]): ScanResult {
+  const alive = aliveProcesses(requireDevnetState(demo.dataDir));
+  assertEqual(alive.length, demo.nodeNames.length, 'node processes to search');
   for (const { name, id } of alive) {
     // Every process has its own command line on its stack: a search that does not find it there proves nothing.
     const known = scanMemory(id.pid, [
-      { encoding: 'utf-8', bytes: Buffer.from(nodeFiles(world.dataDir, name).config) },
+      { encoding: 'utf-8', bytes: Buffer.from(nodeFiles(demo.dataDir, name).config) },
     ]);
     if (known.bytes > 0)
       assertThat(known.hits.length > 0, `the command line of ${name} found in its memory`, 'not found');
@@ -72,10 +72,10 @@ function describeMemory(memory: ScanResult): string {
     : `${megabytes(memory)} of process memory`;
 }
 
-async function scanTraffic(world: DemoContext, needles: readonly Needle[]): Promise<string> {
-  const { capture } = world;
-  if (capture === undefined) return `loopback traffic SKIPPED (${world.captureSkipped})`;
-  world.capture = undefined;
+async function scanTraffic(demo: DemoContext, needles: readonly Needle[]): Promise<string> {
+  const { capture } = demo;
+  if (capture === undefined) return `loopback traffic SKIPPED (${demo.captureSkipped})`;
+  demo.capture = undefined;
   const scan = await capture.finish(needles);
   assertNoMatches(scan, 'loopback traffic');
   assertThat(scan.bytes > MEGABYTE, 'more than a megabyte of captured traffic', scan.bytes);

@@ -8,38 +8,38 @@ export interface DemoStep {
   /** Steps whose results this one uses. */
   needs: readonly number[];
   /** Plays the step. @returns one readable line with what was measured; @throws DemoAssertionError when a claim does not hold */
-  run(world: DemoContext): Promise<string>;
+  run(demo: DemoContext): Promise<string>;
 }
 
-/** A claim that did not hold: what was expected, and what came. */
+/** A claim that did not hold: the expected and the actual value. */
 export class DemoAssertionError extends Error {
-  override readonly name = 'Untrue';
+  override readonly name = 'DemoAssertionError';
   readonly expected: string;
-  readonly came: string;
-  constructor(expected: string, came: string) {
-    super(`expected ${expected}; came ${came}`);
+  readonly actual: string;
+  constructor(expected: string, actual: string) {
+    super(`expected ${expected}; came ${actual}`);
     this.expected = expected;
-    this.came = came;
+    this.actual = actual;
   }
 }
 
 /** @throws DemoAssertionError unless the claim holds */
-export function assertThat(holds: boolean, expected: string, came: string | number): asserts holds {
-  if (!holds) throw new DemoAssertionError(expected, String(came));
+export function assertThat(holds: boolean, expected: string, actual: string | number): asserts holds {
+  if (!holds) throw new DemoAssertionError(expected, String(actual));
 }
 
 /** @throws DemoAssertionError unless both texts or numbers are the same */
-export function assertEqual<T extends string | number>(came: T, expected: T, what: string): void {
-  if (came !== expected) throw new DemoAssertionError(`${what}: ${expected}`, String(came));
+export function assertEqual<T extends string | number>(actual: T, expected: T, what: string): void {
+  if (actual !== expected) throw new DemoAssertionError(`${what}: ${expected}`, String(actual));
 }
 
 /** @throws DemoAssertionError unless both lists hold the same texts, whatever their order */
-export function assertSameItems(came: readonly string[], expected: readonly string[], what: string): void {
-  const missing = expected.filter((text) => !came.includes(text));
-  const extra = came.filter((text) => !expected.includes(text));
-  if (missing.length === 0 && extra.length === 0 && came.length === expected.length) return;
+export function assertSameItems(actual: readonly string[], expected: readonly string[], what: string): void {
+  const missing = expected.filter((text) => !actual.includes(text));
+  const extra = actual.filter((text) => !expected.includes(text));
+  if (missing.length === 0 && extra.length === 0 && actual.length === expected.length) return;
   throw new DemoAssertionError(
     `${what}: exactly ${expected.length}`,
-    `${came.length}, of which ${extra.length} unexpected and ${missing.length} missing`,
+    `${actual.length}, of which ${extra.length} unexpected and ${missing.length} missing`,
   );
 }

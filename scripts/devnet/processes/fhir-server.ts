@@ -55,7 +55,7 @@ export async function startFhir(
   writeFileSync(passphrase, `${seededPassphrase(plan.seed, DOCTOR)}\n`, { mode: 0o600 });
   writeFileSync(registrarPassphrase, `${seededPassphrase(plan.seed, REGISTRAR)}\n`, { mode: 0o600 });
   const person = ['--account', DOCTOR, '--passphrase-file', passphrase, '--genesis', genesisFile(dataDir)];
-  const door = ['--port', String(port), '--token-file', token];
+  const listen = ['--port', String(port), '--token-file', token];
   const office = [
     '--registrar',
     REGISTRAR,
@@ -64,7 +64,7 @@ export async function startFhir(
     '--codes',
     codes,
   ];
-  const id = spawnPhr(dataDir, NAME, ['fhir', '--node', nodeUrl, ...person, ...door, ...office]);
+  const id = spawnPhr(dataDir, NAME, ['fhir', '--node', nodeUrl, ...person, ...listen, ...office]);
   recordProcess(dataDir, NAME, id);
   const isReady = await poll(
     async () => {

@@ -2,7 +2,7 @@ import { nobleBackend, toHex } from '#crypto';
 import type { DevnetPlan, Scenario } from '../plan.ts';
 import { seededPassphrase, seededPersonKeys } from '../seeded-keys.ts';
 import { CLINIC_PEOPLE, clinicAdministrators, clinicDisplayName } from './clinic-people.ts';
-import type { ScenarioPeople } from './cast.ts';
+import type { ScenarioCast } from './cast.ts';
 
 /** Somebody who can sign in: DEV ONLY. */
 export interface SeededAccount {
@@ -27,7 +27,7 @@ export function seededAccounts(plan: DevnetPlan, scenario: Scenario): SeededAcco
     person: clinicDisplayName(one),
     role: one.role,
     institution: one.home,
-    state: one.fate === 'half' ? 'pending' : one.fate,
+    state: one.outcome === 'half' ? 'pending' : one.outcome,
     id: toHex(seededPersonKeys(nobleBackend, plan.seed, one.account).id),
     passphrase: seededPassphrase(plan.seed, one.account),
     url: plan.nodes.find(({ name }) => name === one.home)?.dashboardUrl ?? '',
@@ -49,7 +49,7 @@ export function accountTable(accounts: readonly SeededAccount[]): string {
 
 /** Lets people sign in at their own node with account name and passphrase; they must have begun and registered. */
 export async function openAccounts(
-  cast: ScenarioPeople,
+  cast: ScenarioCast,
   people: readonly { account: string }[],
   signal: AbortSignal,
 ): Promise<void> {

@@ -14,7 +14,7 @@ import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
 const CATCH_UP_TIMEOUT_MS = 30_000;
 
 /** The people of a scenario with their keys, in this process: a scenario is no proof, so none needs one of her own. */
-export class ScenarioPeople {
+export class ScenarioCast {
   readonly #dataDir: string;
   readonly #plan: DevnetPlan;
   readonly #nodes: { name: string; id: string; url: string }[];
@@ -70,7 +70,7 @@ export class ScenarioPeople {
    *
    * @throws DevnetError `scenario-failed` when it does not come
    */
-  async reaches(account: string, height: number, signal: AbortSignal): Promise<void> {
+  async waitForHeight(account: string, height: number, signal: AbortSignal): Promise<void> {
     const client = this.client(account);
     const there = await poll(
       async () => ((await client.head({ signal })).height >= height ? true : undefined),

@@ -14,7 +14,7 @@ export interface ClinicPerson {
   role: ClinicRole;
   /** Name of the institution. */
   home: string;
-  fate: ApplicationOutcome;
+  outcome: ApplicationOutcome;
   /** What a doctor or researcher does. */
   field?: string;
   /** Of patients. */
@@ -29,7 +29,7 @@ const person = (
   more: Partial<ClinicPerson> = {},
 ): ClinicPerson => {
   const [given = '', family = ''] = account.split('-').map((part) => part[0]?.toUpperCase() + part.slice(1));
-  return { account, given, family, role, home, fate: 'active', ...more };
+  return { account, given, family, role, home, outcome: 'active', ...more };
 };
 
 const patient = (
@@ -69,13 +69,13 @@ const OTHERS = [
 
 /** People whose applications were not simply approved. */
 const APPLICANTS = [
-  patient('pia-keller', 'north', '1990-07-23', 'female', { fate: 'pending' }),
-  patient('jonas-weber', 'south', '2001-02-11', 'male', { fate: 'pending' }),
-  person('viktor-hahn', 'doctor', 'north', { fate: 'half', field: 'Radiology' }),
-  person('lena-fischer', 'doctor', 'east', { fate: 'pending', field: 'Paediatrics' }),
-  person('samir-nasser', 'researcher', 'north', { fate: 'pending', field: 'Biostatistics' }),
-  person('mallory-quill', 'doctor', 'north', { fate: 'refused', field: 'Dermatology' }),
-  person('stefan-krug', 'doctor', 'east', { fate: 'suspended', field: 'Surgery' }),
+  patient('pia-keller', 'north', '1990-07-23', 'female', { outcome: 'pending' }),
+  patient('jonas-weber', 'south', '2001-02-11', 'male', { outcome: 'pending' }),
+  person('viktor-hahn', 'doctor', 'north', { outcome: 'half', field: 'Radiology' }),
+  person('lena-fischer', 'doctor', 'east', { outcome: 'pending', field: 'Paediatrics' }),
+  person('samir-nasser', 'researcher', 'north', { outcome: 'pending', field: 'Biostatistics' }),
+  person('mallory-quill', 'doctor', 'north', { outcome: 'refused', field: 'Dermatology' }),
+  person('stefan-krug', 'doctor', 'east', { outcome: 'suspended', field: 'Surgery' }),
 ] as const;
 
 const ADMINISTRATOR_NAMES: Readonly<Record<string, readonly [string, string][]>> = {
@@ -102,7 +102,7 @@ export function clinicAdministrators(nodes: readonly { name: string; administrat
   return nodes.flatMap(({ name: home, administrators }) =>
     administrators.map((account, i): ClinicPerson => {
       const [given, family] = ADMINISTRATOR_NAMES[home]?.[i] ?? ['Administrator', `${home} ${i + 1}`];
-      return { account, given, family, role: 'administrator', home, fate: 'active' };
+      return { account, given, family, role: 'administrator', home, outcome: 'active' };
     }),
   );
 }
@@ -121,7 +121,7 @@ export function listedPatient(account: string): { name: string; born: string } {
 
 /** What she says of herself when she applies: sealed to the administrators, but for professionals' names. */
 export function clinicProfile(one: ClinicPerson): Profile {
-  const { given, family, field, birthDate, gender, account, role, fate } = one;
+  const { given, family, field, birthDate, gender, account, role, outcome } = one;
   return {
     ...emptyProfile,
     given,
@@ -131,7 +131,7 @@ export function clinicProfile(one: ClinicPerson): Profile {
     number: clinicIdentifier(one),
     speciality: field ?? '',
     contact: `${account.replace('-', '.')}@example.org`,
-    message: fate === 'active' || role === 'patient' ? '' : 'I start on the first of December.',
+    message: outcome === 'active' || role === 'patient' ? '' : 'I start on the first of December.',
   };
 }
 

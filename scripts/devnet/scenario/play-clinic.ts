@@ -2,7 +2,7 @@ import { deviceAnswer } from '#client/sdk';
 import type { CliIo } from '#cli';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from './accounts.ts';
-import { ScenarioPeople } from './cast.ts';
+import { ScenarioCast } from './cast.ts';
 import { generateChart } from './clinic-chart.ts';
 import { clinicDisplayName, clinicProfile, type ClinicPerson } from './clinic-people.ts';
 import { WEARABLE_DAYS, type ClinicPlan, type PlannedGuardianship } from './clinic-plan.ts';
@@ -15,11 +15,11 @@ import { wearableMonth } from './clinic-wearables.ts';
 const GUARDIANSHIP_MS = 365 * 24 * 3_600_000;
 
 export interface ScenarioContext {
-  readonly cast: ScenarioPeople;
+  readonly cast: ScenarioCast;
   readonly plan: ClinicPlan;
   readonly signal: AbortSignal;
-  /** One sentence about what was done. */
-  tell(sentence: string): void;
+  /** Prints one line of progress. */
+  report(sentence: string): void;
 }
 
 /** What costs most, for who needs less of it. */
@@ -39,43 +39,43 @@ export async function playClinic(
   { signingIn, wearableDays }: ClinicSizeOptions,
 ): Promise<void> {
   const begun = performance.now();
-  const stage: ScenarioContext = {
-    cast: new ScenarioPeople(dataDir, devnet),
+  const context: ScenarioContext = {
+    cast: new ScenarioCast(dataDir, devnet),
     plan,
     signal: io.signal,
-    tell: (sentence) =>
+    report: (sentence) =>
       io.out(`  ${((performance.now() - begun) / 1000).toFixed(0).padStart(3)} s  ${sentence}\n`),
   };
-  await playPeople(stage);
+  await playPeople(context);
   // Passphrases take a core some seconds; the network is busy with other things meanwhile.
   const people = [...plan.people, ...plan.administrators].filter(
     ({ account }) => signingIn?.includes(account) ?? true,
   );
-  const accounts = openAccounts(stage.cast, people, io.signal);
-  await Promise.all([accounts, playCare(stage, wearableDays)]);
-  stage.tell(`${people.length} people can sign in with name and passphrase`);
-  await playLastDecisions(stage);
+  const accounts = openAccounts(context.cast, people, io.signal);
+  await Promise.all([accounts, playCare(context, wearableDays)]);
+  context.report(`${people.length} people can sign in with name and passphrase`);
+  await playLastDecisions(context);
 }
 
 /** Everything between the applications and the last decisions. */
-async function playCare(stage: ScenarioContext, wearableDays = WEARABLE_DAYS): Promise<void> {
-  await playGuardians(stage);
-  await playAssignments(stage);
-  await playCharts(stage);
-  await Promise.all([playWearables(stage, wearableDays), playDocuments(stage)]);
-  await playMessages(stage);
-  await playGrants(stage);
-  await playRequests(stage);
-  await playEmergencies(stage);
-  await playMoves(stage);
+async function playCare(context: ScenarioContext, wearableDays = WEARABLE_DAYS): Promise<void> {
+  await playGuardians(context);
+  await playAssignments(context);
+  await playCharts(context);
+  await Promise.all([playWearables(context, wearableDays), playDocuments(context)]);
+  await playMessages(context);
+  await playGrants(context);
+  await playRequests(context);
+  await playEmergencies(context);
+  await playMoves(context);
 }
 
-const isOf =
-  (...fates: ClinicPerson['fate'][]) =>
-  ({ fate }: ClinicPerson): boolean =>
-    fates.includes(fate);
+const hasOutcome =
+  (...outcomes: ClinicPerson['outcome'][]) =>
+  ({ outcome }: ClinicPerson): boolean =>
+    outcomes.includes(outcome);
 
-async function playPeople({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+async function playPeople({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   const everybody = [...plan.administrators, ...plan.people];
   await Promise.all(everybody.map(({ account, home }) => cast.begin(account, home)));
   await Promise.all(
@@ -86,7 +86,7 @@ async function playPeople({ cast, plan, tell, signal }: ScenarioContext): Promis
         .people.register({ role, home: cast.nodeId(home), profile: clinicProfile(person) }, { signal });
     }),
   );
-  tell(
+  report(
     `${plan.people.length} people have registered at ${new Set(everybody.map(({ home }) => home)).size} institutions`,
   );
   // The keys by which institutions tell people apart, before one is asked.
@@ -95,7 +95,7 @@ async function playPeople({ cast, plan, tell, signal }: ScenarioContext): Promis
     [...firsts.values()].map((account) => cast.client(account).identities.publishKey({ signal })),
   );
   await Promise.all(
-    plan.people.filter(isOf('active', 'suspended', 'half')).map(async (person) => {
+    plan.people.filter(hasOutcome('active', 'suspended', 'half')).map(async (person) => {
       const [first, second] = plan.administrators.filter(({ home }) => home === person.home);
       if (first === undefined || second === undefined) return;
       const id = cast.id(person.account);
@@ -105,17 +105,17 @@ async function playPeople({ cast, plan, tell, signal }: ScenarioContext): Promis
         signal,
         ...(identifiers.length === 0 ? {} : { identifiers }),
       });
-      if (person.role === 'doctor' && person.fate !== 'half')
+      if (person.role === 'doctor' && person.outcome !== 'half')
         await cast.client(second.account).people.approve(id, { signal });
     }),
   );
-  const waiting = plan.people.filter(isOf('pending', 'half')).map(clinicDisplayName);
-  tell(`administrators have decided; ${waiting.join(', ')} wait for approval`);
+  const waiting = plan.people.filter(hasOutcome('pending', 'half')).map(clinicDisplayName);
+  report(`administrators have decided; ${waiting.join(', ')} wait for approval`);
 }
 
 /** By which doctors find a patient by name. */
 async function identifiersOf(
-  cast: ScenarioPeople,
+  cast: ScenarioCast,
   administrator: string,
   person: ClinicPerson,
   signal: AbortSignal,
@@ -127,27 +127,27 @@ async function identifiersOf(
 }
 
 /** Refusals and suspensions come last: until then the person could open a session and keep her passphrase. */
-async function playLastDecisions({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+async function playLastDecisions({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   await Promise.all(
-    plan.people.filter(isOf('refused')).map(async ({ account, home }) => {
+    plan.people.filter(hasOutcome('refused')).map(async ({ account, home }) => {
       const administrator = `${home}-admin-1`;
       await cast
         .client(administrator)
         .people.refuse(cast.id(account), 'Not employed by this institution.', { signal });
     }),
   );
-  for (const person of plan.people.filter(isOf('suspended'))) {
+  for (const person of plan.people.filter(hasOutcome('suspended'))) {
     const reason = 'Left the institution at the end of October.';
     await cast.client(`${person.home}-admin-1`).people.suspend(cast.id(person.account), reason, { signal });
   }
-  const [refused, suspended] = (['refused', 'suspended'] as const).map((fate) =>
-    plan.people.filter(isOf(fate)).map(clinicDisplayName).join(', '),
+  const [refused, suspended] = (['refused', 'suspended'] as const).map((outcome) =>
+    plan.people.filter(hasOutcome(outcome)).map(clinicDisplayName).join(', '),
   );
-  tell(`${refused} is refused, ${suspended} is suspended`);
+  report(`${refused} is refused, ${suspended} is suspended`);
 }
 
 /** Those of one patient one after the other, patients side by side. */
-async function playAssignments({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+async function playAssignments({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   const byPatient = Map.groupBy(plan.assignments, ({ patient }) => patient);
   await Promise.all(
     [...byPatient].map(async ([patient, assignments]) => {
@@ -162,12 +162,12 @@ async function playAssignments({ cast, plan, tell, signal }: ScenarioContext): P
     }),
   );
   const active = plan.assignments.filter(({ state }) => state === 'active').length;
-  tell(`${active} patients have a doctor in charge; one assignment waits, one has ended`);
+  report(`${active} patients have a doctor in charge; one assignment waits, one has ended`);
 }
 
-async function playCharts({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+async function playCharts({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   const counts = await Promise.all(
-    plan.people.filter(isOf('active')).map(async (person) => {
+    plan.people.filter(hasOutcome('active')).map(async (person) => {
       if (person.role !== 'patient') return 0;
       const records = generateChart(person, plan);
       await cast
@@ -177,12 +177,12 @@ async function playCharts({ cast, plan, tell, signal }: ScenarioContext): Promis
     }),
   );
   const patients = counts.filter((count) => count > 0).length;
-  tell(
+  report(
     `${counts.reduce((sum, count) => sum + count, 0)} records sealed and anchored in the charts of ${patients} patients`,
   );
 }
 
-async function playWearables({ cast, plan, tell, signal }: ScenarioContext, days: number): Promise<void> {
+async function playWearables({ cast, plan, report, signal }: ScenarioContext, days: number): Promise<void> {
   const startMs = plan.endMs - days * 24 * 3_600_000;
   const counts = await Promise.all(
     plan.wearables.map(async ({ patient: account, device: name }) => {
@@ -199,10 +199,10 @@ async function playWearables({ cast, plan, tell, signal }: ScenarioContext, days
     }),
   );
   const objects = counts.reduce((sum, count) => sum + count, 0);
-  tell(`${days} days of ${plan.wearables.length} wearables: ${objects} objects of a day and sign each`);
+  report(`${days} days of ${plan.wearables.length} wearables: ${objects} objects of a day and sign each`);
 }
 
-async function playDocuments({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+async function playDocuments({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   const byDoctor = Map.groupBy(plan.documents, ({ doctor }) => doctor);
   await Promise.all(
     [...byDoctor].map(async ([doctor, documents]) => {
@@ -214,25 +214,25 @@ async function playDocuments({ cast, plan, tell, signal }: ScenarioContext): Pro
       }
     }),
   );
-  tell(`${plan.documents.length} documents (PDF, PNG) written by doctors`);
+  report(`${plan.documents.length} documents (PDF, PNG) written by doctors`);
 }
 
-async function playMoves({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+async function playMoves({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   for (const { patient, to } of plan.moves) {
     const person = plan.people.find(({ account }) => account === patient);
     if (person === undefined) continue;
     const profile = { ...clinicProfile(person), number: '', message: 'I live nearer to you now.' };
     await cast.client(patient).people.move({ home: cast.nodeId(to), profile }, { signal });
   }
-  tell(`${plan.moves.length} patients ask another institution to be their home`);
+  report(`${plan.moves.length} patients ask another institution to be their home`);
 }
 
 /** One administrator of the patient's home proposes, the other one confirms, and the patient accepts. */
-async function playGuardians(stage: ScenarioContext): Promise<void> {
-  const { plan, tell } = stage;
-  await Promise.all(plan.guardianships.map((planned) => playGuardian(stage, planned)));
+async function playGuardians(context: ScenarioContext): Promise<void> {
+  const { plan, report } = context;
+  await Promise.all(plan.guardianships.map((planned) => playGuardian(context, planned)));
   const confirmed = plan.guardianships.filter(({ isConfirmed }) => isConfirmed).length;
-  tell(`${confirmed} guardian acts for a patient, ${plan.guardianships.length - confirmed} is proposed`);
+  report(`${confirmed} guardian acts for a patient, ${plan.guardianships.length - confirmed} is proposed`);
 }
 
 async function playGuardian(
@@ -247,8 +247,8 @@ async function playGuardian(
     .client(first.account)
     .guardians.propose({ patient, guardian, untilMs: Date.now() + GUARDIANSHIP_MS }, { signal });
   if (!planned.isConfirmed) return;
-  await cast.reaches(second.account, proposed.height, signal);
+  await cast.waitForHeight(second.account, proposed.height, signal);
   const { height } = await cast.client(second.account).guardians.confirm(patient, guardian, { signal });
-  await cast.reaches(planned.patient, height, signal);
+  await cast.waitForHeight(planned.patient, height, signal);
   await cast.client(planned.patient).guardians.accept(guardian, { signal });
 }

@@ -11,14 +11,16 @@ import { listedPatient } from './clinic-people.ts';
 const REVIEWER = 'ada-nilsen';
 const LIFETIME_MS = 4 * 3_600_000;
 
-/** Two patients opt in; emergencies wait for a second voice, for a review, and were reviewed. */
-export async function playEmergencies(stage: ScenarioContext): Promise<void> {
-  const { plan, tell } = stage;
-  const heights = await Promise.all(plan.optedIn.map((patient) => optIn(stage, patient)));
+/** Two patients opt in. Emergencies are left awaiting a countersignature, awaiting review, and reviewed. */
+export async function playEmergencies(context: ScenarioContext): Promise<void> {
+  const { plan, report } = context;
+  const heights = await Promise.all(plan.optedIn.map((patient) => optIn(context, patient)));
   const doctors = [...new Set(plan.emergencies.map(({ doctor }) => doctor))];
-  await Promise.all(doctors.map((doctor) => stage.cast.reaches(doctor, Math.max(...heights), stage.signal)));
-  await Promise.all(plan.emergencies.map((planned) => playEmergency(stage, planned)));
-  tell(
+  await Promise.all(
+    doctors.map((doctor) => context.cast.waitForHeight(doctor, Math.max(...heights), context.signal)),
+  );
+  await Promise.all(plan.emergencies.map((planned) => playEmergency(context, planned)));
+  report(
     `${plan.optedIn.length} patients have opted into emergency access; ${plan.emergencies.length} emergencies`,
   );
 }
@@ -56,11 +58,11 @@ async function playEmergency({ cast, signal }: ScenarioContext, planned: Planned
   const asked = { patient: cast.id(planned.patient), reason, text, readers, lifetimeMs: LIFETIME_MS };
   const { emergency, height } = await doctor.emergencies.request(asked, { signal });
   if (state === 'requested') return;
-  await cast.reaches(planned.countersignedBy, height, signal);
+  await cast.waitForHeight(planned.countersignedBy, height, signal);
   const vouched = await cast.client(planned.countersignedBy).emergencies.countersign(emergency, { signal });
-  await cast.reaches(planned.doctor, vouched.height, signal);
+  await cast.waitForHeight(planned.doctor, vouched.height, signal);
   const ended = await doctor.emergencies.end(emergency, { signal });
   if (state !== 'reviewed') return;
-  await cast.reaches(REVIEWER, ended.height, signal);
+  await cast.waitForHeight(REVIEWER, ended.height, signal);
   await cast.client(REVIEWER).emergencies.review(emergency, 'justified', { signal });
 }

@@ -13,7 +13,7 @@ import { resourceRecord, type UploadRecord } from '#client/sdk';
 const DAY_MS = 24 * 3_600_000;
 
 /** Appointments of her doctor's practice, then what the two write to each other: the last word waits to be read. */
-export async function playMessages({ cast, plan, tell, signal }: ScenarioContext): Promise<void> {
+export async function playMessages({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   for (const { patient, doctor, texts } of plan.messages) {
     const [patientId, doctorId] = [cast.id(patient), cast.id(doctor)];
     const upload = async (by: string, records: UploadRecord[]): Promise<void> => {
@@ -45,7 +45,7 @@ export async function playMessages({ cast, plan, tell, signal }: ScenarioContext
       ]);
     }
   }
-  tell(`${plan.messages.length} patient and doctor write to each other, and have appointments`);
+  report(`${plan.messages.length} patient and doctor write to each other, and have appointments`);
 }
 
 const displayOf = (account: string): string => {

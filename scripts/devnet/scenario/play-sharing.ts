@@ -9,25 +9,25 @@ import type { PlannedGrant } from './clinic-plan.ts';
 const DAY_MS = 24 * 3_600_000;
 
 /** Grants under conditions, answers to requests among them; delegates open some of it, and one grant is taken back. */
-export async function playGrants(stage: ScenarioContext): Promise<void> {
-  const { plan, tell } = stage;
-  const opened = await Promise.all(plan.grants.map((grant) => playGrant(stage, grant)));
+export async function playGrants(context: ScenarioContext): Promise<void> {
+  const { plan, report } = context;
+  const opened = await Promise.all(plan.grants.map((grant) => playGrant(context, grant)));
   const accesses = opened.reduce((sum, count) => sum + count, 0);
   const revoked = plan.grants.filter((grant) => grant.revoked).length;
-  tell(
+  report(
     `${plan.grants.length} grants under conditions, ${revoked} taken back; delegates have opened ${accesses} records`,
   );
 }
 
-async function playGrant(stage: ScenarioContext, planned: PlannedGrant): Promise<number> {
-  const { cast, plan, signal } = stage;
+async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promise<number> {
+  const { cast, plan, signal } = context;
   const [patient, delegate] = [cast.id(planned.patient), cast.id(planned.delegate)];
   const issuer = cast.client(planned.issuer);
   let answering = {};
   if (planned.message !== null) {
     const asked = { patient, to: cast.id(planned.issuer), message: planned.message };
     const { request, height } = await cast.client(planned.delegate).sharing.requestAccess(asked, { signal });
-    await cast.reaches(planned.issuer, height, signal);
+    await cast.waitForHeight(planned.issuer, height, signal);
     answering = { request };
   }
   const { categories, months, purpose, days, opens } = planned;
@@ -50,13 +50,13 @@ async function playGrant(stage: ScenarioContext, planned: PlannedGrant): Promise
     isRevoked: false,
   };
   await issuer.records.upload({ patient, records: [consentRecord(facts, plan.endMs)] }, { signal });
-  await cast.reaches(planned.delegate, height, signal);
+  await cast.waitForHeight(planned.delegate, height, signal);
   if (opens > 0) {
     const reader = cast.client(planned.delegate);
     const { hits } = await reader.sharing.search({ grant, keywords: '*', limit: opens }, { signal });
     await reader.sharing.openShared({ grant, hits: hits.slice(0, opens) }, { signal });
   }
-  if (planned.revoked) await tryTooLate(stage, planned, grant);
+  if (planned.revoked) await tryTooLate(context, planned, grant);
   return opens;
 }
 
@@ -74,9 +74,9 @@ async function tryTooLate(
   const found = await sharingHandlers.searchShared(delegate, { grant: name, keywords: '*' }, () => undefined);
   const records = found.hits.slice(0, 1).map(({ record }) => record);
   const asked = await sharingHandlers.bankAccess(delegate, { grant: name, records }, () => undefined);
-  await cast.reaches(planned.issuer, asked.height, signal);
+  await cast.waitForHeight(planned.issuer, asked.height, signal);
   const { height } = await cast.client(planned.issuer).sharing.revoke(grant, { signal });
-  await cast.reaches(planned.delegate, height, signal);
+  await cast.waitForHeight(planned.delegate, height, signal);
   await sharingHandlers
     .convert(delegate, { access: asked.access }, () => undefined)
     .catch((error: unknown) => {
@@ -86,8 +86,8 @@ async function tryTooLate(
 }
 
 /** Requests that wait, and one that was refused. */
-export async function playRequests(stage: ScenarioContext): Promise<void> {
-  const { cast, plan, tell, signal } = stage;
+export async function playRequests(context: ScenarioContext): Promise<void> {
+  const { cast, plan, report, signal } = context;
   // One after the other for each asker: she has one open request a patient.
   const byAsker = Map.groupBy(plan.requests, ({ from }) => from);
   await Promise.all(
@@ -96,7 +96,7 @@ export async function playRequests(stage: ScenarioContext): Promise<void> {
         const asked = { patient: cast.id(patient), to: cast.id(to), message };
         const { request, height } = await cast.client(from).sharing.requestAccess(asked, { signal });
         if (refusal === null) continue;
-        await cast.reaches(to, height, signal);
+        await cast.waitForHeight(to, height, signal);
         const asker = cast.client(to);
         const found = (await asker.sharing.requests({ signal })).find(
           ({ id }) => id.join() === request.join(),
@@ -105,9 +105,9 @@ export async function playRequests(stage: ScenarioContext): Promise<void> {
       }
     }),
   );
-  await noteNames(stage);
+  await noteNames(context);
   const waiting = plan.requests.filter(({ refusal }) => refusal === null).length;
-  tell(`${waiting} access requests wait, ${plan.requests.length - waiting} refused`);
+  report(`${waiting} access requests wait, ${plan.requests.length - waiting} refused`);
 }
 
 /** A request does not say whom it is about: as the page does, a doctor keeps the names, sealed to herself. */

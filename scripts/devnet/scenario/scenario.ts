@@ -4,7 +4,7 @@ import { DEVNET_COMMAND } from '../entry-points.ts';
 import { requireDevnetState, writeDevnetState } from '../state-file.ts';
 import { ledgerRefusalOf } from '#client/sdk';
 import { openAccounts } from './accounts.ts';
-import { ScenarioPeople } from './cast.ts';
+import { ScenarioCast } from './cast.ts';
 import { clinicAdministrators } from './clinic-people.ts';
 import { planClinic, requireClinicHomes } from './clinic-plan.ts';
 import { playClinic, type ClinicSizeOptions } from './play-clinic.ts';
@@ -23,7 +23,7 @@ async function playEmpty(
   plan: DevnetPlan,
   io: Pick<CliIo, 'out' | 'signal'>,
 ): Promise<void> {
-  const cast = new ScenarioPeople(dataDir, plan);
+  const cast = new ScenarioCast(dataDir, plan);
   const administrators = clinicAdministrators(plan.nodes);
   await Promise.all(administrators.map(({ account, home }) => cast.begin(account, home)));
   await openAccounts(cast, administrators, io.signal);

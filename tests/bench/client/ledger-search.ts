@@ -36,7 +36,7 @@ import { logAnswer } from '../../unit/sdk/support/fake-record-log.ts';
  *
  *   node tests/bench/client/ledger-search.ts [postings, default 100000] [searches for each figure, default 200]
  *
- * Searches here are by questions to a node, as where there is no log; `record-log.ts` has those on the device.
+ * These searches query a node, as a client without a record log does; `local-search.ts` measures those on the device.
  * "Plain" walks the same lanes in a node's own state; "proven" is what a client does: every page is one multi-proof
  * under a certified head, made and verified. The index is filled with entries of other patients.
  */

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { ClientError, resourceRecord, type UploadRecord } from '#client/sdk';
 import { seededAccounts } from '../../../scripts/devnet/scenario/accounts.ts';
-import { ScenarioPeople } from '../../../scripts/devnet/scenario/cast.ts';
+import { ScenarioCast } from '../../../scripts/devnet/scenario/cast.ts';
 import { generateChart } from '../../../scripts/devnet/scenario/clinic-chart.ts';
 import {
   CLINIC_PEOPLE,
@@ -33,7 +33,7 @@ const PATIENT = 'luna-mccullough';
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const { plan } = requireDevnetState(DATA);
-const cast = new ScenarioPeople(DATA, plan);
+const cast = new ScenarioCast(DATA, plan);
 
 /** A node takes only so many applications from one address at a time. */
 async function inTurn(ask: () => Promise<unknown>): Promise<void> {
@@ -54,7 +54,7 @@ async function admit(number: number): Promise<void> {
     birthDate: '1970-02-03',
     gender: 'female',
   };
-  const person = { account, role: 'patient', home: 'north', fate: 'active', ...named } as ClinicPerson;
+  const person = { account, role: 'patient', home: 'north', outcome: 'active', ...named } as ClinicPerson;
   await cast.begin(account, 'north');
   const [client, office] = [cast.client(account), cast.client('north-admin-1')];
   const [patient, doctor] = [client.keys.id, cast.id(DOCTOR)];

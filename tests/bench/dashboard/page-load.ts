@@ -38,10 +38,10 @@ const row = (what: string, list: readonly number[]) => ({
   'worst ms': Math.round(Math.max(...list)),
 });
 
-async function measureViews({ world }: PatientFixture): Promise<{ start: number[]; home: number[] }> {
+async function measureViews({ fixture }: PatientFixture): Promise<{ start: number[]; home: number[] }> {
   const [start, home]: [number[], number[]] = [[], []];
   for (let i = 0; i < rounds; i++) {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     let sinceMs = performance.now();
     await page.goto('/', { waitUntil: 'commit' });
     await page.getByRole('button', { name: 'Sign in', exact: true }).waitFor();
@@ -109,5 +109,5 @@ try {
   ]);
   console.log(`load before: ${load.toFixed(1)}`);
 } finally {
-  await all.world.close();
+  await all.fixture.close();
 }

@@ -13,7 +13,7 @@ import { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
 import { systemClock } from '../../../node/runtime/clock.ts';
 import { openJournal, openLedgerStore } from '#storage';
 import { withSignatureCache } from '../../../node/consensus/signature-cache.ts';
-import { backend, Consortium, INSTITUTIONS, node as keysOf, person } from '../../unit/ledger/consortium.ts';
+import { backend, Consortium, INSTITUTIONS, node as nodeKeys, person } from '../../unit/ledger/consortium.ts';
 
 const TRANSACTIONS = Number(process.argv[2] ?? 3000);
 const PATIENTS = 64;
@@ -28,7 +28,7 @@ type Hear = (from: Uint8Array, message: Uint8Array) => void;
 const links = new Map<string, Hear>();
 
 const nodes = INSTITUTIONS.map((name) => {
-  const { id, validator } = keysOf(name);
+  const { id, validator } = nodeKeys(name);
   const parts = { backend: withSignatureCache(backend), chainId, logger };
   const application = new LedgerApplication({
     ...parts,

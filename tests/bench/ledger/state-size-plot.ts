@@ -1,4 +1,4 @@
-/** What `state.ts` measures of a state of so many keys. */
+/** The measurements that `state-size.ts` takes for one size of state. */
 export interface StateMeasurements {
   readonly keys: number;
   /** Of the processor, as all times. The first start makes the pages. */

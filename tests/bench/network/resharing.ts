@@ -58,21 +58,21 @@ function p50(samples: readonly number[]): number {
 }
 
 /** A client at a node for keys of the plan or of a name; nothing of the members is left to confirm in a benchmark. */
-async function clientAt(world: RaceFixture, name: string, keys: PersonKeys): Promise<PhrClient> {
+async function clientAt(fixture: RaceFixture, name: string, keys: PersonKeys): Promise<PhrClient> {
   const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === name);
   if (view?.answers !== true) throw new Error(`${name} does not answer`);
   return createClient({
     baseUrl: view.node.apiUrl,
-    genesis: world.genesis,
+    genesis: fixture.genesis,
     nodeId: view.status.node,
-    backend: world.backend,
+    backend: fixture.backend,
     keys,
-    clock: { now: () => decodeGenesis(world.genesis).timeMs },
+    clock: { now: () => decodeGenesis(fixture.genesis).timeMs },
   });
 }
 
-const administrator = (world: RaceFixture, name: string): PersonKeys =>
-  derivePersonKeys(world.backend, seededPersonRoot(plan.seed, name));
+const administrator = (fixture: RaceFixture, name: string): PersonKeys =>
+  derivePersonKeys(fixture.backend, seededPersonRoot(plan.seed, name));
 
 async function makeGrants({ maria, bob }: RaceFixture): Promise<void> {
   for (let i = 0; i < GRANTS; i++) {
@@ -88,14 +88,14 @@ async function makeGrants({ maria, bob }: RaceFixture): Promise<void> {
 }
 
 /** Half of them for emergencies, half for recoveries. */
-async function makeDeposits(world: RaceFixture): Promise<Uint8Array[]> {
+async function makeDeposits(fixture: RaceFixture): Promise<Uint8Array[]> {
   const patients: Uint8Array[] = [];
   for (let i = 0; i < DEPOSITS / 2; i++) {
-    const keys = derivePersonKeys(world.backend, sha256(utf8(`depositor ${i}`)));
-    const client = await clientAt(world, HOME, keys);
+    const keys = derivePersonKeys(fixture.backend, sha256(utf8(`depositor ${i}`)));
+    const client = await clientAt(fixture, HOME, keys);
     await client.people.register({ role: 'patient', home: client.nodeId });
     for (const which of [1, 2]) {
-      const approver = await clientAt(world, HOME, administrator(world, `${HOME}-admin-${which}`));
+      const approver = await clientAt(fixture, HOME, administrator(fixture, `${HOME}-admin-${which}`));
       if ((await approver.people.approve(keys.id)).remaining === 0) break;
     }
     await client.emergencies.optIn({ patient: keys.id });
@@ -107,11 +107,11 @@ async function makeDeposits(world: RaceFixture): Promise<Uint8Array[]> {
 
 /** Heights of the blocks since which the present shares count, of all grants and deposits, once all are of this epoch. */
 async function settled(
-  world: RaceFixture,
+  fixture: RaceFixture,
   patients: readonly Uint8Array[],
   epoch: number,
 ): Promise<number[]> {
-  const { maria } = world;
+  const { maria } = fixture;
   const keys = patients.flatMap((id) => [stateKeys.sharing(id), stateKeys.recoverySharing(id)]);
   const endMs = performance.now() + WITHIN_MS;
   for (;;) {
@@ -133,18 +133,18 @@ interface Change {
   readonly load: string;
 }
 
-async function firstLeaves(world: RaceFixture): Promise<number> {
-  const voices: PhrClient[] = [];
+async function firstLeaves(fixture: RaceFixture): Promise<number> {
+  const voters: PhrClient[] = [];
   for (const home of ['east', 'south', 'west', 'n5'])
     for (const which of [1, 2])
-      voices.push(await clientAt(world, home, administrator(world, `${home}-admin-${which}`)));
-  const [first] = voices;
-  if (first === undefined) throw new Error('no voice');
+      voters.push(await clientAt(fixture, home, administrator(fixture, `${home}-admin-${which}`)));
+  const [first] = voters;
+  if (first === undefined) throw new Error('no voter');
   const { members } = await first.consortium.view();
   const institution = members.find(({ name }) => name === HOME)?.id ?? new Uint8Array();
   const { height } = await first.head();
   const { hash } = await first.consortium.remove({ institution, fromHeight: height + 10 });
-  return await voteUntilDecided(voices, hash, signal);
+  return await voteUntilDecided(voters, hash, signal);
 }
 
 /** Time of each block, and the bytes of each transaction by kind, from the ledger of a node that has ended. */
@@ -169,29 +169,29 @@ function readLedger(): {
 
 async function run(): Promise<void> {
   await startDevnet(dataDir, plan, { fresh: true, io });
-  const world = await openRaceFixture(dataDir, plan);
+  const fixture = await openRaceFixture(dataDir, plan);
   say(
     `four node processes, ${GRANTS} grants and ${DEPOSITS} deposits, Node ${process.version}, load ${load()}`,
   );
   // Seen before the change, nothing of the members is to be confirmed there.
-  await world.maria.at(STAYS).head();
-  await makeGrants(world);
-  const patients = await makeDeposits(world);
+  await fixture.maria.at(STAYS).head();
+  await makeGrants(fixture);
+  const patients = await makeDeposits(fixture);
   const changes: Change[] = [];
   const loadBefore = load();
   const joined = await addNode(dataDir, { io });
   changes.push({
     what: 'a fifth joins',
     fromHeight: joined.fromHeight,
-    heights: await settled(world, patients, 1),
+    heights: await settled(fixture, patients, 1),
     load: `${loadBefore} before, ${load()} after`,
   });
   const loadBetween = load();
-  const left = await firstLeaves(world);
+  const left = await firstLeaves(fixture);
   changes.push({
     what: 'the first leaves',
     fromHeight: left,
-    heights: await settled(world, patients, 2),
+    heights: await settled(fixture, patients, 2),
     load: `${loadBetween} before, ${load()} after`,
   });
   await stopNodes(dataDir);

@@ -18,15 +18,15 @@ const FIRST = 'seven storks over the mill';
 const BETWEEN = 'eight otters beside the lock';
 const SECOND = 'nine geese under the bridge';
 
-let world: DashboardFixture;
+let fixture: DashboardFixture;
 /** What Maria wrote down at her registration. */
 let code: string;
 let person: string;
 
 beforeAll(async () => {
-  world = await DashboardFixture.shared('accounts');
+  fixture = await DashboardFixture.shared('accounts');
 });
-afterAll(async () => world.close());
+afterAll(async () => fixture.close());
 
 const heading = (page: Page, name: string | RegExp) => page.getByRole('heading', { level: 1, name });
 
@@ -71,7 +71,7 @@ async function register(page: Page): Promise<void> {
 
 describe('an account', () => {
   it('is made in the browser, waits, and opens when the institution has approved it', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await register(page);
     code = (await page.locator('#recovery-code span').allTextContents()).join('-');
     expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(code)).id).toHaveLength(32);
@@ -83,7 +83,7 @@ describe('an account', () => {
     await heading(page, 'My application').waitFor();
     await page.getByText(uiText('account.state.pending')).waitFor();
     person = (await page.locator('.copy-code code').innerText()).trim();
-    await world.approve(person);
+    await fixture.approve(person);
     // The page hears of the block by itself.
     await page.getByRole('button', { name: uiText('account.application.go') }).click();
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -92,14 +92,14 @@ describe('an account', () => {
   });
 
   it('opens with the passphrase alone', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, FIRST);
     await page.waitForURL((url) => url.pathname === '/patient');
     await context.close();
   });
 
   it('does not open with another passphrase, and says what is safe', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, `${FIRST}.`);
     await page.getByText(uiText('error.open-failed.message')).waitFor();
     expect(new URL(page.url()).pathname).toBe('/');
@@ -108,7 +108,7 @@ describe('an account', () => {
   });
 
   it('opens with a passkey alone', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     const devtools = await context.newCDPSession(page);
     await devtools.send('WebAuthn.enable');
     await devtools.send('WebAuthn.addVirtualAuthenticator', {
@@ -154,7 +154,7 @@ describe('an account', () => {
   });
 
   it('gets new keys when a patient enters a recovery code, and the old code and passphrase stop working', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await page.goto('/recover/code');
     await page
       .getByLabel(uiText('account.recovery.title'), { exact: true })
@@ -171,7 +171,7 @@ describe('an account', () => {
     await page.waitForURL((url) => url.pathname === '/patient');
     await context.close();
 
-    const later = await world.window();
+    const later = await fixture.window();
     await signInWithForm(later.page, NAME, FIRST);
     await later.page.getByText(uiText('error.open-failed.message')).waitFor();
     await later.page.goto('/recover/code');
@@ -188,7 +188,7 @@ describe('an account', () => {
   });
 
   it('replaces its keys from the account page, and the new passphrase finishes that after a closed tab', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, BETWEEN);
     await page.waitForURL((url) => url.pathname === '/patient');
     await navigateInApp(page, '/account/keys');
@@ -211,7 +211,7 @@ describe('an account', () => {
     await page.getByText(uiText('keys.unfinished'), { exact: true }).waitFor();
     await context.close();
 
-    const later = await world.window();
+    const later = await fixture.window();
     await signInWithForm(later.page, NAME, SECOND);
     await later.page.waitForURL((url) => url.pathname === '/patient');
     await signInWithForm(later.page, NAME, BETWEEN);
@@ -220,7 +220,7 @@ describe('an account', () => {
   });
 
   it('is given to new keys by the institution when everything is lost, and the owner of the old ones can stop it', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await page.goto('/recover/clinic');
     await page.getByLabel(uiText('public.recover.number')).fill(person);
     await page.getByRole('button', { name: uiText('public.recover.clinic.action') }).click();
@@ -239,19 +239,19 @@ describe('an account', () => {
     // What is written down gives the keys of the file, and the file alone opens nothing.
     expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(written)).publicKeys.sign).toEqual(keys.sign);
     expect(JSON.stringify(file)).not.toContain(written.replaceAll('-', ''));
-    const administrator = await world.client(world.node().administrators[0]!);
+    const administrator = await fixture.client(fixture.node().administrators[0]!);
     const start = { person: fromHex(request.person), keys, signature: fromBase64Url(request.signature) };
     const forged = { ...start, signature: start.signature.with(3, (start.signature[3] ?? 0) ^ 1) };
     await expect(administrator.recoveries.start(forged)).rejects.toMatchObject({ code: 'refused' });
     await administrator.recoveries.start(start);
     const owner = { ...derivePersonKeys(nobleBackend, rootFromRecoveryCode(code)), id: fromHex(person) };
-    await (await world.client(owner)).recoveries.veto(fromHex(person));
+    await (await fixture.client(owner)).recoveries.veto(fromHex(person));
     expect((await administrator.recoveries.find(fromHex(person)))?.status).toBe('vetoed');
     await context.close();
   });
 
   it('locks in place when nobody is there, and goes on where it was', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await page.clock.install();
     await signInWithForm(page, NAME, SECOND);
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -275,7 +275,7 @@ describe('an account', () => {
 
 describe('sessions', () => {
   it('are ended from another device: the window there locks at once', async () => {
-    const [here, there] = [await world.window(), await world.window()];
+    const [here, there] = [await fixture.window(), await fixture.window()];
     for (const { page } of [here, there]) {
       await signInWithForm(page, NAME, SECOND);
       await page.waitForURL((url) => url.pathname === '/patient');
@@ -291,7 +291,7 @@ describe('sessions', () => {
 
   it('has the way out on its page and on the lock, and both end the session', async () => {
     for (const from of ['page', 'lock'] as const) {
-      const { page, context } = await world.window();
+      const { page, context } = await fixture.window();
       await page.clock.install();
       await signInWithForm(page, NAME, SECOND);
       await page.waitForURL((url) => url.pathname === '/patient');
@@ -299,7 +299,7 @@ describe('sessions', () => {
       const cookie = await sessionCookie();
       const headers = { authorization: `Bearer ${cookie?.value}` };
       const status = async (): Promise<number> =>
-        (await fetch(`${world.node().apiUrl}/api/v1/sessions`, { headers })).status;
+        (await fetch(`${fixture.node().apiUrl}/api/v1/sessions`, { headers })).status;
       expect(await status()).toBe(200);
       const left = page.waitForResponse((response) => response.request().method() === 'DELETE');
       if (from === 'lock') {
@@ -318,10 +318,10 @@ describe('sessions', () => {
   });
 
   it('die with a suspension, in the block that says so', async () => {
-    const { page, context } = await world.window();
+    const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, SECOND);
     await page.waitForURL((url) => url.pathname === '/patient');
-    const administrator = await world.client(world.node().administrators[0]!);
+    const administrator = await fixture.client(fixture.node().administrators[0]!);
     await page.getByText('Maria Keller').first().waitFor();
     await administrator.people.suspend(fromHex(person), 'Checking a report.');
     const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
@@ -344,6 +344,6 @@ describe('sessions', () => {
 
 describe('over all of it', () => {
   it('and no page complained, or was refused anything by its own policy', () => {
-    expect(world.complaints).toEqual([]);
+    expect(fixture.complaints).toEqual([]);
   });
 });

@@ -17,7 +17,7 @@ import { uiText } from './support/ui-text.ts';
 const [ALICE, BOB] = [{ name: 'Alice Brunner' }, { name: 'Bob Okoye' }];
 const [PASSPHRASE, DAY_MS] = ['a passphrase of this test', 24 * 3_600_000];
 
-let world: DashboardFixture;
+let fixture: DashboardFixture;
 let maria: PhrClient;
 let patient: string;
 
@@ -27,10 +27,10 @@ async function admit(
   init: { role: 'patient' | 'doctor'; family: string; given: string; at?: string },
 ): Promise<PhrClient> {
   const at = init.at ?? 'north';
-  const client = await world.client(name, at);
+  const client = await fixture.client(name, at);
   const profile = { ...emptyProfile, family: init.family, given: init.given, speciality: 'Cardiology' };
-  await client.people.register({ role: init.role, home: fromHex(await world.nodeId(at)), profile });
-  await world.approve(toHex(client.keys.id), at);
+  await client.people.register({ role: init.role, home: fromHex(await fixture.nodeId(at)), profile });
+  await fixture.approve(toHex(client.keys.id), at);
   await client.account.addPassphrase({ name, passphrase: PASSPHRASE });
   return client;
 }
@@ -86,20 +86,20 @@ const CHART: UploadRecord[] = [
 ];
 
 beforeAll(async () => {
-  world = await DashboardFixture.shared('doctor pages');
+  fixture = await DashboardFixture.shared('doctor pages');
   maria = await admit('maria', { role: 'patient', family: 'Keller', given: 'Maria' });
   patient = toHex(maria.keys.id);
   const alice = await admit('alice', { role: 'doctor', family: 'Brunner', given: 'Alice' });
   await admit('bob', { role: 'doctor', family: 'Okoye', given: 'Bob', at: 'east' });
-  const administrator = await world.client(world.node().administrators[0]!);
+  const administrator = await fixture.client(fixture.node().administrators[0]!);
   await administrator.care.assign(maria.keys.id, alice.keys.id);
   await maria.care.acceptAssignment(alice.keys.id);
   await maria.records.upload({ patient: maria.keys.id, records: CHART });
 });
-afterAll(async () => world.close());
+afterAll(async () => fixture.close());
 
 async function doctorAt(name: string, at: string): Promise<Page> {
-  const { page } = await world.window({}, at);
+  const { page } = await fixture.window({}, at);
   await signInWithForm(page, name, PASSPHRASE);
   await page.waitForURL((url) => url.pathname === '/doctor');
   return page;
@@ -187,7 +187,7 @@ describe('a doctor in charge', () => {
   });
 
   it('answers what the patient wrote: each sees it, and nothing is left to read', async () => {
-    const { page: hers } = await world.window();
+    const { page: hers } = await fixture.window();
     await signInWithForm(hers, 'maria', PASSPHRASE);
     await hers.waitForURL((url) => url.pathname === '/patient');
     const write = async (page: Page, text: string): Promise<void> => {
@@ -265,7 +265,7 @@ describe('a doctor in charge', () => {
     expect(await bob.getByText(uiText('doctor.opened.details')).isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'screen' });
 
-    const { page: stranger, context } = await world.window();
+    const { page: stranger, context } = await fixture.window();
     await stranger.goto('/verify');
     const name = 'receipt.json';
     const file = (buffer: Buffer) => ({ name, mimeType: 'application/json', buffer });
@@ -303,7 +303,7 @@ describe('a doctor in charge', () => {
     await bob.getByText(uiText('doctor.granted.over')).first().waitFor();
     await bob.getByText('6.1 mmol/L').waitFor({ state: 'detached' });
     // It is not only the page that refuses.
-    const { sharing } = await world.client('bob', 'east');
+    const { sharing } = await fixture.client('bob', 'east');
     const [grant] = await sharing.received();
     await expect(sharing.search({ grant: grant!.id, keywords: '*' })).rejects.toSatisfy((error) =>
       isLedgerRefusal(error, 'grant-revoked'),
@@ -370,7 +370,7 @@ describe('a doctor in charge', () => {
     await bob.getByText(uiText('doctor.request.done')).waitFor();
     // Before anybody vouched there is nothing to open.
     expect(await bob.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
-    const administrator = await world.client(world.node('east').administrators[0]!, 'east');
+    const administrator = await fixture.client(fixture.node('east').administrators[0]!, 'east');
     const [emergency] = await administrator.emergencies.of(maria.keys.id);
     await administrator.emergencies.countersign(emergency!);
     await navigateInApp(bob, '/doctor');
@@ -403,6 +403,6 @@ describe('a doctor in charge', () => {
 
 describe('over all of it', () => {
   it('and no page complained, or was refused anything by its own policy', () => {
-    expect(world.complaints).toEqual([]);
+    expect(fixture.complaints).toEqual([]);
   });
 });

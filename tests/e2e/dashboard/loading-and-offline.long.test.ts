@@ -12,7 +12,7 @@ let all: PatientFixture;
 beforeAll(async () => {
   all = await openPatientFixture(await DashboardFixture.open('calm pages', 24_500));
 });
-afterAll(async () => all.world.close());
+afterAll(async () => all.fixture.close());
 
 /** Bytes of every asset as they came over the wire, by path; a worker's too. */
 function countTransfers(page: Page): Map<string, number> {
@@ -35,7 +35,7 @@ const bytesOf = (received: ReadonlyMap<string, number>): number =>
 
 describe('what a browser loads', () => {
   it('shows the start page while the worker is still loading', async () => {
-    const { page, context } = await all.world.window();
+    const { page, context } = await all.fixture.window();
     let isAsked = false;
     // The request for the worker's script is never answered.
     await context.route('**/assets/worker.*.js', () => void (isAsked = true));
@@ -46,7 +46,7 @@ describe('what a browser loads', () => {
   });
 
   it('for the patient’s home is what the budget counts, and within it', async () => {
-    const { page, context } = await all.world.window();
+    const { page, context } = await all.fixture.window();
     const received = countTransfers(page);
     // Unchanged since it was shown last, here or in another window, it would be there without being read.
     await all.page.goto('about:blank');
@@ -130,7 +130,7 @@ describe('a form that was not sent', () => {
   beforeAll(async () => {
     await all.maria.care.acceptAssignment(all.alice.keys.id);
     await all.alice.account.addPassphrase({ name: 'alice', passphrase: PATIENT_PASSPHRASE });
-    ({ page } = await all.world.window());
+    ({ page } = await all.fixture.window());
     note = `/doctor/patients/${toHex(all.maria.keys.id)}/note`;
     await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
@@ -243,7 +243,7 @@ describe('a form that was not sent', () => {
 
 describe('an older copy of the network', () => {
   it('is refused in a later visit, in clear words', async () => {
-    const { page, context } = await all.world.window();
+    const { page, context } = await all.fixture.window();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.getByText(uiText('patient.home.hello')).waitFor();
     await eventually(() => countOf(page, 'heights')).toBe(1);
@@ -278,7 +278,7 @@ describe('an older copy of the network', () => {
 describe('without the node', () => {
   it('the app opens from what the browser kept, says what is safe, and goes on by itself', async () => {
     const served = await startTestDashboard({});
-    const context = await all.world.browser.newContext();
+    const context = await all.fixture.browser.newContext();
     const page = await context.newPage();
     await page.goto(`http://north.localhost:${served.port}/`);
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();

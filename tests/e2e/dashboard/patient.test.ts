@@ -26,7 +26,7 @@ beforeAll(async () => {
   all = await openPatientFixture(await DashboardFixture.shared('patient pages'));
   page = all.page;
 });
-afterAll(async () => all.world.close());
+afterAll(async () => all.fixture.close());
 
 const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name });
 const button = (name: string | RegExp) => page.getByRole('button', { name });
@@ -377,6 +377,6 @@ describe('precautions', () => {
 
 describe('every page of the patient', () => {
   it('broke no rule of the policy and threw nothing', () => {
-    expect(all.world.complaints).toEqual([]);
+    expect(all.fixture.complaints).toEqual([]);
   });
 });

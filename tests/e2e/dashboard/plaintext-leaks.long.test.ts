@@ -40,7 +40,7 @@ const ACCOUNT = typed.word('account');
 const DOCTOR = typed.word('doctor');
 const PASSPHRASE = `${typed.word('passphrase')} over the mill`;
 
-let world: DashboardFixture;
+let fixture: DashboardFixture;
 let alice: PhrClient;
 let capture: PacketCapture | { skipped: string };
 let scratch: string;
@@ -52,25 +52,25 @@ beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), 'phr-canary-'));
   process.env['PHR_DEVNET_NODE_OPTIONS'] = `--heapsnapshot-signal=SIGUSR2 --diagnostic-dir=${scratch}`;
   try {
-    world = await DashboardFixture.open('canaries', 24_900);
+    fixture = await DashboardFixture.open('canaries', 24_900);
   } finally {
     delete process.env['PHR_DEVNET_NODE_OPTIONS'];
   }
   capture = await startCapture(join(scratch, 'loopback.capture'), generateCanaries('ct').stem);
-  alice = await world.client('alice');
+  alice = await fixture.client('alice');
   const profile = { ...emptyProfile, given: 'Alice', family: 'Berg', speciality: 'Cardiology' };
   await alice.people.register({ role: 'doctor', home: alice.nodeId, profile });
-  await world.approve(toHex(alice.keys.id));
+  await fixture.approve(toHex(alice.keys.id));
   await alice.account.addPassphrase({ name: DOCTOR, passphrase: PASSPHRASE });
 });
 afterAll(async () => {
   if ('end' in capture) await capture.end();
-  await world.close();
+  await fixture.close();
   rmSync(scratch, { recursive: true, force: true });
 });
 
 async function window(): Promise<Page> {
-  const { page } = await world.window();
+  const { page } = await fixture.window();
   page.on('request', (request) => {
     const headers = JSON.stringify(request.headers());
     const head = Buffer.from(`${request.method()} ${request.url()}\n${headers}\n`);
@@ -104,7 +104,7 @@ describe('what people type into a browser', () => {
     await page.getByLabel(uiText('public.sheet.kept')).check();
     await next(page);
     patient = (await page.locator('.copy-code code').innerText()).trim();
-    await world.approve(patient);
+    await fixture.approve(patient);
     await page.context().close();
   });
 
@@ -112,7 +112,7 @@ describe('what people type into a browser', () => {
     const page = await window();
     await signInWithForm(page, ACCOUNT, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
-    const administrator = await world.client(world.node().administrators[0]!);
+    const administrator = await fixture.client(fixture.node().administrators[0]!);
     await administrator.care.assign(fromHex(patient), alice.keys.id);
     await navigateInApp(page, '/patient/doctors');
     await page.getByRole('button', { name: 'Accept: Alice Berg' }).click();
@@ -199,7 +199,7 @@ describe('afterwards none of it', () => {
     const token = await tokenOf(alice);
     const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
     const init = { method: 'POST', headers, body: JSON.stringify(json) };
-    expect((await fetch(`${world.node().apiUrl}/api/v1/wraps`, init)).status).toBe(204);
+    expect((await fetch(`${fixture.node().apiUrl}/api/v1/wraps`, init)).status).toBe(204);
   });
 
   it('was in a request of a window', async () => {
@@ -222,26 +222,28 @@ describe('afterwards none of it', () => {
   it('is on the disk of any node, in its logs or names of files', async () => {
     const scans = (needles: typeof NEEDLES) =>
       Promise.all(
-        world.plan.nodes.map(({ name }) => scanDirectory(nodeFiles(world.dataDir, name).directory, needles)),
+        fixture.plan.nodes.map(({ name }) =>
+          scanDirectory(nodeFiles(fixture.dataDir, name).directory, needles),
+        ),
       );
     expect(mergeScans(await scans(CONTROLS)).hits.length).toBeGreaterThan(0);
     const scan = mergeScans(await scans(NEEDLES));
-    expect(scan.parts).toBeGreaterThan(world.plan.nodes.length * 3);
+    expect(scan.parts).toBeGreaterThan(fixture.plan.nodes.length * 3);
     expect(seen(scan.hits)).toEqual([]);
   });
 
   it('is in the memory of any node, nor in a snapshot of its heap', async () => {
-    const alive = aliveProcesses(requireDevnetState(world.dataDir));
-    expect(alive).toHaveLength(world.plan.nodes.length);
+    const alive = aliveProcesses(requireDevnetState(fixture.dataDir));
+    expect(alive).toHaveLength(fixture.plan.nodes.length);
     for (const { name, id } of alive) {
       // Every process holds its own command line.
-      const own = [{ encoding: 'utf-8', bytes: Buffer.from(nodeFiles(world.dataDir, name).config) }];
+      const own = [{ encoding: 'utf-8', bytes: Buffer.from(nodeFiles(fixture.dataDir, name).config) }];
       expect(scanMemory(id.pid, own).hits.length).toBeGreaterThan(0);
       expect(seen(scanMemory(id.pid, NEEDLES).hits)).toEqual([]);
     }
-    const north = alive.find(({ name }) => name === world.node().name)!;
+    const north = alive.find(({ name }) => name === fixture.node().name)!;
     const snapshot = await heapSnapshot(north.id.pid);
-    const own = [{ encoding: 'utf-8', bytes: Buffer.from(nodeFiles(world.dataDir, north.name).config) }];
+    const own = [{ encoding: 'utf-8', bytes: Buffer.from(nodeFiles(fixture.dataDir, north.name).config) }];
     expect(scanFile(snapshot, own).hits.length).toBeGreaterThan(0);
     expect(seen(scanFile(snapshot, NEEDLES).hits)).toEqual([]);
   });
@@ -250,7 +252,7 @@ describe('afterwards none of it', () => {
     const page = await window();
     await signInWithForm(page, ACCOUNT, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
-    const debug = await world.browser.newBrowserCDPSession();
+    const debug = await fixture.browser.newBrowserCDPSession();
     const { processInfo } = await debug.send('SystemInfo.getProcessInfo');
     const held = mergeScans(processInfo.map(({ id }) => scanMemory(id, NEEDLES)));
     expect(held.hits.length).toBeGreaterThan(0);
@@ -277,7 +279,7 @@ async function tokenOf(client: PhrClient): Promise<string> {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify(json),
     };
-    return (await (await fetch(`${world.node().apiUrl}/api/v1${path}`, init)).json()) as Record<
+    return (await (await fetch(`${fixture.node().apiUrl}/api/v1${path}`, init)).json()) as Record<
       string,
       string
     >;
@@ -286,7 +288,7 @@ async function tokenOf(client: PhrClient): Promise<string> {
   const { challenge = '' } = await post('/session/challenge', { person });
   const message = concatBytes(
     client.chainId,
-    fromHex(await world.nodeId()),
+    fromHex(await fixture.nodeId()),
     client.keys.id,
     fromBase64Url(challenge),
   );

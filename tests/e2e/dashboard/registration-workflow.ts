@@ -52,10 +52,10 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
   });
 
   it('an approval of a namesake is signed twice, and the office is told that no name finds her', async () => {
-    const world = clinic();
-    await apply(world, `${account}-too`);
-    await keyboardUser(await world.inEnglish(null)).press(uiText('shell.sign-out'));
-    const desk = await world.inEnglish('north-admin-1');
+    const fixture = clinic();
+    await apply(fixture, `${account}-too`);
+    await keyboardUser(await fixture.inEnglish(null)).press(uiText('shell.sign-out'));
+    const desk = await fixture.inEnglish('north-admin-1');
     const { press, choose, hear } = keyboardUser(desk);
     await navigateAndWait(desk, '/administrator/approvals');
     const links = desk.getByRole('link', { name: 'SOMMER, Jule' });
@@ -81,8 +81,8 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
 }
 
 /** @returns the recovery code */
-async function apply(world: ClinicFixture, account: string): Promise<string> {
-  const page = await world.inEnglish(null);
+async function apply(fixture: ClinicFixture, account: string): Promise<string> {
+  const page = await fixture.inEnglish(null);
   const { press, follow, choose, type, enter, hear } = keyboardUser(page);
   await navigateAndWait(page, '/');
   await follow(uiText('public.start.patient'));
@@ -111,8 +111,8 @@ async function apply(world: ClinicFixture, account: string): Promise<string> {
   return code;
 }
 
-async function recover(world: ClinicFixture): Promise<void> {
-  const [desk, phone] = [await world.inEnglish('north-admin-1'), await world.inEnglish(null)];
+async function recover(fixture: ClinicFixture): Promise<void> {
+  const [desk, phone] = [await fixture.inEnglish('north-admin-1'), await fixture.inEnglish(null)];
   const [office, visitor] = [keyboardUser(desk), keyboardUser(phone)];
   await office.menu(uiText('administrator.people.menu'));
   await desk.getByRole('rowheader', { name: 'BERG, Alice' }).waitFor();

@@ -8,13 +8,13 @@ import { navigateAndWait } from './support/journey-steps.ts';
 import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
-let world: ClinicFixture;
-const id = (name: string): string => world.account(name).id;
+let fixture: ClinicFixture;
+const id = (name: string): string => fixture.account(name).id;
 
 function administratorWorkflow(): void {
   describe('an administrator', () => {
     it('approves a patient and hands out a slip with her number and nothing secret', async () => {
-      const page = await world.inEnglish('north-admin-1');
+      const page = await fixture.inEnglish('north-admin-1');
       const { press, follow, menu, choose, hear } = keyboardUser(page);
       await menu(uiText('administrator.approvals.title'));
       await follow('KELLER, Pia');
@@ -29,7 +29,7 @@ function administratorWorkflow(): void {
       const text = await slip.innerText();
       expect(text).toContain('KELLER, Pia');
       expect(text).toContain(id('pia-keller'));
-      expect(text).not.toContain(world.account('pia-keller').passphrase);
+      expect(text).not.toContain(fixture.account('pia-keller').passphrase);
       // Although nobody pressed "Look for other registrations".
       await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
       await page.getByRole('heading', { name: uiText('administrator.history.title') }).waitFor();
@@ -37,13 +37,13 @@ function administratorWorkflow(): void {
     });
 
     it('can not approve a doctor alone: the voice of the first is one of two, and the second completes it', async () => {
-      const first = await world.inEnglish('north-admin-1');
+      const first = await fixture.inEnglish('north-admin-1');
       await navigateAndWait(first, `/administrator/approvals/${id('viktor-hahn')}`);
       expect(await first.getByText('1 of 2 approvals').count()).toBe(1);
       expect(
         await first.getByLabel(uiText('administrator.decide.approve'), { exact: true }).isDisabled(),
       ).toBe(true);
-      const second = await world.inEnglish('north-admin-2');
+      const second = await fixture.inEnglish('north-admin-2');
       await navigateAndWait(second, `/administrator/approvals/${id('viktor-hahn')}`);
       await keyboardUser(second).choose(uiText('administrator.decide.approve'));
       await keyboardUser(second).press(uiText('administrator.decide.submit'));
@@ -51,7 +51,7 @@ function administratorWorkflow(): void {
     });
 
     it('refuses only with a reason', async () => {
-      const page = await world.inEnglish('north-admin-2');
+      const page = await fixture.inEnglish('north-admin-2');
       await navigateAndWait(page, `/administrator/approvals/${id('samir-nasser')}`);
       await keyboardUser(page).choose(uiText('administrator.decide.refuse'));
       await keyboardUser(page).press(uiText('administrator.decide.submit'));
@@ -65,7 +65,7 @@ function administratorWorkflow(): void {
 
 function assignmentWorkflow(): void {
   it('an administrator finds a doctor by what she does, proposes her, and ends that after a question', async () => {
-    const page = await world.inEnglish('north-admin-1');
+    const page = await fixture.inEnglish('north-admin-1');
     const { press, follow, choose, type, hear } = keyboardUser(page);
     await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
     // Who approved her is a first administrator, of whom the network knows no name.
@@ -101,10 +101,10 @@ function assignmentWorkflow(): void {
 
 function invitationWorkflow(): void {
   it('a researcher chooses a study by its name, asks many at once, and is told of each', async () => {
-    const page = await world.inEnglish('henrik-solberg');
+    const page = await fixture.inEnglish('henrik-solberg');
     const { press, menu, choose, type, enter, hear } = keyboardUser(page);
     const card = (name: string): string =>
-      `${world.account(name).url}/doctor/requests/new?patient=${id(name)}`;
+      `${fixture.account(name).url}/doctor/requests/new?patient=${id(name)}`;
     const ask = async (list: string): Promise<string[]> => {
       await page.keyboard.insertText(list);
       await press(uiText('design.continue'));
@@ -137,7 +137,7 @@ function invitationWorkflow(): void {
 function auditorWorkflow(): void {
   describe('an auditor', () => {
     it('executes the chain anew and narrows the events to one person', async () => {
-      const page = await world.inEnglish('ada-nilsen');
+      const page = await fixture.inEnglish('ada-nilsen');
       const { press, menu, type, hear } = keyboardUser(page);
       await menu(uiText('auditor.chain.title'));
       await press(uiText('auditor.chain.start'));
@@ -167,7 +167,7 @@ function auditorWorkflow(): void {
     });
 
     it('saves FHIR audit events in which no patient has a name', async () => {
-      const page = await world.inEnglish('ada-nilsen');
+      const page = await fixture.inEnglish('ada-nilsen');
       await navigateAndWait(page, '/auditor/export');
       expect(await page.locator('main p[role=status]').innerText()).toMatch(/^([1-9]\d+) of \1 events$/);
       const [download] = await Promise.all([
@@ -189,7 +189,7 @@ function auditorWorkflow(): void {
 function researcherWorkflow(): void {
   describe('a researcher', () => {
     it('exports what was shared through the institutions, without what Safe Harbor names, and is told its k', async () => {
-      const page = await world.inEnglish('henrik-solberg');
+      const page = await fixture.inEnglish('henrik-solberg');
       const { press, follow, menu, hear } = keyboardUser(page);
       await menu(uiText('researcher.studies.title'));
       await follow(STUDIES.heart.title);
@@ -220,7 +220,10 @@ function researcherWorkflow(): void {
 
 function scenarioAsThePagesLeaveIt(): void {
   it('the scenario leaves what the pages would: the study of a share, and the name of whom a doctor asked', async () => {
-    const [patient, doctor] = [await world.inEnglish('ove-lindqvist'), await world.inEnglish('alice-berg')];
+    const [patient, doctor] = [
+      await fixture.inEnglish('ove-lindqvist'),
+      await fixture.inEnglish('alice-berg'),
+    ];
     await Promise.all([
       navigateAndWait(patient, '/patient/sharing'),
       navigateAndWait(doctor, '/doctor/requests'),
@@ -234,7 +237,7 @@ function scenarioAsThePagesLeaveIt(): void {
 /** What is done in the clinic once every page of it was walked over: it changes what stands on them. */
 export function describeRoleWorkflows(clinic: () => ClinicFixture): void {
   beforeAll(() => {
-    world = clinic();
+    fixture = clinic();
   });
   scenarioAsThePagesLeaveIt();
   administratorWorkflow();

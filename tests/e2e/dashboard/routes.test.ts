@@ -25,7 +25,7 @@ import { IS_LONG } from '../../tier.ts';
 
 /** One walk over every page of the app, in a clinic in which every page has something in it. */
 
-/** Names of this world, numbers of people, ids, codes: what stands on pages and is no word of ours. */
+/** Text on the pages that needs no translation: the fixture's names, people's numbers, ids and codes. */
 const DATA = new RegExp(
   [
     String.raw`\b[0-9a-f]{8,}\b`,
@@ -49,17 +49,17 @@ const DATA = new RegExp(
   'u',
 );
 
-let world: ClinicFixture;
+let fixture: ClinicFixture;
 let visits: ReadonlyMap<string, RouteVisit> = new Map();
-const windowOf = (who: string | null): Promise<Page> => world.windowOf(who);
+const windowOf = (who: string | null): Promise<Page> => fixture.windowOf(who);
 
 /** What the walk found wrong, for the tests to speak of. */
 const found: Record<'marked' | 'arabic' | 'printed', string[]> = { marked: [], arabic: [], printed: [] };
 let printed = 0;
 
 beforeAll(async () => {
-  world = await ClinicFixture.open(14_400, [...VISITORS, 'north-admin-2']);
-  visits = routeVisits(world, await findParameters(windowOf));
+  fixture = await ClinicFixture.open(14_400, [...VISITORS, 'north-admin-2']);
+  visits = routeVisits(fixture, await findParameters(windowOf));
 });
 
 // Every person goes over her routes; two at a time, as a clinic has more than one screen.
@@ -75,7 +75,7 @@ beforeAll(async () => {
   };
   await Promise.all([walker(), walker()]);
 });
-afterAll(async () => world?.close());
+afterAll(async () => fixture?.close());
 
 /** A page is opened once, and then looked at in every way: to open it costs as much as all of them. */
 async function look(page: Page, pattern: string, path: string, isFirst: boolean): Promise<void> {
@@ -169,10 +169,10 @@ describe('every route', () => {
     expect(printed).toBe(8);
   });
 
-  if (IS_LONG) describeRegistrationWorkflow(() => world);
+  if (IS_LONG) describeRegistrationWorkflow(() => fixture);
 
   it('would be found out: axe objects to what is wrong on a phone and in the dark', async () => {
-    const page = await world.inEnglish(null);
+    const page = await fixture.inEnglish(null);
     await navigateAndWait(page, '/about');
     expect(await findOverflow(page, PHONE)).toEqual([]);
     await page.evaluate(() => document.querySelector('main')?.append(document.createElement('button')));
@@ -188,9 +188,9 @@ describe('every route', () => {
 });
 
 describe('over all of it', () => {
-  if (IS_LONG) describeRoleWorkflows(() => world);
+  if (IS_LONG) describeRoleWorkflows(() => fixture);
 
   it('and no page complained, or was refused anything by its own policy', () => {
-    expect(world.complaints).toEqual([]);
+    expect(fixture.complaints).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import { uiText } from './support/ui-text.ts';
 
 const ACCOUNT = { name: 'ward-patient', passphrase: 'seven storks over the mill' };
 
-let world: DashboardFixture;
+let fixture: DashboardFixture;
 let patient: PhrClient;
 let context: BrowserContext;
 let first: Page;
@@ -20,20 +20,20 @@ const keptAccount = (page: Page) => page.evaluate(() => localStorage.getItem('ph
 /** Asks the node with the session that the browser had, as somebody who copied its cookie would. */
 const statusOfSession = async (): Promise<number> => {
   const headers = { authorization: `Bearer ${token}` };
-  return (await fetch(`${world.node().apiUrl}/api/v1/session/wrapping-key`, { headers })).status;
+  return (await fetch(`${fixture.node().apiUrl}/api/v1/session/wrapping-key`, { headers })).status;
 };
 
 beforeAll(async () => {
-  world = await DashboardFixture.shared('shared computer');
-  patient = await world.client(ACCOUNT.name);
+  fixture = await DashboardFixture.shared('shared computer');
+  patient = await fixture.client(ACCOUNT.name);
   await patient.people.register({ role: 'patient', home: patient.nodeId });
-  await world.approve(toHex(patient.keys.id));
+  await fixture.approve(toHex(patient.keys.id));
   await patient.account.addPassphrase(ACCOUNT);
 });
-afterAll(async () => world.close());
+afterAll(async () => fixture.close());
 
 beforeEach(async () => {
-  ({ page: first, context } = await world.window());
+  ({ page: first, context } = await fixture.window());
   await signInWithForm(first, ACCOUNT.name, ACCOUNT.passphrase);
   await expect.poll(() => keptAccount(first)).not.toBeNull();
   second = await context.newPage();
@@ -87,6 +87,6 @@ describe('at a shared computer', () => {
     await first.getByRole('dialog').getByLabel(uiText('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
     await first.getByRole('button', { name: uiText('shell.locked.action') }).click();
     for (const page of [first, second]) await page.getByRole('dialog').waitFor({ state: 'detached' });
-    expect(world.complaints).toEqual([]);
+    expect(fixture.complaints).toEqual([]);
   });
 });

@@ -6,12 +6,12 @@ import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts
 import { applyAsPatient, JOURNEY_PASSPHRASE, press, signInToHome } from './support/journey-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
-let world: DashboardFixture;
+let fixture: DashboardFixture;
 
 beforeAll(async () => {
-  world = await DashboardFixture.open('dashboard after a join', 21_300);
+  fixture = await DashboardFixture.open('dashboard after a join', 21_300);
 });
-afterAll(async () => world.close());
+afterAll(async () => fixture.close());
 
 /** Changes the hash of the members that this browser has stored. Resolves to false while it has stored no change of members. */
 const alterStoredMembers = (page: Page): Promise<boolean> =>
@@ -40,30 +40,30 @@ const alterStoredMembers = (page: Page): Promise<boolean> =>
   );
 
 it('people sign in, recover and register after a member joins a network older than 30 days', async () => {
-  const name = world.node().administrators[0]!;
-  const { account, genesis } = await world.client(name);
+  const name = fixture.node().administrators[0]!;
+  const { account, genesis } = await fixture.client(name);
   expect(Date.now() - genesis.timeMs).toBeGreaterThan(MEMBERS_TRUST_MS);
   await account.addPassphrase({ name, passphrase: JOURNEY_PASSPHRASE });
-  const { page: returning } = await world.window();
+  const { page: returning } = await fixture.window();
   await signInToHome(returning, name, 'administrator');
   await returning.goto('about:blank');
 
-  await addNode(world.dataDir, { io: { out: () => undefined, signal: new AbortController().signal } });
+  await addNode(fixture.dataDir, { io: { out: () => undefined, signal: new AbortController().signal } });
 
   await signInToHome(returning, name, 'administrator');
 
-  const { page: fresh } = await world.window();
+  const { page: fresh } = await fixture.window();
   await signInToHome(fresh, name, 'administrator');
   await fresh.context().close();
 
-  const { page: recovering } = await world.window();
+  const { page: recovering } = await fixture.window();
   await recovering.goto('/recover/code');
   await recovering.getByLabel(uiText('account.recovery.title'), { exact: true }).fill(account.recoveryCode());
   await press(recovering, uiText('public.recover.action'));
   await recovering.getByLabel(uiText('public.passphrase.again')).waitFor();
   await recovering.context().close();
 
-  const { page: applicant } = await world.window();
+  const { page: applicant } = await fixture.window();
   const { id } = await applyAsPatient(applicant, { account: 'maria', family: 'Keller', given: 'Maria' });
   expect(id).toMatch(/^[0-9a-f]{64}$/);
   await applicant.context().close();
@@ -72,5 +72,5 @@ it('people sign in, recover and register after a member joins a network older th
   await expect.poll(() => alterStoredMembers(returning)).toBe(true);
   await signInWithForm(returning, name, JOURNEY_PASSPHRASE);
   await returning.getByText(uiText('error.proof-invalid.another history.message')).waitFor();
-  expect(world.complaints).toEqual([]);
+  expect(fixture.complaints).toEqual([]);
 });

@@ -35,7 +35,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await all.world.close();
+  await all.fixture.close();
   rmSync(scratch, { recursive: true, force: true });
 });
 
@@ -45,7 +45,7 @@ const goOn = () => button('Go on: Scan of the knee');
 
 describe('a document of 40 MB in the browser', () => {
   it('is paused, outlives the death of the node, and goes on behind what is stored', async () => {
-    const { world } = all;
+    const { fixture } = all;
     // Nothing here depends on speed: the blocks behind the first part and a half wait until the button was pressed.
     const pressed = Promise.withResolvers<void>();
     let sent = 0;
@@ -67,9 +67,9 @@ describe('a document of 40 MB in the browser', () => {
     const before = Number(await bar.getAttribute('value'));
     expect(before).toBeGreaterThan(15_000_000);
     expect(before).toBeLessThan(SIZE);
-    const blocks = world.blocksAt();
-    await world.kill('north');
-    await world.restart('north');
+    const blocks = fixture.blocksAt();
+    await fixture.kill('north');
+    await fixture.restart('north');
     // What a person does: unlock when asked, since the session at the node ended with it, and go on.
     const arrived = page.getByText(uiText('patient.document.added'));
     const done = await poll(
@@ -88,7 +88,7 @@ describe('a document of 40 MB in the browser', () => {
     expect(done).toBe(true);
     expect(await page.locator('.commit-line').innerText()).toMatch(/Stored at [234] of 4 institutions/);
     // 43 blocks of the file, headers, lists, a manifest: the 16 of the part that was committed did not come again.
-    expect(world.blocksAt() - blocks).toBeLessThan(43);
+    expect(fixture.blocksAt() - blocks).toBeLessThan(43);
     await page.context().unroute('**/api/v1/store');
     await page.getByRole('link', { name: uiText('patient.home.records') }).click();
   });
@@ -101,18 +101,18 @@ describe('a document of 40 MB in the browser', () => {
     // Browsers differ in the types that they know.
     expect(saved.name).toMatch(/^Scan of the knee\.(dcm|bin)$/);
     expect(digestOf(saved.bytes)).toBe(digestOf(bytes));
-    expect(all.world.complaints).toEqual([]);
+    expect(all.fixture.complaints).toEqual([]);
   });
 
   it('is known when it is chosen again: nothing is sent', async () => {
-    const blocks = all.world.blocksAt();
+    const blocks = all.fixture.blocksAt();
     await navigateInApp(page, '/patient/add');
     await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
     await page.locator('#file').setInputFiles(file);
     await page.getByLabel(uiText('patient.document.name')).fill('The same');
     await button(uiText('patient.document.add')).click();
     await expect.poll(async () => await page.getByText(uiText('patient.document.added')).count()).toBe(2);
-    expect(all.world.blocksAt()).toBe(blocks);
+    expect(all.fixture.blocksAt()).toBe(blocks);
   });
 
   it('is listed as unfinished after a reload and a new sign-in, goes on with the same file, or is discarded', async () => {
@@ -148,7 +148,7 @@ describe('a document of 40 MB in the browser', () => {
     await comeBack();
     await page.locator('#file').waitFor();
     expect(await left.count()).toBe(0);
-    expect(all.world.complaints).toEqual([]);
+    expect(all.fixture.complaints).toEqual([]);
   });
 });
 
@@ -246,7 +246,7 @@ describe('with the keyboard alone', () => {
     // Behind the viewer, which must let the focus go.
     const saved = await all.downloadsOf(() => press(uiText('record.save')));
     expect([saved.name, digestOf(saved.bytes)]).toEqual(['Letter of the clinic.pdf', digestOf(buffer)]);
-    expect(all.world.complaints).toEqual([]);
+    expect(all.fixture.complaints).toEqual([]);
   });
 });
 

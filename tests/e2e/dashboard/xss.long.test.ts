@@ -13,7 +13,7 @@ let shown = '';
 beforeAll(async () => {
   all = await XssFixture.open(25_300);
 });
-afterAll(async () => all?.world.close());
+afterAll(async () => all?.fixture.close());
 
 /** A window that notes what runs, what asks, and what its policy refused. */
 class Watched {
@@ -31,7 +31,7 @@ class Watched {
   }
 
   static async open(at = 'north'): Promise<Watched> {
-    const { page } = await all.world.window({}, at);
+    const { page } = await all.fixture.window({}, at);
     await page.addInitScript(() => {
       const noted: string[] = [];
       Object.assign(globalThis, { noted, xss: () => noted.push('a script ran') });
@@ -39,7 +39,7 @@ class Watched {
         noted.push(`the policy refused ${effectiveDirective}`),
       );
     });
-    return new Watched(page, all.world.node(at).dashboardUrl);
+    return new Watched(page, all.fixture.node(at).dashboardUrl);
   }
 
   /** What came of texts that should have stayed texts; what is noted is told once. */

@@ -22,15 +22,15 @@ export interface ObservedRead {
  * nothing that was erased or never written. A write without an answer may be there once, or not.
  */
 export class HistoryChecker {
-  readonly #fates = new Map<string, WriteOutcome>();
+  readonly #outcomes = new Map<string, WriteOutcome>();
 
   get acknowledged(): number {
-    return [...this.#fates.values()].filter(({ height }) => height !== undefined).length;
+    return [...this.#outcomes.values()].filter(({ height }) => height !== undefined).length;
   }
 
   /** Content that follows from the name, so that every byte of it can be checked. */
   begin(name: string, length: number): Uint8Array {
-    this.#fates.set(name, { length, height: undefined, erasedHeight: undefined, isLeaving: false });
+    this.#outcomes.set(name, { length, height: undefined, erasedHeight: undefined, isLeaving: false });
     return contentOf(name, length);
   }
 
@@ -47,30 +47,32 @@ export class HistoryChecker {
   }
 
   /** What is wrong with a read of everything, in words. `of`: the beginning of the names that it should have shown. */
-  faults(of: string, { height, contents }: ObservedRead): string[] {
-    const faults: string[] = [];
+  problems(of: string, { height, contents }: ObservedRead): string[] {
+    const problems: string[] = [];
     const seen = new Set<string>();
     for (const content of contents) {
       const name = nameOf(content);
-      const fate = this.#fates.get(name);
-      if (fate === undefined || !name.startsWith(of)) faults.push(`${name} was never written`);
-      else if (!Buffer.from(content).equals(contentOf(name, fate.length))) faults.push(`${name} is altered`);
-      else if (fate.erasedHeight !== undefined && fate.erasedHeight <= height)
-        faults.push(`${name} was erased at ${fate.erasedHeight} and is shown at ${height}`);
-      if (seen.has(name)) faults.push(`${name} is there twice`);
+      const outcome = this.#outcomes.get(name);
+      if (outcome === undefined || !name.startsWith(of)) problems.push(`${name} was never written`);
+      else if (!Buffer.from(content).equals(contentOf(name, outcome.length)))
+        problems.push(`${name} is altered`);
+      else if (outcome.erasedHeight !== undefined && outcome.erasedHeight <= height)
+        problems.push(`${name} was erased at ${outcome.erasedHeight} and is shown at ${height}`);
+      if (seen.has(name)) problems.push(`${name} is there twice`);
       seen.add(name);
     }
-    for (const [name, fate] of this.#fates) {
-      const isDue = name.startsWith(of) && fate.height !== undefined && fate.height <= height;
-      if (isDue && !fate.isLeaving && !seen.has(name)) faults.push(`${name} of ${fate.height} is gone`);
+    for (const [name, outcome] of this.#outcomes) {
+      const isDue = name.startsWith(of) && outcome.height !== undefined && outcome.height <= height;
+      if (isDue && !outcome.isLeaving && !seen.has(name))
+        problems.push(`${name} of ${outcome.height} is gone`);
     }
-    return faults;
+    return problems;
   }
 
   #of(name: string): WriteOutcome {
-    const fate = this.#fates.get(name);
-    if (fate === undefined) throw new Error(`${name} was not begun`);
-    return fate;
+    const outcome = this.#outcomes.get(name);
+    if (outcome === undefined) throw new Error(`${name} was not begun`);
+    return outcome;
   }
 }
 

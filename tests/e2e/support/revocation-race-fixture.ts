@@ -39,7 +39,7 @@ const EXPIRY_HEIGHTS = 1_000;
 
 /** A refusal of a node's API, by its code or that of the ledger behind it. */
 export class ApiRefusedError extends Error {
-  override readonly name = 'Refused';
+  override readonly name = 'ApiRefusedError';
   readonly code: string;
   constructor(code: string) {
     super(code);

@@ -16,7 +16,7 @@ import {
 } from '../../../scripts/devnet/demo/step.ts';
 import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from '../../../scripts/devnet/demo/context.ts';
 
-const world = { signal: new AbortController().signal } as DemoContext;
+const demo = { signal: new AbortController().signal } as DemoContext;
 const step = (number: number, needs: number[], run: () => Promise<string>): DemoStep => ({
   number,
   title: `step ${number}`,
@@ -28,7 +28,7 @@ describe('the demo', () => {
   it('does not call true what was not tried or did not hold, and goes on with what does not depend on it', async () => {
     const played: number[] = [];
     const outcomes = await playSteps(
-      world,
+      demo,
       [
         step(1, [], () => Promise.resolve('fine')),
         step(2, [1], () => Promise.reject(new DemoAssertionError('four', 'three'))),
@@ -67,8 +67,8 @@ describe('the demo', () => {
 
   it('claims by content, not by count', () => {
     expect(() => assertSameItems(['a', 'b'], ['b', 'a'], 'x')).not.toThrow();
-    for (const came of [['a'], ['a', 'c'], ['a', 'b', 'b'], []])
-      expect(() => assertSameItems(came, ['a', 'b'], 'x')).toThrow(DemoAssertionError);
+    for (const actual of [['a'], ['a', 'c'], ['a', 'b', 'b'], []])
+      expect(() => assertSameItems(actual, ['a', 'b'], 'x')).toThrow(DemoAssertionError);
     expect(() => assertThat(false, 'e', 'c')).toThrow('expected e; came c');
     expect(() => assertEqual(1, 2, 'n')).toThrow('expected n: 2; came 1');
   });

@@ -15,7 +15,7 @@ import type { UploadRecord } from '#client/sdk';
 const NOW_MS = Date.UTC(2026, 10, 22, 13, 5);
 const devnet = (seed = 'demo', nodes = 4) => planDevnet({ seed, nodes, basePort: 9000 });
 const plan = planClinic(devnet(), NOW_MS);
-const patients = CLINIC_PEOPLE.filter(({ role, fate }) => role === 'patient' && fate === 'active');
+const patients = CLINIC_PEOPLE.filter(({ role, outcome }) => role === 'patient' && outcome === 'active');
 const digestOf = (records: readonly UploadRecord[]): string => {
   const hash = createHash('sha256');
   for (const { resource, category, month, keywords } of records)
@@ -36,16 +36,16 @@ const monthOf = (seed: string): UploadRecord[] =>
 describe('the scenario clinic', () => {
   it('has who the issue asks for: 8 patients, 5 doctors, 2 researchers of 2 studies, an auditor', () => {
     const count = (role: string) =>
-      CLINIC_PEOPLE.filter((one) => one.role === role && one.fate === 'active').length;
+      CLINIC_PEOPLE.filter((one) => one.role === role && one.outcome === 'active').length;
     expect([count('patient'), count('doctor'), count('researcher'), count('auditor')]).toEqual([8, 5, 2, 1]);
     const purposes = new Set(
       plan.grants.map(({ purpose }) => purpose).filter((one) => one.startsWith('HRESCH')),
     );
     expect(purposes.size).toBe(Object.keys(STUDIES).length);
-    for (const fate of ['pending', 'half', 'refused', 'suspended'])
+    for (const outcome of ['pending', 'half', 'refused', 'suspended'])
       expect(
-        CLINIC_PEOPLE.some((one) => one.fate === fate),
-        fate,
+        CLINIC_PEOPLE.some((one) => one.outcome === outcome),
+        outcome,
       ).toBe(true);
   });
 
@@ -87,7 +87,7 @@ describe('the scenario clinic', () => {
     const homes = new Set(plan.administrators.map(({ home }) => home));
     for (const { patient, to } of plan.moves) {
       const from = plan.people.find(({ account }) => account === patient);
-      expect([from?.role, from?.fate, from?.home === to, homes.has(to)]).toEqual([
+      expect([from?.role, from?.outcome, from?.home === to, homes.has(to)]).toEqual([
         'patient',
         'active',
         false,

@@ -28,7 +28,7 @@ const SPIROMETRY = {
   subject: { reference: 'Patient/maria' },
 };
 
-let world: DashboardFixture;
+let fixture: DashboardFixture;
 let maria: PhrClient;
 let alice: Page;
 let reading: Page;
@@ -38,18 +38,18 @@ async function admit(
   name: string,
   init: { role: 'patient' | 'doctor'; family: string; given: string },
 ): Promise<PhrClient> {
-  const client = await world.client(name);
+  const client = await fixture.client(name);
   const profile = { ...emptyProfile, family: init.family, given: init.given, speciality: 'Cardiology' };
-  await client.people.register({ role: init.role, home: fromHex(await world.nodeId()), profile });
-  await world.approve(toHex(client.keys.id));
+  await client.people.register({ role: init.role, home: fromHex(await fixture.nodeId()), profile });
+  await fixture.approve(toHex(client.keys.id));
   await client.account.addPassphrase({ name, passphrase: JOURNEY_PASSPHRASE });
   return client;
 }
 
-const administrator = (): Promise<PhrClient> => world.client(world.node().administrators[0] ?? '');
+const administrator = (): Promise<PhrClient> => fixture.client(fixture.node().administrators[0] ?? '');
 
 beforeAll(async () => {
-  world = await DashboardFixture.open('journey stopped', 25_100);
+  fixture = await DashboardFixture.open('journey stopped', 25_100);
   maria = await admit('maria', { role: 'patient', family: 'Keller', given: 'Maria' });
   patient = toHex(maria.keys.id);
   const treating = await admit('alice', { role: 'doctor', family: 'Berg', given: 'Alice' });
@@ -64,10 +64,10 @@ beforeAll(async () => {
   const record = { resource, category: 'document', month: 'all', keywords: ['type:diagnosticreport'] };
   const [written] = await maria.records.upload({ patient: maria.keys.id, records: [record] });
   spirometry = toHex(written?.recordId ?? new Uint8Array());
-  alice = await openWindow(world, 'north');
+  alice = await openWindow(fixture, 'north');
   await signInToHome(alice, 'alice', 'doctor');
 });
-afterAll(async () => world?.close());
+afterAll(async () => fixture?.close());
 
 const openedIds = async (): Promise<string[]> => {
   const { lines } = await maria.audit.whoHasSeen(maria.keys.id);
@@ -76,12 +76,12 @@ const openedIds = async (): Promise<string[]> => {
 
 describe('a network that stops while a form is filled', () => {
   it('says so in words, and does not take a letter of what was typed', async () => {
-    reading = await openWindow(world, 'north');
+    reading = await openWindow(fixture, 'north');
     await signInToHome(reading, 'alice', 'doctor');
     await navigateAndWait(alice, `/doctor/patients/${patient}/note`);
     await typeInto(alice.getByLabel(uiText('doctor.note.name')), TITLE);
     await typeInto(alice.getByLabel(uiText('doctor.note.text'), { exact: true }), TEXT);
-    await world.kill('south', 'west');
+    await fixture.kill('south', 'west');
     await alice.getByText(uiText('shell.network.stopped')).waitFor();
     expect(await alice.getByLabel(uiText('doctor.note.name')).inputValue()).toBe(TITLE);
     expect(await axeViolations(alice)).toEqual([]);
@@ -112,7 +112,7 @@ describe('a network that stops while a form is filled', () => {
   });
 
   it('takes the submission and the pending line after its return', async () => {
-    await world.restart('south', 'west');
+    await fixture.restart('south', 'west');
     await alice.getByText(uiText('shell.network.stopped')).waitFor({ state: 'detached' });
     await reading.getByText(/^Pending:/).waitFor({ state: 'detached' });
     // Her node may be a block behind the one that took the line.
@@ -137,6 +137,6 @@ describe('a doctor who is suspended', () => {
     await typeInto(lock.getByLabel(uiText('public.sign-in.passphrase')), JOURNEY_PASSPHRASE);
     await press(lock, uiText('shell.locked.action'));
     await alice.getByText(uiText('alerts.suspended'), { exact: true }).waitFor();
-    expect(world.complaints).toEqual([]);
+    expect(fixture.complaints).toEqual([]);
   });
 });

@@ -16,7 +16,7 @@ import { uiText } from '../support/ui-text.ts';
 
 /** The paper, in five windows at two institutions: nobody uses anything but a browser. */
 
-let world: DashboardFixture;
+let fixture: DashboardFixture;
 let [maria, alice, bob, first, second]: Page[] = [];
 let [mariaId, bobId] = ['', ''];
 
@@ -26,16 +26,16 @@ const of = (page: Page | undefined): Page => {
 };
 
 beforeAll(async () => {
-  world = await DashboardFixture.open('journey paper', 24_500);
+  fixture = await DashboardFixture.open('journey paper', 24_500);
 });
-afterAll(async () => world?.close());
+afterAll(async () => fixture?.close());
 
 describe('from registration to the end of a delegation', () => {
   it('a patient applies at north, the administrator approves and prints a slip without a secret', async () => {
-    maria = await openWindow(world, 'north');
+    maria = await openWindow(fixture, 'north');
     const applied = await applyAsPatient(maria, { account: 'maria', family: 'Keller', given: 'Maria' });
     mariaId = applied.id;
-    first = await openAdministratorPage(world, 'north', 0);
+    first = await openAdministratorPage(fixture, 'north', 0);
     await activate(first.getByRole('link', { name: uiText('administrator.home.waiting') }));
     await activate(first.getByRole('link', { name: 'KELLER, Maria' }));
     await first.getByText('09-Mar-1971').first().waitFor();
@@ -49,19 +49,19 @@ describe('from registration to the end of a delegation', () => {
   });
 
   it('two doctors apply at two institutions; one voice is not enough, two are', async () => {
-    alice = await openWindow(world, 'north');
-    bob = await openWindow(world, 'east');
+    alice = await openWindow(fixture, 'north');
+    bob = await openWindow(fixture, 'east');
     const aliceId = (await applyAsDoctor(alice, { account: 'alice', family: 'Berg', given: 'Alice' })).id;
     bobId = (await applyAsDoctor(bob, { account: 'bob', family: 'Whitfield', given: 'Bob' })).id;
     await approveApplication(of(first), aliceId);
     expect(await of(first).getByText(uiText('administrator.decided.approved.text')).count()).toBe(0);
     expect(await alice.getByRole('button', { name: uiText('public.start.go') }).count()).toBe(0);
-    second = await openAdministratorPage(world, 'north', 1);
+    second = await openAdministratorPage(fixture, 'north', 1);
     await approveApplication(second, aliceId);
     await second.getByText(uiText('administrator.decided.approved.text')).waitFor();
     await waitForApproval(alice, 'doctor');
     for (const which of [0, 1] as const) {
-      const page = await openAdministratorPage(world, 'east', which);
+      const page = await openAdministratorPage(fixture, 'east', which);
       await approveApplication(page, bobId);
       await page.context().close();
     }
@@ -201,6 +201,6 @@ describe('from registration to the end of a delegation', () => {
   });
 
   it('and no page complained, or was refused anything by its own policy', () => {
-    expect(world.complaints).toEqual([]);
+    expect(fixture.complaints).toEqual([]);
   });
 });

@@ -169,7 +169,7 @@ export async function navigateInApp(page: Page, path: string): Promise<void> {
   }, path);
 }
 
-/** The door of the node, for who is not signed in: else the page would go on with the session of before. */
+/** Opens the start page signed out. Cookies are cleared so that the page does not resume an earlier session. */
 export async function openStartPage(page: Page): Promise<void> {
   await page.context().clearCookies();
   await page.goto('/');

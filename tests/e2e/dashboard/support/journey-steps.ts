@@ -9,11 +9,11 @@ export const JOURNEY_PASSPHRASE = 'nine lanterns by the river';
 
 /** A window that saves files, in universal time. */
 export async function openWindow(
-  world: DashboardFixture,
+  fixture: DashboardFixture,
   at: string,
   options: Parameters<DashboardFixture['window']>[0] = {},
 ): Promise<Page> {
-  const { page } = await world.window({ acceptDownloads: true, timezoneId: 'UTC', ...options }, at);
+  const { page } = await fixture.window({ acceptDownloads: true, timezoneId: 'UTC', ...options }, at);
   return page;
 }
 
@@ -110,20 +110,20 @@ export async function replaceKeysInBrowser(page: Page, account: string, passphra
 
 /** Administrators stand in the genesis with their keys; here one gets an account at her own node. */
 export async function openAdministratorPage(
-  world: DashboardFixture,
+  fixture: DashboardFixture,
   at: string,
   which: 0 | 1,
 ): Promise<Page> {
-  const name = world.node(at).administrators[which];
+  const name = fixture.node(at).administrators[which];
   if (name === undefined) throw new Error(`${at} has no administrator ${which + 1}`);
-  const client = await world.client(name, at);
+  const client = await fixture.client(name, at);
   await client.account.addPassphrase({ name, passphrase: JOURNEY_PASSPHRASE });
-  const page = await openWindow(world, at);
+  const page = await openWindow(fixture, at);
   await signInToHome(page, name, 'administrator');
   return page;
 }
 
-/** One administrator gives her voice on the page of the application. */
+/** One administrator approves the application on its page. */
 export async function approveApplication(page: Page, id: string): Promise<void> {
   await navigateAndWait(page, `/administrator/approvals/${id}`);
   await tickCheckbox(page.getByLabel(uiText('administrator.decide.approve'), { exact: true }));

@@ -6,7 +6,7 @@ export const PATIENT_PASSPHRASE = 'twelve cranes above the reeds';
 
 /** A patient with an account, two doctors with names, and a browser that is signed in as the patient. */
 export interface PatientFixture {
-  world: DashboardFixture;
+  fixture: DashboardFixture;
   page: Page;
   maria: PhrClient;
   alice: PhrClient;
@@ -15,28 +15,28 @@ export interface PatientFixture {
 }
 
 async function join(
-  world: DashboardFixture,
+  fixture: DashboardFixture,
   name: string,
   role: 'patient' | 'doctor',
   names: { given: string; family: string },
 ): Promise<PhrClient> {
-  const client = await world.client(name);
+  const client = await fixture.client(name);
   const profile = { ...emptyProfile, ...names, speciality: role === 'doctor' ? 'Cardiology' : '' };
   const { person } = await client.people.register({ role, home: client.nodeId, profile });
-  await world.approve(Buffer.from(person.id).toString('hex'));
+  await fixture.approve(Buffer.from(person.id).toString('hex'));
   await client.signIn();
   return client;
 }
 
-export async function openPatientFixture(world: DashboardFixture): Promise<PatientFixture> {
-  const maria = await join(world, 'maria', 'patient', { given: 'Maria', family: 'Keller' });
-  const alice = await join(world, 'alice', 'doctor', { given: 'Alice', family: 'Berg' });
-  const bob = await join(world, 'bob', 'doctor', { given: 'Bob', family: 'Whitfield' });
+export async function openPatientFixture(fixture: DashboardFixture): Promise<PatientFixture> {
+  const maria = await join(fixture, 'maria', 'patient', { given: 'Maria', family: 'Keller' });
+  const alice = await join(fixture, 'alice', 'doctor', { given: 'Alice', family: 'Berg' });
+  const bob = await join(fixture, 'bob', 'doctor', { given: 'Bob', family: 'Whitfield' });
   await maria.account.addPassphrase({ name: 'maria', passphrase: PATIENT_PASSPHRASE });
-  const admin = await world.client(world.node('north').administrators[0]!);
+  const admin = await fixture.client(fixture.node('north').administrators[0]!);
   await admin.signIn();
   await admin.care.assign(maria.keys.id, alice.keys.id);
-  const { page } = await world.window({ acceptDownloads: true, timezoneId: 'Europe/Berlin' });
+  const { page } = await fixture.window({ acceptDownloads: true, timezoneId: 'Europe/Berlin' });
   await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
   await page.waitForURL((url) => url.pathname === '/patient');
   const downloadsOf = async (act: () => Promise<void>) => {
@@ -45,5 +45,5 @@ export async function openPatientFixture(world: DashboardFixture): Promise<Patie
     for await (const chunk of await download.createReadStream()) chunks.push(chunk as Buffer);
     return { name: download.suggestedFilename(), bytes: new Uint8Array(Buffer.concat(chunks)) };
   };
-  return { world, page, maria, alice, bob, downloadsOf };
+  return { fixture, page, maria, alice, bob, downloadsOf };
 }

@@ -45,8 +45,8 @@ const by = (who: string | null, ...paths: string[]): [string, RouteVisit][] =>
   paths.map((path) => [path, { who, path }]);
 
 /** Every route of the app by its pattern. A route that is missing here fails the walk. */
-export function routeVisits(world: ClinicFixture, found: RouteParameters): ReadonlyMap<string, RouteVisit> {
-  const id = (account: string): string => world.account(account).id;
+export function routeVisits(fixture: ClinicFixture, found: RouteParameters): ReadonlyMap<string, RouteVisit> {
+  const id = (account: string): string => fixture.account(account).id;
   const ward = `/doctor/patients/${id(PATIENT)}`;
   const inCare = `/patient/wards/${id(WARD)}`;
   const person = `/administrator/people/${id(PATIENT)}`;

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 
 /**
  * Texts of a page in the pseudo language that no translator was ever given: not in its brackets, and not said to be a
- * name, a value or a code (`translate="no"`), nor made of names of this world alone.
+ * name, a value or a code (`translate="no"`), nor made of the fixture's names alone.
  */
 export function findUntranslatedText(page: Page, data: RegExp): Promise<string[]> {
   return page.evaluate((source) => {

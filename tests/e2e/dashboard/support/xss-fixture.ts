@@ -125,15 +125,15 @@ const vital = (value: number): Resource => ({
 
 /** Everybody writes something hostile wherever a text can be written, and everybody has something to look at. */
 export class XssFixture {
-  readonly world: DashboardFixture;
+  readonly fixture: DashboardFixture;
   readonly clients = new Map<string, PhrClient>();
   /** Records of the patient, by id. */
   records: string[] = [];
   /** Requests to the patient: one that waits, one that was refused. */
   requests: string[] = [];
 
-  private constructor(world: DashboardFixture) {
-    this.world = world;
+  private constructor(fixture: DashboardFixture) {
+    this.fixture = fixture;
   }
 
   static async open(fromPort: number): Promise<XssFixture> {
@@ -143,11 +143,11 @@ export class XssFixture {
       await all.#care();
       await all.#sharing();
       await all.#emergency();
-      await all.world.level();
+      await all.fixture.level();
       return all;
     } catch (error) {
       // Nobody else knows of these processes yet.
-      await all.world.close();
+      await all.fixture.close();
       throw error;
     }
   }
@@ -171,17 +171,17 @@ export class XssFixture {
       ['sten', 'patient', 'north'],
     ] as const;
     for (const [name, role, at] of people) {
-      const client = await this.world.client(name, at);
+      const client = await this.fixture.client(name, at);
       await client.people.register({ role, home: client.nodeId, profile: profileOf(name) });
       this.clients.set(name, client);
       if (name === 'pia') continue;
-      await this.world.approve(toHex(client.keys.id), at);
+      await this.fixture.approve(toHex(client.keys.id), at);
       await client.account.addPassphrase({
         name: xssPayload(`account ${name}`).slice(0, 64),
         passphrase: XSS_PASSPHRASE,
       });
     }
-    const admin = await this.world.client(this.world.node().administrators[0]!);
+    const admin = await this.fixture.client(this.fixture.node().administrators[0]!);
     await admin.account.addPassphrase({ name: 'admin', passphrase: XSS_PASSPHRASE });
     await admin.people.suspend(this.client('sten').keys.id, xssPayload('suspended because'));
     this.clients.set('admin', admin);
@@ -205,7 +205,7 @@ export class XssFixture {
     await maria.sharing.grant({ ...terms, delegate: bob.keys.id, purpose: 'TREAT' });
     const study = studyPurpose({ protocol: 'XSS-2026-001', title: xssPayload('study') });
     await maria.sharing.grant({ ...terms, delegate: rhea.keys.id, purpose: study });
-    await this.world.level();
+    await this.fixture.level();
     const { request } = await bob.sharing.requestAccess({ patient, to: patient, message: XSS_CORPUS });
     const refused = await rhea.sharing.requestAccess({
       patient,
@@ -213,7 +213,7 @@ export class XssFixture {
       message: xssPayload('asked by rhea'),
     });
     this.requests = [request, refused.request].map(toHex);
-    await this.world.level();
+    await this.fixture.level();
     const waiting = await maria.sharing.requests();
     const asked = waiting.find(({ from }) => toHex(from) === this.id('rhea'))!;
     await maria.sharing.refuseRequest(asked, xssPayload('refused because'));
@@ -234,7 +234,7 @@ export class XssFixture {
     await maria.emergencies.optIn({ patient: maria.keys.id });
     const text = xssPayload('emergency because');
     const asked = { patient: maria.keys.id, reason: 'BTG', text, lifetimeMs: DAY_MS } as const;
-    await this.world.level();
+    await this.fixture.level();
     await bob.emergencies.request(asked);
   }
 }
