@@ -1,6 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../node/runtime/clock.ts';
@@ -8,8 +5,7 @@ import { FakeServices } from '../../unit/dashboard/fake-services.ts';
 import { startTestDashboard, type TestDashboard } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { launchChromium } from './support/chromium.ts';
-
-const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+import { axeViolations } from './support/page-checks.ts';
 
 let browser: Browser;
 let served: TestDashboard;
@@ -28,16 +24,6 @@ afterAll(async () => {
   await served.dashboard.stop();
 });
 
-/** Rule and element of everything that axe objects to. */
-async function objections(page: Page): Promise<string[]> {
-  // Through the debugger, which the page's own policy does not concern.
-  await page.evaluate(axeSource);
-  const results = await page.evaluate<AxeResults>('axe.run(document, { resultTypes: ["violations"] })');
-  return results.violations.flatMap(({ id, nodes }) =>
-    nodes.map((node) => `${id}: ${node.target.join(' ')}`),
-  );
-}
-
 async function inPage<T>(
   path: string,
   options: BrowserContextOptions,
@@ -55,7 +41,7 @@ async function inPage<T>(
   }
 }
 
-const LOOKS: [string, BrowserContextOptions][] = [
+const APPEARANCES: [string, BrowserContextOptions][] = [
   ['light', { colorScheme: 'light' }],
   ['dark', { colorScheme: 'dark' }],
   ['forced colours', { forcedColors: 'active' }],
@@ -63,22 +49,22 @@ const LOOKS: [string, BrowserContextOptions][] = [
 ];
 
 describe('axe', () => {
-  it.each(LOOKS)('objects to nothing in %s', async (_name, options) => {
+  it.each(APPEARANCES)('objects to nothing in %s', async (_name, options) => {
     for (const state of [2, 4]) {
       served.services.emit({ kind: 'status', status: served.services.statusWith(state) });
       const found = await inPage('/network', options, async (page) => {
         await page.locator('#headline', { hasText: `${state} of 4` }).waitFor();
-        return objections(page);
+        return axeViolations(page);
       });
       expect(found).toEqual([]);
     }
-    expect(await inPage('/nowhere', options, objections)).toEqual([]);
+    expect(await inPage('/nowhere', options, axeViolations)).toEqual([]);
   });
 
   it('does object to what is wrong', async () => {
     const found = await inPage('/', {}, async (page) => {
       await page.evaluate(() => document.body.append(document.createElement('button')));
-      return objections(page);
+      return axeViolations(page);
     });
     expect(found).toEqual(['button-name: body > button']);
   });

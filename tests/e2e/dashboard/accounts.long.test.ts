@@ -4,12 +4,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, fromBase64Url, fromHex, nobleBackend, rootFromRecoveryCode } from '#crypto';
 import { eventually } from '../../unit/dashboard/harness.ts';
 import {
-  axeViolations,
   DashboardFixture,
   navigateInApp,
   openStartPage,
   signInWithForm,
 } from './support/dashboard-fixture.ts';
+import { axeViolations } from './support/page-checks.ts';
 import { replaceKeysInBrowser } from './support/journey-steps.ts';
 import { uiText } from './support/ui-text.ts';
 

@@ -5,12 +5,8 @@ import { fromHex, toHex } from '#crypto';
 import { emptyProfile, isLedgerRefusal, type PhrClient, type UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
 import { wearableReadings } from '../../unit/sdk/support/clinic.ts';
-import {
-  axeViolations,
-  DashboardFixture,
-  navigateInApp,
-  signInWithForm,
-} from './support/dashboard-fixture.ts';
+import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { axeViolations } from './support/page-checks.ts';
 import { press, typeInto } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 

@@ -10,7 +10,7 @@ import { findUntranslatedText } from './support/untranslated-text.ts';
 import { describeRoleWorkflows } from './role-workflows.ts';
 import {
   AXE_COLOUR_RULES,
-  axeRuleViolations,
+  axeViolations,
   DESK,
   findOverflow,
   findWrappedLabels,
@@ -114,13 +114,13 @@ async function faultsOf(page: Page): Promise<string[]> {
 async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string[]> {
   const faults = [
     // On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person.
-    ...(await axeRuleViolations(page, isFirst ? {} : AXE_COLOUR_RULES)),
+    ...(await axeViolations(page, isFirst ? {} : AXE_COLOUR_RULES)),
     ...as('forced colours', await forcedColourViolations(page)),
     ...(await findOverflow(page, WALL)),
     ...(await findOverflow(page, PHONE)),
   ];
   await page.emulateMedia({ colorScheme: 'dark' });
-  faults.push(...as('dark, on a phone', await axeRuleViolations(page)));
+  faults.push(...as('dark, on a phone', await axeViolations(page)));
   await page.emulateMedia({ colorScheme: 'light' });
   return faults;
 }
@@ -176,14 +176,14 @@ describe('every route', () => {
     await navigateAndWait(page, '/about');
     expect(await findOverflow(page, PHONE)).toEqual([]);
     await page.evaluate(() => document.querySelector('main')?.append(document.createElement('button')));
-    expect((await axeRuleViolations(page)).map((fault) => fault.split(':')[0])).toEqual(['button-name']);
+    expect((await axeViolations(page)).map((fault) => fault.split(':')[0])).toEqual(['button-name']);
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.evaluate(() => {
       const line = document.querySelector<HTMLElement>('main p');
       // Not the colour of what lies under it: that axe takes for hidden on purpose.
       if (line !== null) line.style.color = '#333333';
     });
-    expect((await axeRuleViolations(page)).join()).toContain('color-contrast');
+    expect((await axeViolations(page)).join()).toContain('color-contrast');
   });
 });
 

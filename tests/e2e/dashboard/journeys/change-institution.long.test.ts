@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { axeViolations } from '../support/dashboard-fixture.ts';
+import { axeViolations } from '../support/page-checks.ts';
 import { NODE_NAMES } from '../../support/four-nodes.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
-import { axeViolations } from '../support/dashboard-fixture.ts';
+import { axeViolations } from '../support/page-checks.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, keyboardUser, tickCheckbox, typeInto } from '../support/keyboard.ts';

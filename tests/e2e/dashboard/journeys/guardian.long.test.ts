@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
-import { axeViolations } from '../support/dashboard-fixture.ts';
+import { axeViolations } from '../support/page-checks.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, pickOption, typeInto } from '../support/keyboard.ts';

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { axeViolations } from '../support/dashboard-fixture.ts';
+import { axeViolations } from '../support/page-checks.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import {
   applyAsPatient,

@@ -3,7 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
 import { emptyProfile, type PhrClient } from '#client/sdk';
 import { wearableReadings } from '../../../unit/sdk/support/clinic.ts';
-import { axeViolations, DashboardFixture } from '../support/dashboard-fixture.ts';
+import { DashboardFixture } from '../support/dashboard-fixture.ts';
+import { axeViolations } from '../support/page-checks.ts';
 import {
   JOURNEY_PASSPHRASE,
   navigateAndWait,

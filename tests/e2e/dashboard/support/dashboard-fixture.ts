@@ -1,8 +1,6 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { fromHex, type Backend, type PersonKeys } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
@@ -22,8 +20,6 @@ import { startDevnet } from '../../../../scripts/devnet/commands/up.ts';
 import { launchChromium } from './chromium.ts';
 import { uiText } from './ui-text.ts';
 import { WAIT_MS } from '../../../tier.ts';
-
-const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 async function startNetwork(dataDir: string, seed: string, fromPort: number): Promise<void> {
   await ensureBuilt();
@@ -180,14 +176,4 @@ export async function signInWithForm(page: Page, name: string, passphrase: strin
   await page.getByLabel(uiText('public.sign-in.name')).fill(name);
   await page.getByLabel(uiText('public.sign-in.passphrase')).fill(passphrase);
   await page.getByRole('button', { name: uiText('shell.sign-in'), exact: true }).click();
-}
-
-/** Rule and element of everything that axe objects to. */
-export async function axeViolations(page: Page): Promise<string[]> {
-  // Through the debugger, which the page's own policy does not concern.
-  await page.evaluate(axeSource);
-  const results = await page.evaluate<AxeResults>('axe.run(document, { resultTypes: ["violations"] })');
-  return results.violations.flatMap(({ id, nodes }) =>
-    nodes.map((node) => `${id}: ${node.target.join(' ')}`),
-  );
 }

@@ -15,23 +15,23 @@ export const AXE_COLOUR_RULES: RunOptions = { runOnly: ['color-contrast', 'link-
 const OWN_COLOURS = `[...document.body.querySelectorAll('*')].filter((element) =>
   element.checkVisibility() && getComputedStyle(element).forcedColorAdjust === 'none')`;
 
-/** Rule and element of what axe objects to; nothing where `of` is an empty list. */
-export async function axeRuleViolations(
+/** The rule and element of each axe violation within `scope`, an expression that is evaluated in the page. */
+export async function axeViolations(
   page: Page,
   rules: RunOptions = {},
-  of = 'document',
+  scope = 'document',
 ): Promise<string[]> {
   // Through the debugger, which the page's own policy does not concern. Once: it is half a megabyte.
   if (await page.evaluate('window.axe === undefined')) await page.evaluate(`{ ${axeSource} }`);
   const options = JSON.stringify({ ...rules, resultTypes: ['violations'], reporter: 'no-passes' });
-  return await page.evaluate<string[]>(`(async (of) => of.length === 0 ? [] :
-    (await axe.run(of, ${options})).violations.flatMap(({ id, nodes }) =>
-      nodes.map(({ target }) => id + ': ' + target.join(' '))))(${of})`);
+  return await page.evaluate<string[]>(`(async (scope) => scope.length === 0 ? [] :
+    (await axe.run(scope, ${options})).violations.flatMap(({ id, nodes }) =>
+      nodes.map(({ target }) => id + ': ' + target.join(' '))))(${scope})`);
 }
 
 export async function forcedColourViolations(page: Page): Promise<string[]> {
   await page.emulateMedia({ forcedColors: 'active' });
-  const faults = await axeRuleViolations(page, AXE_COLOUR_RULES, OWN_COLOURS);
+  const faults = await axeViolations(page, AXE_COLOUR_RULES, OWN_COLOURS);
   await page.emulateMedia({ forcedColors: 'none' });
   return faults;
 }
