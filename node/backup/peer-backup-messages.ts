@@ -1,5 +1,5 @@
 import { decode, encode, expectBytes, expectBytesUpTo, expectInteger, expectMap } from '#crypto';
-import { NetworkError } from '../network/network-error.ts';
+import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
 
 /** How institutions keep for each other what only one of them has. */
 export const PEER_BACKUP_PROTOCOL = '/phr/safekeeping/1.0.0';
@@ -65,12 +65,4 @@ export function decodeBackupPage(bytes: Uint8Array): Uint8Array {
     const { box } = expectMap(decode(bytes, PEER_BACKUP_MESSAGE_BYTES_MAX), ['box'], 'given');
     return expectBytesUpTo(box, PEER_BACKUP_PAGE_BYTES_MAX, 'box');
   });
-}
-
-function decodeOrMalformed<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw error instanceof NetworkError ? error : new NetworkError('malformed', { cause: error });
-  }
 }

@@ -5,6 +5,7 @@ import {
   decodeMessage,
   decodeProposal,
   encodeMessage,
+  isWithin,
   verifyMessage,
   type BlockBody,
   type CatchUp,
@@ -14,7 +15,6 @@ import {
   type Rules,
   type SignedVote,
 } from '#consensus/pbft';
-import { EmptyBlockRequests } from './empty-block-requests.ts';
 import type { HeadStatements } from './head-statements.ts';
 import type { ConsensusPorts } from './ports.ts';
 import { STANDBY_BLOCK_BYTES_MAX, StandbyValidators } from './standby-validators.ts';
@@ -30,6 +30,12 @@ import type { VoteSigning } from './vote-signing.ts';
 const SILENT_MS = 3_000;
 /** Whoever votes for a block that is decided mostly has it a moment later; who stays there is given it after one to two of these. */
 const LATE_VOTER_MS = 50;
+
+/** A wish is heard this often from one member: nobody keeps the others busy with empty blocks. */
+const REQUEST_INTERVAL_MS = 60_000;
+
+/** No node has to wait for more than this many blocks above the others' head (`DoubleSignGuard`). */
+const AHEAD_MAX = 2;
 
 /** The last vote that came too early to be kept. */
 interface Dropped {
@@ -295,5 +301,35 @@ export class ConsensusPeers {
     const held =
       core.bodyOf(height, blockHashOf(hash))?.body.bytes ?? ports.application.blockAt(height)?.block;
     if (held !== undefined) this.send(to, { kind: 'body', block: held });
+  }
+}
+
+/**
+ * Blocks that a member without its old votes waits for, since it votes again only above them. They are made at once and
+ * not at the next heartbeats: until it votes, the network can not spare anybody else.
+ */
+class EmptyBlockRequests {
+  readonly #ports: ConsensusPorts;
+  readonly #heardAtMs = new Map<number, number>();
+  #through = 0;
+
+  constructor(ports: ConsensusPorts) {
+    this.#ports = ports;
+  }
+
+  wish(peer: number, height: number): void {
+    const { application, clock } = this.#ports;
+    const { height: head } = application.head();
+    const [heardAtMs, nowMs] = [this.#heardAtMs.get(peer), clock.now()];
+    if (height <= head || height > head + AHEAD_MAX) return;
+    if (heardAtMs !== undefined && isWithin(REQUEST_INTERVAL_MS, heardAtMs, nowMs)) return;
+    this.#heardAtMs.set(peer, nowMs);
+    this.#through = Math.max(this.#through, height);
+  }
+
+  /** Is there something to decide, be it an empty block that somebody waits for? */
+  hasWork(): boolean {
+    const { application } = this.#ports;
+    return application.hasWork() || application.head().height < this.#through;
   }
 }

@@ -5,8 +5,9 @@ import { holderOrder } from './member-routing.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type { NetworkInit, NetworkLogger, NodeId } from './network.ts';
+import type { NetworkInit, NodeId } from './network.ts';
 import type { RequestResponse } from './request-response.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 export const BLOCK_PROTOCOL = '/phr/block/1.0.0';
 /** Longest CID accepted in a request, in bytes: version, codec and a SHA-256 multihash need 36. */
@@ -17,7 +18,7 @@ export interface BlockExchangeInit {
   readonly membership: Membership;
   readonly blockstore: DurableBlockstore;
   readonly limits: NetworkLimits;
-  readonly logger: NetworkLogger;
+  readonly logger: Logger;
   readonly authorizeBlock: NetworkInit['authorizeBlock'];
   readonly holdersFirst: NetworkInit['holdersFirst'];
   readonly isConnected: (member: KnownMember) => boolean;

@@ -3,7 +3,8 @@ import { FrameQueue } from './frame-queue.ts';
 import { FrameStream } from './frame-stream.ts';
 import type { KnownMember } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type { DirectBacklog, NetworkLogger, ProtocolId } from './network.ts';
+import type { DirectBacklog, ProtocolId } from './network.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 export const DIRECT_PROTOCOL = '/phr/consensus/1.0.0';
 /** Transactions have a stream and a queue of their own: a flood of them pushes out no vote. */
@@ -19,7 +20,7 @@ export interface DirectChannelInit {
   readonly protocol: ProtocolId;
   readonly member: KnownMember;
   readonly limits: NetworkLimits;
-  readonly logger: NetworkLogger;
+  readonly logger: Logger;
   readonly stopping: AbortSignal;
 }
 

@@ -5,14 +5,8 @@ import { FrameStream } from './frame-stream.ts';
 import { nodeIdHex, type KnownMember, type Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type {
-  DirectBacklog,
-  DirectHandler,
-  NetworkDirect,
-  NetworkLogger,
-  NodeId,
-  ProtocolId,
-} from './network.ts';
+import type { DirectBacklog, DirectHandler, NetworkDirect, NodeId, ProtocolId } from './network.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 /** Streams a peer may have open on one connection: the one in use and those whose reset is still under way. */
 const STREAMS_PER_CONNECTION_MAX = 8;
@@ -26,7 +20,7 @@ export class DirectMessaging implements NetworkDirect {
   readonly #protocol: ProtocolId;
   readonly #membership: Membership;
   readonly #limits: NetworkLimits;
-  readonly #logger: NetworkLogger;
+  readonly #logger: Logger;
   readonly #channels = new Map<string, DirectChannel>();
   readonly #inbound = new Map<string, FrameStream>();
   readonly #handlers: DirectHandler[] = [];
@@ -37,10 +31,7 @@ export class DirectMessaging implements NetworkDirect {
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
-  constructor(
-    protocol: ProtocolId,
-    init: { membership: Membership; limits: NetworkLimits; logger: NetworkLogger },
-  ) {
+  constructor(protocol: ProtocolId, init: { membership: Membership; limits: NetworkLimits; logger: Logger }) {
     this.#protocol = protocol;
     this.#membership = init.membership;
     this.#limits = init.limits;

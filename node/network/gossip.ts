@@ -3,7 +3,8 @@ import type { PeerId } from '@libp2p/interface';
 import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type { GossipValidator, GossipVerdict, NetworkGossip, NetworkLogger } from './network.ts';
+import type { GossipValidator, GossipVerdict, NetworkGossip } from './network.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 const RESULT: Record<GossipVerdict, TopicValidatorResult> = {
   accept: TopicValidatorResult.Accept,
@@ -16,7 +17,7 @@ export class MemberGossip implements NetworkGossip {
   readonly #topics: ReadonlySet<string>;
   readonly #membership: Membership;
   readonly #limits: NetworkLimits;
-  readonly #logger: NetworkLogger;
+  readonly #logger: Logger;
   readonly #validators = new Map<string, GossipValidator>();
   #pubsub: GossipSub | undefined;
 
@@ -24,7 +25,7 @@ export class MemberGossip implements NetworkGossip {
     topics: readonly string[];
     membership: Membership;
     limits: NetworkLimits;
-    logger: NetworkLogger;
+    logger: Logger;
   }) {
     this.#topics = new Set(init.topics);
     this.#membership = init.membership;

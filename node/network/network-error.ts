@@ -63,3 +63,12 @@ export class NetworkError extends Error {
     this.remoteCode = options.remoteCode;
   }
 }
+
+/** Runs a decoder over what a peer sent. @throws NetworkError `malformed` in place of the decoder's own error */
+export function decodeOrMalformed<T>(decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    throw error instanceof NetworkError ? error : new NetworkError('malformed', { cause: error });
+  }
+}

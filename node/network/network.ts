@@ -1,6 +1,7 @@
 import type { CID } from 'multiformats/cid';
 import type { DurableBlockstore } from '#storage';
 import type { NetworkLimits } from './network-limits.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 /** 32 bytes: the id of a node (institution) as in the genesis file, not its libp2p peer id. */
 export type NodeId = Uint8Array;
@@ -14,14 +15,6 @@ export interface NetworkMember {
   readonly addresses: readonly string[];
 }
 
-/** Structured log sink; pino fits. Fields hold ids, codes and counts only. */
-export interface NetworkLogger {
-  debug(fields: Record<string, unknown>, event: string): void;
-  info(fields: Record<string, unknown>, event: string): void;
-  warn(fields: Record<string, unknown>, event: string): void;
-  error(fields: Record<string, unknown>, event: string): void;
-}
-
 export interface NetworkInit {
   /** 32-byte seed of the libp2p Ed25519 key. */
   readonly peerSeed: Uint8Array;
@@ -33,7 +26,7 @@ export interface NetworkInit {
   readonly blockstore: DurableBlockstore;
   /** The only gossip topics that this node speaks. */
   readonly topics: readonly string[];
-  readonly logger: NetworkLogger;
+  readonly logger: Logger;
   /** Whether a member may fetch a block from here. Anything but `true`, a throw included, refuses. */
   readonly authorizeBlock: (node: NodeId, cid: CID) => boolean | Promise<boolean>;
   /** Nodes to ask first for a block, best first; all other members follow in rendezvous order. */

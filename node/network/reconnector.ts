@@ -3,7 +3,8 @@ import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Libp2pServices } from './libp2p-host.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type { NetworkLogger, NodeId } from './network.ts';
+import type { NodeId } from './network.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 /** Addresses that a peer tells of itself and that are tried in one round. */
 const ADVERTISED_ADDRESSES_MAX = 8;
@@ -17,7 +18,7 @@ export interface ReconnectorInit {
   readonly libp2p: Libp2p<Libp2pServices>;
   readonly membership: Membership;
   readonly limits: NetworkLimits;
-  readonly logger: NetworkLogger;
+  readonly logger: Logger;
   /** Whether something of this member has come since the last question. */
   readonly hasSpoken: (member: KnownMember) => boolean;
   readonly onPeer: (node: NodeId, state: 'up' | 'down') => void;

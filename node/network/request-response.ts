@@ -4,15 +4,8 @@ import { abortCause, FrameStream } from './frame-stream.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type {
-  HandleOptions,
-  NetworkLogger,
-  NodeId,
-  ProtocolId,
-  RequestHandler,
-  RequestOptions,
-} from './network.ts';
-import { RequestLimiter } from './request-limiter.ts';
+import type { HandleOptions, NodeId, ProtocolId, RequestHandler, RequestOptions } from './network.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 /** First byte of an answer: what follows is the answer itself, or the code of an error. */
 const STATUS = { ok: 0, failed: 1, busy: 2 } as const;
@@ -30,12 +23,12 @@ interface Served {
 export class RequestResponse {
   readonly #membership: Membership;
   readonly #limits: NetworkLimits;
-  readonly #logger: NetworkLogger;
+  readonly #logger: Logger;
   readonly #served = new Map<ProtocolId, Served>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
-  constructor(init: { membership: Membership; limits: NetworkLimits; logger: NetworkLogger }) {
+  constructor(init: { membership: Membership; limits: NetworkLimits; logger: Logger }) {
     this.#membership = init.membership;
     this.#limits = init.limits;
     this.#logger = init.logger;
@@ -233,4 +226,35 @@ function codeOf(error: unknown): string {
 
 function nameOf(error: unknown): string {
   return error instanceof Error ? error.name : 'unknown';
+}
+
+/** Counts requests under way: a bound for all peers together, and half of it (at least one) for any single peer. */
+class RequestLimiter {
+  readonly #max: number;
+  readonly #maxOfPeer: number;
+  readonly #ofPeer = new Map<string, number>();
+  #taken = 0;
+
+  constructor(max: number) {
+    this.#max = max;
+    this.#maxOfPeer = Math.max(1, Math.ceil(max / 2));
+  }
+
+  get taken(): number {
+    return this.#taken;
+  }
+
+  /** A release function, or undefined when the bound is reached. */
+  take(peer: string): (() => void) | undefined {
+    const ofPeer = this.#ofPeer.get(peer) ?? 0;
+    if (this.#taken >= this.#max || ofPeer >= this.#maxOfPeer) return undefined;
+    this.#taken += 1;
+    this.#ofPeer.set(peer, ofPeer + 1);
+    return () => {
+      this.#taken -= 1;
+      const left = (this.#ofPeer.get(peer) ?? 1) - 1;
+      if (left === 0) this.#ofPeer.delete(peer);
+      else this.#ofPeer.set(peer, left);
+    };
+  }
 }

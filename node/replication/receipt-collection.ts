@@ -1,6 +1,7 @@
 import { abortCause } from '../network/frame-stream.ts';
 import { NetworkError } from '../network/network-error.ts';
-import type { NetworkLogger, NodeId } from '../network/network.ts';
+import type { NodeId } from '../network/network.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 export interface ReplicaReceipt {
   readonly node: NodeId;
@@ -23,7 +24,7 @@ export interface ReceiptCollectionInit {
   /** How long stragglers are waited for once `needed` have signed. */
   readonly stragglerMs: number;
   readonly signal: AbortSignal;
-  readonly logger: NetworkLogger;
+  readonly logger: Logger;
 }
 
 /**

@@ -9,7 +9,7 @@ import {
   type CID,
 } from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
-import { NetworkError } from '../network/network-error.ts';
+import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
 
 /** Links in one body root: 1 GiB in blocks of 960 KiB are 1,093. */
 export const BODY_LINKS_MAX = 2048;
@@ -104,12 +104,4 @@ function bodyLinks(root: Uint8Array): CID[] {
   return expectList(decode(root, BLOCK_BYTES_MAX), 1, BODY_LINKS_MAX, 'body').map((link) =>
     expectLink(link, 'body block', 'raw'),
   );
-}
-
-function decodeOrMalformed<T>(look: () => T): T {
-  try {
-    return look();
-  } catch (error) {
-    throw new NetworkError('malformed', { cause: error });
-  }
 }

@@ -8,7 +8,7 @@ import {
   expectMap,
   type CID,
 } from '#crypto';
-import { NetworkError } from '../network/network-error.ts';
+import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
 import { SECTION_RECORDS } from './record-bitmap.ts';
 
 /** What nodes ask each other about the records that they hold. */
@@ -100,12 +100,4 @@ export function decodePossessionProof(bytes: Uint8Array): Uint8Array {
     const { proof } = expectMap(decode(bytes, REPAIR_RESPONSE_BYTES_MAX), ['proof'], 'proof');
     return expectBytesUpTo(proof, 32, 'proof');
   });
-}
-
-function decodeOrMalformed<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw error instanceof NetworkError ? error : new NetworkError('malformed', { cause: error });
-  }
 }

@@ -9,7 +9,7 @@ import {
   type CID,
 } from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
-import { NetworkError } from '../network/network-error.ts';
+import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
 
 export const REPLICA_PROTOCOL = '/phr/replica/1.0.0';
 /** Block bytes in one `store` request; a larger batch goes in several. */
@@ -111,12 +111,4 @@ function block(value: unknown): ReplicaBlock {
 
 function links(value: unknown, countMax: number): CID[] {
   return expectList(value, 0, countMax, 'links').map((link) => expectLink(link, 'link'));
-}
-
-function decodeOrMalformed<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw error instanceof NetworkError ? error : new NetworkError('malformed', { cause: error });
-  }
 }

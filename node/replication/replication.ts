@@ -2,7 +2,7 @@ import type { CID } from '#crypto';
 import { placement } from '#storage';
 import { abortCause } from '../network/frame-stream.ts';
 import { NetworkError } from '../network/network-error.ts';
-import type { Network, NetworkLogger, NodeId } from '../network/network.ts';
+import type { Network, NodeId } from '../network/network.ts';
 import { walkRecords, type RecordDag } from './record-dag.ts';
 import { ReplicaHolder, type ReplicaHolderInit } from './replica-holder.ts';
 import {
@@ -20,6 +20,7 @@ import {
   type ReplicaResponse,
 } from './replica-messages.ts';
 import { collectReplicaReceipts, STRAGGLER_MS, type ReplicaReceipt } from './receipt-collection.ts';
+import type { Logger } from '../runtime/logger.ts';
 
 /** Copies of a record in a net of `nodes` members: three, or f+1 where that is more, but never more than there are. */
 export function replicaCount(nodes: number): number {
@@ -47,7 +48,7 @@ export interface ReplicationInit extends ReplicaHolderInit {
   readonly verifyReceipt: (node: NodeId, storedHash: Uint8Array, signature: Uint8Array) => boolean;
   /** How long holders are waited for once `receiptsNeeded` have signed; default 2 s. */
   readonly stragglerMs?: number;
-  readonly logger: NetworkLogger;
+  readonly logger: Logger;
 }
 
 export interface Replication {

@@ -1,13 +1,10 @@
 import { join } from 'node:path';
-import { DOMAIN, signTagged, verifyTagged, type CID } from '#crypto';
+import { decodeRecordHeader, DOMAIN, equalBytes, signTagged, verifyTagged, type CID } from '#crypto';
 import { decodeBlock, quorum } from '#consensus';
 import { hashTransaction, storedHashOf } from '#consensus/ledger';
-import type { PeerBackup } from '../backup/peer-backup.ts';
-import type { ReplicaRepair } from '../replication/replica-repair.ts';
-import type { Scrub } from '../replication/scrub.ts';
 import { createNetwork } from '../network/create-network.ts';
 import { createReplication, type Replication } from '../replication/replication.ts';
-import { summarizeRecordHeader, type RecordDag } from '../replication/record-dag.ts';
+import { bodyBlocks, summarizeRecordHeader, type RecordDag } from '../replication/record-dag.ts';
 import type { Network } from '../network/network.ts';
 import { ReencryptionProxy } from '../proxy/reencryption-proxy.ts';
 import { Resharer } from '../proxy/resharer.ts';
@@ -20,33 +17,57 @@ import { LedgerApplication } from '../ledger/ledger-application.ts';
 import { PendingUploads } from '../retention/pending-uploads.ts';
 import { RestartableDriver } from '../consensus/restartable-driver.ts';
 import { ServingGate } from '../retention/serving-gate.ts';
-import { TRANSACTIONS_TOPIC, type TransactionRelay } from '../mempool/transaction-relay.ts';
-import { withBlockSource } from '../ledger/block-cache.ts';
+import { TransactionRelay, TRANSACTIONS_TOPIC } from '../mempool/transaction-relay.ts';
+import { withBlockSource, type ChainReaderStore } from '../ledger/block-cache.ts';
 import { withTimeSlicedValidation } from '../ledger/time-sliced-validation.ts';
-import type { BlockRetention } from '../retention/block-retention.ts';
 import type { ConsensusDriver, ConsensusPorts } from '../consensus/ports.ts';
-import type { DirectoryLists } from '../indexes/directory-lists.ts';
-import type { RecordLog } from '../indexes/record-log.ts';
 import { IdentityOracle } from '../services/identity-oracle.ts';
 import { PassphraseHardener } from '../services/passphrase-hardening.ts';
-import type { DirectoryService } from '../services/directory-service.ts';
 import {
-  DiskSpace,
   openBlockstore,
   openJournal,
   openLedgerStore,
+  SubmissionLog,
+  DiskSpace,
   type DurableBlockstore,
   type LedgerStore,
 } from '#storage';
 import { EVIDENCE_TOPIC, EvidenceRelay } from '../evidence/evidence-relay.ts';
 import type { NodeContext } from './node-context.ts';
-import { openMaintenance, openReplicaRepair, openRetention } from './replication-components.ts';
 import { openSync, type SyncComponents } from './sync-components.ts';
-import { openIndexes } from './index-components.ts';
-import { openBatchLinger, openTransactionRelay } from './mempool-components.ts';
 import { findById, PeerRoster } from '../network/roster.ts';
 import { VersionExchange } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
+import { DirectoryLists } from '../indexes/directory-lists.ts';
+import { RecordLog } from '../indexes/record-log.ts';
+import {
+  DIRECTORY_CONCURRENT_MAX,
+  DIRECTORY_MESSAGE_BYTES_MAX,
+  DIRECTORY_PROTOCOL,
+  DirectoryService,
+} from '../services/directory-service.ts';
+import { BatchLinger } from '../mempool/batch-linger.ts';
+import {
+  encodePeerBackupMessage,
+  PEER_BACKUP_MESSAGE_BYTES_MAX,
+  PEER_BACKUP_PROTOCOL,
+} from '../backup/peer-backup-messages.ts';
+import {
+  encodeRepairMessage,
+  REPAIR_PROTOCOL,
+  REPAIR_REQUEST_BYTES_MAX,
+  REPAIR_RESPONSE_BYTES_MAX,
+} from '../replication/repair-messages.ts';
+import { PeerBackup } from '../backup/peer-backup.ts';
+import { RecordNumbering } from '../replication/record-numbering.ts';
+import { ReplicaRepair } from '../replication/replica-repair.ts';
+import { Scrub } from '../replication/scrub.ts';
+import { BlockRetention } from '../retention/block-retention.ts';
+
+/** Requests of the others that are answered at a time. */
+const REPAIR_CONCURRENT_MAX = 32;
+
+const PEER_BACKUP_CONCURRENT_MAX = 8;
 
 /** The parts of a node, made but not started. */
 export interface NodeComponents extends SyncComponents {
@@ -128,7 +149,8 @@ export async function openComponents(member: NodeContext): Promise<NodeComponent
   const blockAt = (at: number) => (past.isWhole ? application.blockAt(at) : undefined);
   const kept = { store: withBlockSource(store, blockAt), links, blockstore };
   const copies = openReplicaRepair(member, { ...kept, roster, application, network, replication, gate });
-  const upkeep = openMaintenance(member, { ...kept, attachments, copies, roster, network, disk });
+  const scrub = openScrub(member, { ...kept, attachments, copies });
+  const safekeeping = openPeerBackup(member, { ...kept, roster, network, disk });
   const retention = openRetention({ ...kept, application, proxy, attachments, copies, unfinished }, member);
   gate.watch(retention);
   const lists = openIndexes(member, { application, store, network });
@@ -146,7 +168,8 @@ export async function openComponents(member: NodeContext): Promise<NodeComponent
     ...joining,
     unfinished,
     copies,
-    ...upkeep,
+    scrub,
+    safekeeping,
     disk,
     proxy,
     oracle,
@@ -367,4 +390,213 @@ function openResharer(
 function headOf(application: LedgerApplication): { height: number; timeMs: number; hash: Uint8Array } {
   const { height, time, hash } = application.head();
   return { height, timeMs: time, hash };
+}
+
+/** What a node makes of the committed blocks for those who ask: the logs of records, and the lists of people, which members sign for each other. */
+function openIndexes(
+  member: NodeContext,
+  { application, network, ...parts }: Pick<NodeComponents, 'application' | 'store' | 'network'>,
+): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists'> {
+  const { clock, logger } = member;
+  const { decode } = application;
+  const store = withBlockSource(parts.store, (at) => application.blockAt(at));
+  const height = (): number => application.height;
+  const recordLog = new RecordLog({ store, clock, logger, state: () => application.state, height, decode });
+  const directoryLists = new DirectoryLists({ store, clock, logger, height, decode });
+  const directory = new DirectoryService({
+    ...member,
+    lists: directoryLists,
+    validatorsAt: (at) => application.validatorsAt(at),
+    certifiedHead: () => application.certifiedHead(),
+    request: (node, protocol, bytes, options) => network.request(node, protocol, bytes, options),
+  });
+  network.handle(DIRECTORY_PROTOCOL, (_from, bytes, signal) => directory.answer(bytes, signal), {
+    requestBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
+    responseBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
+    concurrentMax: DIRECTORY_CONCURRENT_MAX,
+  });
+  return { recordLog, directory, directoryLists };
+}
+
+/** The ways of a transaction from where it is submitted to the block that takes it. */
+function openTransactionRelay(
+  { clock, config, keys }: NodeContext,
+  parts: Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'> & {
+    gathering: BatchLinger;
+  },
+): TransactionRelay {
+  const { files, store, application, network, driver, roster, gathering } = parts;
+  const relay = new TransactionRelay({
+    self: keys.id,
+    mempool: application.mempool,
+    log: files.adopt(new SubmissionLog(join(config.dataDir, 'submissions.log')), (it) => it.close()),
+    store,
+    clock,
+    link: network.handover,
+    openBlock: () => driver.openBlock(),
+    isGathering: () => gathering.isOn(),
+    hashOf: (wire) => application.decode(wire).hash,
+    publish: (bytes) => network.gossip.publish(TRANSACTIONS_TOPIC, bytes),
+    reachesAll: () => {
+      const others = roster.peers().filter(({ id }) => !equalBytes(id, keys.id));
+      return network.connected().length === others.length;
+    },
+    notifyWork: (from) => driver.notifyWork(from),
+  });
+  network.handover.onMessage((from, bytes) => relay.handover.receive(bytes, from));
+  driver.onLock(({ transactions }) => relay.handover.locked(transactions));
+  driver.onCommit(() => relay.handover.committed());
+  return relay;
+}
+
+/** Lets a block wait for those who send one transaction after the other. */
+function openBatchLinger(
+  { clock }: NodeContext,
+  { application, files }: Pick<NodeComponents, 'application' | 'files'>,
+  notifyWork: () => void,
+): BatchLinger {
+  const hasSender = (sender: string): boolean => application.mempool.hasSender(sender);
+  const gathering = files.adopt(new BatchLinger({ clock, hasSender, notifyWork }), (it) => it.stop());
+  application.onCommit(({ events }) => gathering.committed(events));
+  return gathering;
+}
+
+/** Makes the keeper of copies and lets the other members ask it. */
+function openReplicaRepair(
+  { keys, clock, logger }: NodeContext,
+  parts: {
+    roster: PeerRoster;
+    application: LedgerApplication;
+    network: Network;
+    replication: Replication;
+    store: ChainReaderStore;
+    blockstore: DurableBlockstore;
+    links: BlockReferences;
+    gate: ServingGate;
+  },
+): ReplicaRepair {
+  const { roster, application, network, replication, store, blockstore, links, gate } = parts;
+  const read = (cid: CID): Promise<Uint8Array | undefined> => blockstore.find(cid);
+  const copies = new ReplicaRepair({
+    self: keys.id,
+    members: () => roster.members().map(({ id }) => id),
+    connected: () => network.connected(),
+    register: new RecordNumbering({
+      store,
+      height: () => application.height,
+      state: () => application.state,
+      decode: application.decode,
+      isErased: (digest) => links.isErased(digest),
+    }),
+    rows: store,
+    clock,
+    logger,
+    isReady: () => gate.isOpen(),
+    has: (cid) => blockstore.has(cid),
+    read,
+    blocksOf: async (header) => {
+      const body = await bodyBlocks(header, read);
+      return body && [header, ...body];
+    },
+    bodyBytesOf: async (header) => {
+      const bytes = await read(header);
+      return bytes && decodeRecordHeader(bytes).bodyLength;
+    },
+    ask: (node, request, signal) =>
+      network.request(node, REPAIR_PROTOCOL, encodeRepairMessage(request), {
+        bytesMax: REPAIR_RESPONSE_BYTES_MAX,
+        signal,
+      }),
+    lacking: (node, cids, signal) => replication.lacking(node, cids, { signal }),
+    copy: (node, records, signal) => replication.copy(node, records, { signal }),
+  });
+  network.handle(REPAIR_PROTOCOL, (_from, bytes) => copies.answer(bytes), {
+    requestBytesMax: REPAIR_REQUEST_BYTES_MAX,
+    responseBytesMax: REPAIR_RESPONSE_BYTES_MAX,
+    concurrentMax: REPAIR_CONCURRENT_MAX,
+  });
+  network.onPeer(() => copies.wake());
+  return copies;
+}
+
+/** Makes what looks after the disk itself: records go back to the keeper of copies, the rest is fetched. */
+function openScrub(
+  { clock, logger }: NodeContext,
+  parts: {
+    store: ChainReaderStore;
+    blockstore: DurableBlockstore;
+    links: BlockReferences;
+    attachments: AttachmentFetcher;
+    copies: ReplicaRepair;
+  },
+): Scrub {
+  const { store, blockstore, links, attachments, copies } = parts;
+  return new Scrub({
+    rows: store,
+    clock,
+    logger,
+    has: (cid) => blockstore.has(cid),
+    read: (cid) => blockstore.find(cid),
+    attachments: (from, rows) => links.attachments(from, rows),
+    want: (cids) => attachments.want(cids),
+    reread: (number) => copies.reread(number),
+  });
+}
+
+/** Makes what has others keep this node's accounts, and lets them have theirs kept here. */
+function openPeerBackup(
+  { backend, keys, clock, logger }: NodeContext,
+  parts: { roster: PeerRoster; network: Network; store: ChainReaderStore; disk: DiskSpace },
+): PeerBackup {
+  const { roster, network, store, disk } = parts;
+  const safekeeping = new PeerBackup({
+    backend,
+    keys,
+    clock,
+    logger,
+    rows: store,
+    connected: () => network.connected(),
+    othersNeeded: () => quorum(roster.members().length) - 1,
+    require: (bytes) => disk.require(bytes),
+    ask: (node, request, signal) =>
+      network.request(node, PEER_BACKUP_PROTOCOL, encodePeerBackupMessage(request), {
+        bytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
+        signal,
+      }),
+  });
+  network.handle(PEER_BACKUP_PROTOCOL, (from, bytes) => safekeeping.answer(from, bytes), {
+    requestBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
+    responseBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
+    concurrentMax: PEER_BACKUP_CONCURRENT_MAX,
+  });
+  return safekeeping;
+}
+
+/** Makes what keeps the disk as the chain says. */
+function openRetention(
+  parts: Pick<NodeComponents, 'application' | 'proxy' | 'attachments' | 'copies' | 'unfinished'> & {
+    store: ChainReaderStore;
+    links: BlockReferences;
+    blockstore: DurableBlockstore;
+  },
+  { clock, logger }: NodeContext,
+): BlockRetention {
+  const { store, links, application, blockstore, proxy, attachments, copies, unfinished } = parts;
+  return new BlockRetention({
+    store,
+    links,
+    clock,
+    logger,
+    state: () => application.state,
+    height: () => application.height,
+    decode: application.decode,
+    bodyOf: (header) => bodyBlocks(header, (cid) => blockstore.findEvenErased(cid)),
+    delete: (cid) => blockstore.delete(cid),
+    want: (cids) => attachments.want(cids),
+    linked: (digests) => unfinished.finished(digests),
+    onRelease: (owner) => {
+      proxy.released(owner);
+      copies.released(owner);
+    },
+  });
 }

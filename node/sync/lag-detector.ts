@@ -2,10 +2,9 @@ import { equalBytes, toHex } from '#crypto';
 import { bodyMatchesHeader, ConsensusError, decodeBlock, encodeHeader, type Header } from '#consensus';
 import type { LedgerStore, StoredBlock } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
-import type { SnapshotSync } from './snapshot-sync.ts';
+import type { SnapshotOffer, SnapshotSync } from './snapshot-sync.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
-import type { SnapshotOffer } from './snapshot-offer.ts';
 import { SNAPSHOT_CHUNK_WEIGHT_MAX } from './snapshot-server.ts';
 
 const WATCH_MS = 500;

@@ -1,11 +1,24 @@
 import { compareBytes, decode, encode, equalBytes, toHex, type Backend } from '#crypto';
-import { bodyMatchesHeader, ConsensusError, decodeBlock, decodeHeader, encodeHeader } from '#consensus';
 import {
+  asArray,
+  asBytes,
+  BLOCK_BYTES_MAX,
+  bodyMatchesHeader,
+  CERTIFICATE_BYTES_MAX,
+  ConsensusError,
+  decodeBlock,
+  decodeHeader,
+  encodeHeader,
+} from '#consensus';
+import {
+  piecesOf,
   restoreState,
   rulesAt,
+  ValidatorHistory,
   type Genesis,
   type LedgerState,
   type Piece,
+  type SetChange,
   type StateChange,
 } from '#consensus/ledger';
 import type { LedgerStore, StoredBlock } from '#storage';
@@ -13,11 +26,11 @@ import { decodeStateRows } from './state-diff-sync.ts';
 import { yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
-import { verifySnapshotOffer, type SnapshotOffer } from './snapshot-offer.ts';
 import { backfillStartRow } from './backfill.ts';
 import { readValidatorSetChanges } from '../ledger/validator-set-changes.ts';
 import { StateStore } from '../ledger/state-store.ts';
-import { SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
+import { SNAPSHOT_CHUNKS_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
+import { parseSetChanges } from '#node/api';
 
 /** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
 const POLL_INTERVAL_MS = 5_000;
@@ -29,6 +42,16 @@ const CHUNK_CONCURRENCY = 4;
 /** A member that gives its pieces more slowly than this, after the first minute, holds nobody up: a line of 1 Mbit/s is quicker. */
 const CHUNK_MS_MAX = 2_000;
 const GRACE_PERIOD_MS = 60_000;
+
+/** The state after a certified block, as a member offers it. */
+export interface SnapshotOffer {
+  readonly by: Uint8Array;
+  readonly head: StoredBlock;
+  readonly root: Uint8Array;
+  /** The validators from the genesis up to that block. */
+  readonly history: ValidatorHistory;
+  readonly pieces: readonly Piece[];
+}
 
 export interface SnapshotSyncInit {
   readonly backend: Backend;
@@ -239,3 +262,32 @@ export class SnapshotSync {
 
 const rootOf = (rows: readonly StateChange[]): Uint8Array =>
   restoreState(rows as readonly [Uint8Array, Uint8Array][]).root;
+
+interface Known {
+  readonly backend: Backend;
+  readonly genesis: Genesis;
+  /** Of the validators, as this node's own ledger has them: who has left since the genesis certifies no other past. */
+  readonly changes: readonly SetChange[];
+}
+
+/**
+ * What `SnapshotServer.answer` says to the first question; undefined from a member that offers nothing.
+ * @throws ConsensusError, CryptoError, LedgerError unless a quorum certified the block, and the pieces lead to its root
+ */
+function verifySnapshotOffer(known: Known, by: Uint8Array, bytes: Uint8Array): SnapshotOffer | undefined {
+  const answer = decode(bytes, SNAPSHOT_RESPONSE_BYTES_MAX);
+  if (answer === null) return undefined;
+  const [first, second, third, nodes] = asArray(answer, 4, 4, 'state offer');
+  const block = asBytes(first, 1, BLOCK_BYTES_MAX, 'block');
+  const certificate = asBytes(second, 1, CERTIFICATE_BYTES_MAX, 'certificate');
+  const decoded = decodeBlock(block);
+  const history = new ValidatorHistory(known.backend, known.genesis);
+  for (const change of [...known.changes, ...parseSetChanges(third)]) history.follow(change);
+  const { height, stateRoot: root } = history.verifyHead(encodeHeader(decoded.header), certificate);
+  if (!bodyMatchesHeader(decoded)) throw new ConsensusError('malformed', 'body');
+  const pieces = piecesOf(nodes, root, SNAPSHOT_CHUNKS_MAX);
+  // Else rows of an earlier attempt would stay before the first piece.
+  if (!equalBytes(pieces[0]?.from ?? root, new Uint8Array(root.length)))
+    throw new ConsensusError('malformed', 'first piece');
+  return { by, head: { height, block, certificate }, root, history, pieces };
+}

@@ -13,8 +13,9 @@ import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import { linkOf, type CID } from '#crypto';
 import { createNetwork } from '../../node/network/create-network.ts';
 import { peerIdFromSeed } from '../../node/network/libp2p-host.ts';
-import type { Network, NetworkInit, NetworkLogger, NetworkMember } from '../../node/network/network.ts';
+import type { Network, NetworkInit, NetworkMember } from '../../node/network/network.ts';
 import { openBlockstore, type DurableBlockstore } from '#storage';
+import type { Logger } from '../../node/runtime/logger.ts';
 
 export const TOPIC = 'phr/test';
 
@@ -24,7 +25,7 @@ export interface LogLine {
   readonly fields: Record<string, unknown>;
 }
 
-export function recordingLogger(lines: LogLine[]): NetworkLogger {
+export function recordingLogger(lines: LogLine[]): Logger {
   const at =
     (level: string) =>
     (fields: Record<string, unknown>, event: string): void =>
