@@ -67,13 +67,13 @@ export interface PhrNode {
  * @throws StartRefused `not-a-member` | `store-…`; StorageError `locked` and others
  */
 export async function createNode(init: NodeInit): Promise<PhrNode> {
-  const member = createNodeContext(init);
+  const context = createNodeContext(init);
   const unlock = lockDirectory(init.config.dataDir);
   try {
-    quarantineDamagedAccounts(init.config.dataDir, member.clock.now());
+    quarantineDamagedAccounts(init.config.dataDir, context.clock.now());
     const lost = detectDataLoss(init.config.dataDir);
-    for (const part of lost) member.logger.error({ part }, 'part-missing');
-    return new RunningNode(member, await openComponents(member), { unlock, lost });
+    for (const part of lost) context.logger.error({ part }, 'part-missing');
+    return new RunningNode(context, await openComponents(context), { unlock, lost });
   } catch (error) {
     unlock();
     throw error;
@@ -83,12 +83,12 @@ export async function createNode(init: NodeInit): Promise<PhrNode> {
 class RunningNode implements PhrNode {
   readonly services: NodeServices;
   readonly failure: Promise<unknown>;
-  readonly #member: NodeContext;
+  readonly #context: NodeContext;
   readonly #parts: NodeComponents;
   readonly #unlock: () => void;
   readonly #lost: readonly LostPart[];
-  readonly #advice: ConsultRelay;
-  readonly #hub = new NodeEventBus();
+  readonly #consults: ConsultRelay;
+  readonly #events = new NodeEventBus();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
   readonly #emitStatusSoon: () => void;
@@ -99,39 +99,39 @@ class RunningNode implements PhrNode {
   #peers: readonly RosterPeer[] | undefined;
 
   constructor(
-    member: NodeContext,
+    context: NodeContext,
     parts: NodeComponents,
     disk: { unlock: () => void; lost: readonly LostPart[] },
   ) {
-    this.#member = member;
+    this.#context = context;
     this.#parts = parts;
     this.#unlock = disk.unlock;
     this.#lost = disk.lost;
-    this.#startedAtMs = member.clock.now();
-    this.#emitStatusSoon = throttle(member.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
-    this.#followChain = throttle(member.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
+    this.#startedAtMs = context.clock.now();
+    this.#emitStatusSoon = throttle(context.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
+    this.#followChain = throttle(context.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
     const notBegun = new Promise((resolve) => (this.#fail = resolve));
     this.failure = Promise.race([parts.driver.failure, notBegun]);
-    this.#advice = new ConsultRelay({
-      nodeId: member.keys.id,
-      clock: member.clock,
+    this.#consults = new ConsultRelay({
+      nodeId: context.keys.id,
+      clock: context.clock,
       rows: parts.store,
       get: (key) => parts.application.state.get(key),
       request: (node, protocol, bytes, options) => parts.network.request(node, protocol, bytes, options),
-      onArrival: (reader) => this.#hub.emit({ kind: 'advice', reader }),
+      onArrival: (reader) => this.#events.emit({ kind: 'advice', reader }),
     });
-    parts.application.onCommit(({ events }) => this.#advice.committed(events));
+    parts.application.onCommit(({ events }) => this.#consults.committed(events));
     this.services = createNodeServices({
       ...parts,
-      advice: this.#advice,
-      nodeId: member.keys.id,
-      chainId: member.chainId,
-      submitTimeoutMs: member.config.limits.submitTimeoutMs,
-      genesis: member.genesisBytes,
-      identityKey: identityKeyStatement(member),
-      signHost: (host) => signHostStatement(member, host),
-      ownBoxes: createSelfSealer(member),
-      backups: () => readBackupLog(member.config.dataDir),
+      advice: this.#consults,
+      nodeId: context.keys.id,
+      chainId: context.chainId,
+      submitTimeoutMs: context.config.limits.submitTimeoutMs,
+      genesis: context.genesisBytes,
+      identityKey: identityKeyStatement(context),
+      signHost: (host) => signHostStatement(context, host),
+      ownBoxes: createSelfSealer(context),
+      backups: () => readBackupLog(context.config.dataDir),
       institutions: () =>
         parts.roster
           .members()
@@ -139,17 +139,17 @@ class RunningNode implements PhrNode {
           .map(({ id }) => id),
       status: () => this.#status(),
       quorumInReach: () => this.#inReach() >= quorum(parts.roster.members().length),
-      subscribe: (listener) => this.#hub.subscribe(listener),
+      subscribe: (listener) => this.#events.subscribe(listener),
       collectReceipts: (args, options) => parts.replication.collectReceipts(args, options),
       converted: (answers) => parts.evidence.answers(answers, (items) => Math.floor(Math.random() * items)),
       spread: (cids, options) => parts.replication.spread(cids, options),
-      now: () => member.clock.now(),
-      setTimeout: (fn, ms) => member.clock.setTimeout(fn, ms),
+      now: () => context.clock.now(),
+      setTimeout: (fn, ms) => context.clock.setTimeout(fn, ms),
     });
   }
 
   async start(): Promise<void> {
-    const { application, network, relay, proxy, oracle, hardener, evidence, rules } = this.#parts;
+    const { application, network, relay, proxy, oracle, hardener, evidence, versions } = this.#parts;
     this.#followMembers();
     application.onCommit((committed) => this.#committed(committed));
     network.handle(PROXY_PROTOCOL, (_from, bytes, signal) => proxy.answer(bytes, signal), {
@@ -169,10 +169,10 @@ class RunningNode implements PhrNode {
     });
     network.handle(
       CONSULT_PROTOCOL,
-      (from, bytes) => Promise.resolve(this.#advice.answer(from, bytes)),
+      (from, bytes) => Promise.resolve(this.#consults.answer(from, bytes)),
       CONSULT_LIMITS,
     );
-    network.handle(VERSION_EXCHANGE_PROTOCOL, () => Promise.resolve(rules.answer()), {
+    network.handle(VERSION_EXCHANGE_PROTOCOL, () => Promise.resolve(versions.answer()), {
       requestBytesMax: VERSION_MESSAGE_BYTES_MAX,
       responseBytesMax: VERSION_MESSAGE_BYTES_MAX,
       concurrentMax: VERSION_EXCHANGE_CONCURRENT_MAX,
@@ -181,7 +181,7 @@ class RunningNode implements PhrNode {
     network.gossip.subscribe(EVIDENCE_TOPIC, (_from, bytes) => evidence.receive(bytes));
     evidence.onAlarm(() => this.#emitStatus());
     network.onPeer((node, state) => {
-      this.#hub.emit({ kind: 'peer', node, state });
+      this.#events.emit({ kind: 'peer', node, state });
       this.#emitStatus();
     });
     await network.start();
@@ -192,50 +192,55 @@ class RunningNode implements PhrNode {
   }
 
   async #begin(): Promise<void> {
-    const { application, network, joining, returning, past, driver, relay, attachments } = this.#parts;
-    const { retention, recordLog, directoryLists, unfinished, copies, scrub, resharer, rules } = this.#parts;
-    await joining.run();
+    const { application, network, snapshotSync, lagDetector, backfill, driver, relay, attachments } =
+      this.#parts;
+    const { retention, recordLog, directoryLists, pendingUploads, repair, scrub, resharer, versions } =
+      this.#parts;
+    await snapshotSync.run();
     if (this.#stopped) return;
     this.#followMembers();
     await driver.start();
-    past.start();
-    returning.start({ onLeap: () => this.#followMembers(), onFailure: (cause) => this.#fail(cause) });
+    backfill.start();
+    lagDetector.start({
+      onSnapshotInstalled: () => this.#followMembers(),
+      onFailure: (cause) => this.#fail(cause),
+    });
     relay.start();
     attachments.start();
     retention.start();
     recordLog.wake();
     directoryLists.wake();
-    unfinished.start();
-    copies.start();
+    pendingUploads.start();
+    repair.start();
     scrub.start();
     resharer.start();
-    rules.start();
+    versions.start();
     this.#emitStatus();
     const { height } = application.head();
-    this.#member.logger.info({ height, addresses: network.addresses().join(' ') }, 'node-started');
+    this.#context.logger.info({ height, addresses: network.addresses().join(' ') }, 'node-started');
   }
 
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
-    const { files, network, driver, relay, attachments, retention, recordLog, unfinished } = this.#parts;
-    const { copies, directoryLists, scrub, safekeeping, proxy, resharer, rules } = this.#parts;
-    const { joining, returning, past, offers } = this.#parts;
+    const { files, network, driver, relay, attachments, retention, recordLog, pendingUploads } = this.#parts;
+    const { repair, directoryLists, scrub, peerBackup, proxy, resharer, versions } = this.#parts;
+    const { snapshotSync, lagDetector, backfill, snapshotServer } = this.#parts;
     this.#cancelStatus?.();
-    joining.stop();
+    snapshotSync.stop();
     await this.#work.catch(() => undefined);
-    await returning.stop();
-    offers.stop();
-    await past.stop();
-    rules.stop();
+    await lagDetector.stop();
+    snapshotServer.stop();
+    await backfill.stop();
+    versions.stop();
     await resharer.stop();
     relay.stop();
     await driver.stop();
     await scrub.stop();
-    await safekeeping.stop();
-    await copies.stop();
+    await peerBackup.stop();
+    await repair.stop();
     await attachments.stop();
-    await unfinished.stop();
+    await pendingUploads.stop();
     await retention.stop();
     recordLog.stop();
     directoryLists.stop();
@@ -243,7 +248,7 @@ class RunningNode implements PhrNode {
     proxy.stop();
     await files.disposeAsync();
     this.#unlock();
-    this.#member.logger.info({}, 'node-stopped');
+    this.#context.logger.info({}, 'node-stopped');
   }
 
   #committed({ block, certificate }: CommittedBlock): void {
@@ -262,7 +267,7 @@ class RunningNode implements PhrNode {
     this.#followChain(isMaintenanceHeight(header.height + 1));
     const proposer = application.validatorsAt(header.height)[header.proposer];
     this.#followMembers();
-    this.#hub.emit({
+    this.#events.emit({
       kind: 'block',
       block: {
         height: header.height,
@@ -275,7 +280,7 @@ class RunningNode implements PhrNode {
       },
     });
     this.#emitStatusSoon();
-    this.#member.logger.debug(
+    this.#context.logger.debug(
       { height: header.height, transactions: transactions.length },
       'block-committed',
     );
@@ -283,14 +288,14 @@ class RunningNode implements PhrNode {
 
   #wakeFollowers(): void {
     if (this.#stopped) return;
-    const { copies, directoryLists, recordLog, resharer, retention } = this.#parts;
+    const { repair, directoryLists, recordLog, resharer, retention } = this.#parts;
     for (const follower of [retention, recordLog, directoryLists, resharer]) follower.wake();
-    copies.committed();
+    repair.committed();
   }
 
   /** Members in reach, this node included while it is one. */
   #inReach(): number {
-    const near = [this.#member.keys.id, ...this.#parts.network.connected()];
+    const near = [this.#context.keys.id, ...this.#parts.network.connected()];
     return this.#parts.roster.members().filter(({ id }) => near.some((one) => equalBytes(one, id))).length;
   }
 
@@ -303,27 +308,30 @@ class RunningNode implements PhrNode {
     this.#peers = peers;
     if (isFirst) return;
     network.membersChanged();
-    this.#member.logger.info({ members: roster.members().length, left: roster.hasLeft() }, 'members-changed');
+    this.#context.logger.info(
+      { members: roster.members().length, left: roster.hasLeft() },
+      'members-changed',
+    );
   }
 
   #emitStatus(): void {
     if (this.#stopped) return;
     this.#cancelStatus?.();
     const status = (): NodeStatus => this.#status();
-    this.#hub.emit({
+    this.#events.emit({
       kind: 'status',
       // Made for who reads it.
       get status() {
         return status();
       },
     });
-    this.#cancelStatus = this.#member.clock.setTimeout(() => this.#emitStatus(), STATUS_MS);
+    this.#cancelStatus = this.#context.clock.setTimeout(() => this.#emitStatus(), STATUS_MS);
   }
 
   #status(): NodeStatus {
-    const { application, attachments, copies, driver, evidence, network, roster, rules } = this.#parts;
-    const { joining, past, safekeeping } = this.#parts;
-    const { config, genesis, keys, chainId } = this.#member;
+    const { application, attachments, repair, driver, evidence, network, roster, versions } = this.#parts;
+    const { snapshotSync, backfill, peerBackup } = this.#parts;
+    const { config, genesis, keys, chainId } = this.#context;
     const consensus = driver.status();
     return buildNodeStatus({
       name: config.name,
@@ -339,12 +347,12 @@ class RunningNode implements PhrNode {
       connected: network.connected(),
       heightOf: (node) => consensus.lastSeen.find(({ id }) => equalBytes(id, node))?.height,
       mempool: application.mempool.size,
-      rules: { ...application.rules.status(), heard: (node) => rules.heard(node) },
+      rules: { ...application.rules.status(), heard: (node) => versions.heard(node) },
       fork: evidence.fork,
-      copies: copies.status && { ...copies.status, attachments: attachments.missing() },
+      copies: repair.status && { ...repair.status, attachments: attachments.missing() },
       lost: this.#lost,
-      hasAccounts: safekeeping.hasRestored,
-      joining: joining.progress ?? past.progress,
+      hasAccounts: peerBackup.hasRestored,
+      joining: snapshotSync.progress ?? backfill.progress,
     });
   }
 }

@@ -106,7 +106,7 @@ export class ChainFile {
 
   /** @throws StorageError `write-failed` */
   async synced(): Promise<void> {
-    if (!this.#sync.isDone && !this.#wait.tries(() => this.#sync.now())) await this.#sync.sync();
+    if (!this.#sync.isDone && !this.#wait.tryInline(() => this.#sync.now())) await this.#sync.sync();
   }
 
   /** @throws StorageError `write-failed` */

@@ -39,9 +39,9 @@ export class Chain {
       throw damaged(from);
     }
     const reached = from + this.#newest.size - 1;
-    const hasLeapt = this.#height > reached;
-    if (hasLeapt) this.#newest = this.#file.follow(this.#file.end, this.#height + 1);
-    this.#height = hasLeapt ? this.#height + this.#newest.size : reached;
+    const hasSnapshot = this.#height > reached;
+    if (hasSnapshot) this.#newest = this.#file.follow(this.#file.end, this.#height + 1);
+    this.#height = hasSnapshot ? this.#height + this.#newest.size : reached;
     // The blocks that were found count as committed from here on.
     this.#file.syncNow();
   }
@@ -101,7 +101,7 @@ export class Chain {
   }
 
   /** Those are there for good, and the highest of them is the head. */
-  leapt(): void {
+  snapshotInstalled(): void {
     this.#height = this.#highestRow();
   }
 

@@ -17,7 +17,7 @@ export class InlineSyncBudget {
   #savedMs = 0;
 
   /** Runs `now` if there is time for it; false when the caller is to have it done elsewhere. */
-  tries(now: () => void): boolean {
+  tryInline(now: () => void): boolean {
     this.#savedMs = Math.min(SAVED_MS_MAX, this.#savedMs + WAIT_MS);
     if (this.#savedMs <= 0) return false;
     const begun = performance.now();

@@ -68,7 +68,7 @@ export function scanJournal(file: Buffer): JournalScan {
   while (offset < file.byteLength) {
     const end = groupEnd(file, offset, groups + 1);
     if (end === undefined) {
-      if (!isTorn(withoutRoom(file), offset, groups + 1))
+      if (!isTorn(withoutPreallocation(file), offset, groups + 1))
         throw new StorageError('journal-corrupt', { facts: { offset } });
       break;
     }
@@ -118,7 +118,7 @@ function isTorn(file: Buffer, offset: number, sequence: number): boolean {
 }
 
 /** Up to the last sector that was written: the zeros behind it say nothing of the group before them. */
-function withoutRoom(file: Buffer): Buffer {
+function withoutPreallocation(file: Buffer): Buffer {
   const written = file.findLastIndex((byte) => byte !== 0) + 1;
   return file.subarray(0, Math.ceil(written / SECTOR_BYTES) * SECTOR_BYTES);
 }

@@ -220,7 +220,7 @@ function nodeDisk(wait: InlineSyncBudget | undefined): JournalDisk {
   return {
     async write(fd, bytes, position) {
       let done = 0;
-      wait?.tries(() => (done = writeSync(fd, bytes, 0, bytes.byteLength, position)));
+      wait?.tryInline(() => (done = writeSync(fd, bytes, 0, bytes.byteLength, position)));
       while (done < bytes.byteLength) done += await writeSome(fd, bytes, done, position + done);
     },
     datasync: DSYNC === 0 ? promisify(fdatasync) : () => Promise.resolve(),

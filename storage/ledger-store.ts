@@ -55,23 +55,23 @@ export interface LedgerStore {
    * @throws StorageError `height-out-of-order` for one above the head; `write-failed`
    */
   putBlocks(blocks: readonly Omit<LedgerCommit, 'changes'>[]): void;
-  readonly coming: StagedSnapshot;
+  readonly stagedSnapshot: StagedSnapshot;
   /**
    * Goes on from a later block of others, with the state that has come as that after it. Blocks and rows that are here stay.
    * All or nothing after any crash, with the older blocks and the rows that are given. Pages that were open are closed.
    * @throws StorageError `height-out-of-order` unless it is above the head; `write-failed`
    */
-  leap(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void;
+  installSnapshot(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void;
   findTransaction(hash: Uint8Array): { height: number; index: number } | undefined;
   readonly stateRows: StateRows;
   /** The state in pages, made from its rows and kept beside them: opened when first asked for, closed with the store. */
   pages(): StatePages;
   /** A row of this node alone, under a room name such as 'evidence'. */
-  put(room: string, key: Uint8Array, value: Uint8Array): void;
-  get(room: string, key: Uint8Array): Uint8Array | undefined;
-  delete(room: string, key: Uint8Array): void;
+  put(namespace: string, key: Uint8Array, value: Uint8Array): void;
+  get(namespace: string, key: Uint8Array): Uint8Array | undefined;
+  delete(namespace: string, key: Uint8Array): void;
   /** Sets rows, or removes them with null, all in one transaction: one wait for the disk, not one a row. */
-  update(room: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
+  update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
   /** As `update` over several rooms: all or nothing after any crash. */
   write(rows: Iterable<PrivateRow>): void;
   /**
@@ -86,10 +86,10 @@ export interface LedgerStore {
   /** As `synced`, with what `writeSoon` showed before. */
   allSynced(): Promise<void>;
   /** The rows of a room, in key order. */
-  list(room: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
+  list(namespace: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
   /** The first `limit` rows of a room whose keys begin with `prefix`, in key order, from the key `from` on if it is given. */
   range(
-    room: string,
+    namespace: string,
     prefix: Uint8Array,
     limit: number,
     from?: Uint8Array,
@@ -111,7 +111,7 @@ export interface LedgerStoreInit {
 
 class SqliteLedgerStore implements LedgerStore {
   readonly stateRows: StateRows;
-  readonly coming: StagedSnapshot;
+  readonly stagedSnapshot: StagedSnapshot;
   readonly #directory: string;
   readonly #database: DatabaseSync;
   readonly #chain: Chain;
@@ -129,7 +129,7 @@ class SqliteLedgerStore implements LedgerStore {
     this.#database = database;
     this.#chain = new Chain(database, file);
     this.stateRows = new StateRows(database, this.#chain);
-    this.coming = new StagedSnapshot(database, this.#directory, (change) => this.#unsynced(change));
+    this.stagedSnapshot = new StagedSnapshot(database, this.#directory, (change) => this.#unsynced(change));
     this.#rows = new PrivateRows(database, init.rowLogBytesMax);
     // Written once for all who wait for the same sync. `close` has written everything.
     this.#log = new GroupSync(`${file}-wal`, () => {
@@ -179,18 +179,18 @@ class SqliteLedgerStore implements LedgerStore {
     for (const { height, transactions = [] } of blocks) this.writeSoon(placesOf(height, transactions));
   }
 
-  leap(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void {
+  installSnapshot(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void {
     const { height } = head;
     if (height <= this.#chain.height) throw new StorageError('height-out-of-order', { facts: { height } });
     this.#write(() => {
       this.#rows.write([...rows]);
       this.#chain.put([...older, head]);
-      this.coming.takeRows(height);
+      this.stagedSnapshot.takeRows(height);
     });
-    this.#chain.leapt();
+    this.#chain.snapshotInstalled();
     this.#pages?.close();
     this.#pages = undefined;
-    this.coming.takePages();
+    this.stagedSnapshot.takePages();
   }
 
   findTransaction(hash: Uint8Array): { height: number; index: number } | undefined {
@@ -212,12 +212,12 @@ class SqliteLedgerStore implements LedgerStore {
     return this.#pages;
   }
 
-  put(room: string, key: Uint8Array, value: Uint8Array): void {
-    this.update(room, [[key, value]]);
+  put(namespace: string, key: Uint8Array, value: Uint8Array): void {
+    this.update(namespace, [[key, value]]);
   }
 
-  update(room: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void {
-    this.write([...changes].map(([key, value]) => [room, key, value] as const));
+  update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void {
+    this.write([...changes].map(([key, value]) => [namespace, key, value] as const));
   }
 
   write(rows: Iterable<PrivateRow>): void {
@@ -245,22 +245,22 @@ class SqliteLedgerStore implements LedgerStore {
     await this.#log.sync();
   }
 
-  get(room: string, key: Uint8Array): Uint8Array | undefined {
+  get(namespace: string, key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen();
-    return this.#rows.get(room, key);
+    return this.#rows.get(namespace, key);
   }
 
-  delete(room: string, key: Uint8Array): void {
-    this.update(room, [[key, null]]);
+  delete(namespace: string, key: Uint8Array): void {
+    this.update(namespace, [[key, null]]);
   }
 
-  *list(room: string): Generator<[Uint8Array, Uint8Array]> {
-    yield* this.range(room, new Uint8Array(0), -1);
+  *list(namespace: string): Generator<[Uint8Array, Uint8Array]> {
+    yield* this.range(namespace, new Uint8Array(0), -1);
   }
 
-  range(room: string, prefix: Uint8Array, limit: number, from = prefix): [Uint8Array, Uint8Array][] {
+  range(namespace: string, prefix: Uint8Array, limit: number, from = prefix): [Uint8Array, Uint8Array][] {
     this.#assertOpen();
-    return this.#rows.range(room, prefix, limit, from);
+    return this.#rows.range(namespace, prefix, limit, from);
   }
 
   scrub(): boolean {
@@ -282,7 +282,7 @@ class SqliteLedgerStore implements LedgerStore {
     this.#chain.close();
     this.#checkpoints.close();
     this.#pages?.close();
-    this.coming.close();
+    this.stagedSnapshot.close();
     this.#database.close();
   }
 
@@ -297,7 +297,9 @@ class SqliteLedgerStore implements LedgerStore {
     const { height, unwritten } = this.#chain;
     for (let at = Math.max(1, height - Math.max(unwritten, BLOCKS_PER_WRITE)); at <= height; at += 1) {
       const rows = decodeRows(this.#chain.at(at)?.changes ?? new Uint8Array(0));
-      this.writeSoon(rows.filter(([room, hash]) => room === PLACES && this.get(PLACES, hash) === undefined));
+      this.writeSoon(
+        rows.filter(([namespace, hash]) => namespace === PLACES && this.get(PLACES, hash) === undefined),
+      );
     }
   }
 

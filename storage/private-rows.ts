@@ -43,7 +43,7 @@ export class PrivateRows {
   #isWriting = false;
   #timesWritten = 0;
   /** Bytes that came to the log and have not been removed from its beginning in turn. */
-  #room = 0;
+  #budgetBytes = 0;
 
   constructor(database: DatabaseSync, logBytesMax = ROW_LOG_BYTES_MAX) {
     this.#database = database;
@@ -51,41 +51,42 @@ export class PrivateRows {
     for (const row of database.prepare('SELECT rows FROM recent ORDER BY number').iterate()) {
       const rows = decodeRows(row['rows'] as Uint8Array);
       this.#logBytes += estimateRowBytes(rows);
-      for (const [room, key, value] of rows) this.#fresh.set(nameOf(room, key), value && textOf(value));
+      for (const [namespace, key, value] of rows)
+        this.#fresh.set(nameOf(namespace, key), value && textOf(value));
     }
   }
 
-  get(room: string, key: Uint8Array): Uint8Array | undefined {
-    const fresh = this.#fresh.get(nameOf(room, key));
+  get(namespace: string, key: Uint8Array): Uint8Array | undefined {
+    const fresh = this.#fresh.get(nameOf(namespace, key));
     if (fresh !== undefined) return fresh === null ? undefined : bytesOf(fresh);
-    const row = this.#prepare('SELECT value FROM private WHERE room = ? AND key = ?').get(room, key);
+    const row = this.#prepare('SELECT value FROM private WHERE room = ? AND key = ?').get(namespace, key);
     return row?.['value'] as Uint8Array | undefined;
   }
 
   /** As `LedgerStore.range`; a negative limit is none. */
-  range(room: string, prefix: Uint8Array, limit: number, from: Uint8Array): [Uint8Array, Uint8Array][] {
+  range(namespace: string, prefix: Uint8Array, limit: number, from: Uint8Array): [Uint8Array, Uint8Array][] {
     const found: [Uint8Array, Uint8Array][] = [];
     if (limit === 0) return found;
-    for (const row of this.#rowsFrom(room, prefix, from)) if (found.push(row) === limit) break;
+    for (const row of this.#rowsFrom(namespace, prefix, from)) if (found.push(row) === limit) break;
     return found;
   }
 
   /** Those at their places in between the fresh ones, which stand for what is at theirs. */
-  *#rowsFrom(room: string, prefix: Uint8Array, from: Uint8Array): Generator<[Uint8Array, Uint8Array]> {
-    const [end, beginning] = [afterPrefix(prefix), nameOf(room, prefix)];
+  *#rowsFrom(namespace: string, prefix: Uint8Array, from: Uint8Array): Generator<[Uint8Array, Uint8Array]> {
+    const [end, beginning] = [afterPrefix(prefix), nameOf(namespace, prefix)];
     const sql = `SELECT key, value FROM private WHERE room = ? AND key >= ? ${end ? 'AND key < ?' : ''} ORDER BY key`;
-    const placed = this.#prepare(sql).iterate(...(end ? [room, from, end] : [room, from]));
+    const placed = this.#prepare(sql).iterate(...(end ? [namespace, from, end] : [namespace, from]));
     try {
       let next = placed.next();
-      for (const [name, value] of this.#fresh.from(nameOf(room, from))) {
+      for (const [name, value] of this.#fresh.from(nameOf(namespace, from))) {
         if (!name.startsWith(beginning)) break;
         for (; !next.done; next = placed.next()) {
           const [key, older] = [next.value['key'] as Uint8Array, next.value['value'] as Uint8Array];
-          const olderName = nameOf(room, key);
+          const olderName = nameOf(namespace, key);
           if (olderName > name) break;
           if (olderName < name) yield [key, older];
         }
-        if (value !== null) yield [bytesOf(name.slice(room.length + 1)), bytesOf(value)];
+        if (value !== null) yield [bytesOf(name.slice(namespace.length + 1)), bytesOf(value)];
       }
       for (; !next.done; next = placed.next())
         yield [next.value['key'] as Uint8Array, next.value['value'] as Uint8Array];
@@ -107,8 +108,8 @@ export class PrivateRows {
   /** Shows rows from now on, and writes them with the next `write`. Gives whether so many wait that it should come now. */
   writeSoon(rows: readonly PrivateRow[]): boolean {
     for (const row of rows) {
-      const [room, key, value] = row;
-      const name = nameOf(room, key);
+      const [namespace, key, value] = row;
+      const name = nameOf(namespace, key);
       this.#fresh.set(name, value && textOf(value));
       this.#soon.set(name, row);
     }
@@ -118,7 +119,7 @@ export class PrivateRows {
 
   /** These, behind all that waits. */
   write(later: readonly PrivateRow[]): void {
-    for (const [room, key, value] of later) this.#change(nameOf(room, key), value && textOf(value));
+    for (const [namespace, key, value] of later) this.#change(nameOf(namespace, key), value && textOf(value));
     const rows = [...this.#soon.values(), ...later];
     if (rows.length === 0) return;
     this.#isWriting = true;
@@ -191,10 +192,10 @@ export class PrivateRows {
       break;
     }
     for (const [name, value] of rows) {
-      const end = name.indexOf(ROOM_END);
-      const [room, key] = [name.slice(0, end), bytesOf(name.slice(end + 1))];
-      if (value === null) this.#run('DELETE FROM private WHERE room = ? AND key = ?', room, key);
-      else this.#run('INSERT OR REPLACE INTO private VALUES (?, ?, ?)', room, key, bytesOf(value));
+      const end = name.indexOf(NAMESPACE_END);
+      const [namespace, key] = [name.slice(0, end), bytesOf(name.slice(end + 1))];
+      if (value === null) this.#run('DELETE FROM private WHERE room = ? AND key = ?', namespace, key);
+      else this.#run('INSERT OR REPLACE INTO private VALUES (?, ?, ?)', namespace, key, bytesOf(value));
       this.#change(name, undefined);
     }
   }
@@ -207,14 +208,14 @@ export class PrivateRows {
     const oldest = this.#prepare(
       'SELECT number, length(rows) AS bytes FROM recent WHERE number <= ? ORDER BY number LIMIT 1',
     );
-    for (this.#room += bytes; this.#room > 0;) {
+    for (this.#budgetBytes += bytes; this.#budgetBytes > 0;) {
       const row = oldest.get(through);
       if (row === undefined) {
         this.#moving = undefined;
         return;
       }
       this.#run('DELETE FROM recent WHERE number = ?', Number(row['number']));
-      this.#room -= Number(row['bytes']);
+      this.#budgetBytes -= Number(row['bytes']);
     }
   }
 
@@ -229,7 +230,7 @@ export class PrivateRows {
   }
 }
 
-const ROOM_END = '\0';
+const NAMESPACE_END = '\0';
 /** A small array has no memory of its own until somebody asks for it, which costs more than a copy. */
 const small = Buffer.alloc(64);
 
@@ -242,7 +243,7 @@ function textOf(bytes: Uint8Array): string {
 }
 
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
-const nameOf = (room: string, key: Uint8Array): string => `${room}${ROOM_END}${textOf(key)}`;
+const nameOf = (namespace: string, key: Uint8Array): string => `${namespace}${NAMESPACE_END}${textOf(key)}`;
 
 /** The first key after all that begin with `prefix`; undefined when there is none, as for no prefix at all. */
 function afterPrefix(prefix: Uint8Array): Uint8Array | undefined {

@@ -1,7 +1,7 @@
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 
 /** A row of this node alone: set, or removed with null. */
-export type PrivateRow = readonly [room: string, key: Uint8Array, value: Uint8Array | null];
+export type PrivateRow = readonly [namespace: string, key: Uint8Array, value: Uint8Array | null];
 
 /** Begins rows that are compressed; no name of a room is so long. */
 const COMPRESSED = 0xff;
@@ -30,15 +30,16 @@ export const estimateRowBytes = (rows: readonly PrivateRow[]): number =>
 /** For each row: u8 length and name of its room, u16 length and key, u32 length plus one and value; 0 for none. */
 function plainRows(rows: readonly PrivateRow[]): Buffer {
   let size = 0;
-  for (const [room, key, value] of rows) size += 7 + nameOf(room).length + key.length + (value?.length ?? 0);
+  for (const [namespace, key, value] of rows)
+    size += 7 + nameOf(namespace).length + key.length + (value?.length ?? 0);
   const bytes = Buffer.allocUnsafe(size);
   let at = 0;
   const put = (part: Uint8Array): void => {
     bytes.set(part, at);
     at += part.length;
   };
-  for (const [room, key, value] of rows) {
-    const name = nameOf(room);
+  for (const [namespace, key, value] of rows) {
+    const name = nameOf(namespace);
     at = bytes.writeUInt8(name.length, at);
     put(name);
     at = bytes.writeUInt16BE(key.length, at);
@@ -52,9 +53,9 @@ function plainRows(rows: readonly PrivateRow[]): Buffer {
 /** Rooms are constants of the program. */
 const names = new Map<string, Uint8Array>();
 
-function nameOf(room: string): Uint8Array {
-  let name = names.get(room);
-  if (name === undefined) names.set(room, (name = new TextEncoder().encode(room)));
+function nameOf(namespace: string): Uint8Array {
+  let name = names.get(namespace);
+  if (name === undefined) names.set(namespace, (name = new TextEncoder().encode(namespace)));
   return name;
 }
 
@@ -65,12 +66,12 @@ function rowsIn(bytes: Uint8Array): PrivateRow[] {
   const take = (length: number): Uint8Array => bytes.subarray(at, (at += length));
   while (at < bytes.length) {
     at += 1;
-    const room = Buffer.from(take(view.getUint8(at - 1))).toString();
+    const namespace = Buffer.from(take(view.getUint8(at - 1))).toString();
     at += 2;
     const key = take(view.getUint16(at - 2));
     at += 4;
     const length = view.getUint32(at - 4);
-    rows.push([room, key, length === 0 ? null : take(length - 1)]);
+    rows.push([namespace, key, length === 0 ? null : take(length - 1)]);
   }
   return rows;
 }

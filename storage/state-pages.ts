@@ -14,7 +14,7 @@ const FRAME_BYTES = 8;
 /** The number of a page is its first slot times this, plus how many it takes. */
 const SLOTS_MAX = 4096;
 /** Pages that are read lie side by side in arrays of this size: to make one for each takes longer than to read it. */
-const ROOM_BYTES = 16 * SLOT_BYTES;
+const SCRATCH_BYTES = 16 * SLOT_BYTES;
 /** Of the page that lists free ones, and of heads: see `read`. */
 const OWN_MARK = 0x50485253;
 
@@ -56,7 +56,7 @@ export class StatePages {
   /** Every page that is written goes through it. */
   #buffer = Buffer.alloc(4 * SLOT_BYTES);
   /** Where the next page is read to. */
-  #room = Buffer.alloc(0);
+  #scratch = Buffer.alloc(0);
   #isSaving = false;
   #isDamaged = false;
   #isOpen = true;
@@ -214,15 +214,15 @@ export class StatePages {
 
   #readSlots(first: number, slots: number, mark: number): Uint8Array | undefined {
     const size = slots * SLOT_BYTES;
-    if (this.#room.length < size) this.#room = Buffer.allocUnsafeSlow(Math.max(ROOM_BYTES, size));
-    const buffer = this.#room;
+    if (this.#scratch.length < size) this.#scratch = Buffer.allocUnsafeSlow(Math.max(SCRATCH_BYTES, size));
+    const buffer = this.#scratch;
     const read = readSync(this.#file, buffer, 0, size, first * SLOT_BYTES);
     const end = FRAME_BYTES + buffer.readUInt32BE(0);
     if (end === FRAME_BYTES || end > read) return undefined;
     // No Buffer, whose `slice` is no copy.
     const page = new Uint8Array(buffer.buffer, buffer.byteOffset + FRAME_BYTES, end - FRAME_BYTES);
     if (crc32(page, mark >>> 0) !== buffer.readUInt32BE(4)) return undefined;
-    this.#room = buffer.subarray(end);
+    this.#scratch = buffer.subarray(end);
     return page;
   }
 

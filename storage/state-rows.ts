@@ -57,6 +57,6 @@ export class StateRows {
 }
 
 const rowsOf = (changes: Uint8Array): StateRow[] =>
-  decodeRows(changes).flatMap(([room, key, value]): StateRow[] =>
-    room === STATE_NAMESPACE ? [[key, value]] : [],
+  decodeRows(changes).flatMap(([namespace, key, value]): StateRow[] =>
+    namespace === STATE_NAMESPACE ? [[key, value]] : [],
   );

@@ -43,7 +43,7 @@ export class PeerBackup {
   /** Signed by this node itself: another can give an older page, and none that it made. */
   readonly #boxes: SelfSealer;
   readonly #stopping = new AbortController();
-  #shelf: PeerBackupSource | undefined;
+  #source: PeerBackupSource | undefined;
   #isSettled = false;
   #hasRestored = false;
   #cancel: (() => void) | undefined;
@@ -60,10 +60,10 @@ export class PeerBackup {
   }
 
   /** Begins to look after a shelf: `changed` is to be called after each change, `end` before it is closed. */
-  keep(shelf: PeerBackupSource): { changed(): void; end(): void } {
-    this.#shelf = shelf;
+  keep(source: PeerBackupSource): { changed(): void; end(): void } {
+    this.#source = source;
     this.#after(0);
-    return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#shelf = undefined) };
+    return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#source = undefined) };
   }
 
   async stop(): Promise<void> {
@@ -110,7 +110,7 @@ export class PeerBackup {
     if (this.#stopping.signal.aborted) return;
     if (!this.#isSettled && asked.filter(Boolean).length >= othersNeeded()) {
       this.#isSettled = true;
-      this.#shelf?.settle();
+      this.#source?.settle();
       this.#after(0);
     } else this.#after(this.#isSettled ? ROUND_MS : SETTLE_MS);
   }
@@ -123,11 +123,11 @@ export class PeerBackup {
       const theirs = decodeRevisions(await ask(node, { kind: 'revisions' }, signal));
       let taken = 0;
       for (const [page, revision] of theirs.entries()) {
-        const own = this.#shelf?.revisionOf(page);
-        if (own === undefined || this.#shelf === undefined) return false;
+        const own = this.#source?.revisionOf(page);
+        if (own === undefined || this.#source === undefined) return false;
         if (revision > own) {
           const box = decodeBackupPage(await ask(node, { kind: 'give', page }, signal));
-          this.#shelf?.merge(page, revision, this.#boxes.open(contextOf(page, revision), box));
+          this.#source?.merge(page, revision, this.#boxes.open(contextOf(page, revision), box));
           this.#hasRestored = true;
           taken += 1;
         } else if (own > revision && this.#isSettled) {
@@ -137,7 +137,7 @@ export class PeerBackup {
               kind: 'keep',
               page,
               revision: own,
-              box: this.#boxes.seal(contextOf(page, own), this.#shelf.read(page)),
+              box: this.#boxes.seal(contextOf(page, own), this.#source.read(page)),
             },
             signal,
           );

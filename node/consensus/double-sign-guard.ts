@@ -14,7 +14,7 @@ const LISTENING_TICKS = 2;
 
 export interface DoubleSignGuardInit {
   readonly ports: ConsensusPorts;
-  readonly seats: ValidatorIndex;
+  readonly validatorIndex: ValidatorIndex;
   readonly heads: HeadStatements;
   readonly catchUp: CatchUp;
   readonly votes: VoteJournal;
@@ -73,8 +73,8 @@ export class DoubleSignGuard {
 
   /** Is the signer of this vote, at its height, this node? */
   isOwn({ height, validator }: Pick<SignedVote, 'height' | 'validator'>): boolean {
-    const { ports, seats } = this.#init;
-    const id = seats.setAt(height)?.[validator]?.id;
+    const { ports, validatorIndex } = this.#init;
+    const id = validatorIndex.setAt(height)?.[validator]?.id;
     return id !== undefined && equalBytes(id, ports.identity.id);
   }
 
@@ -90,7 +90,7 @@ export class DoubleSignGuard {
   }
 
   #needed(): number {
-    return quorum(this.#init.seats.present().length) - 1;
+    return quorum(this.#init.validatorIndex.present().length) - 1;
   }
 
   /**

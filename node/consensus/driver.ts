@@ -49,12 +49,12 @@ export function createConsensusDriver(ports: ConsensusPorts): ConsensusDriver {
 class Driver implements ConsensusDriver {
   readonly failure: Promise<unknown>;
   readonly #ports: ConsensusPorts;
-  readonly #seats: ValidatorIndex;
+  readonly #validatorIndex: ValidatorIndex;
   readonly #rules: Rules;
   readonly #heads: HeadStatements;
   readonly #catchUp: CatchUp;
   readonly #votes: VoteJournal;
-  readonly #past: DoubleSignGuard;
+  readonly #doubleSignGuard: DoubleSignGuard;
   readonly #signing: VoteSigning;
   readonly #inbox = new DriverInbox();
   readonly #timers = new Map<string, () => void>();
@@ -74,35 +74,35 @@ class Driver implements ConsensusDriver {
   constructor(ports: ConsensusPorts) {
     const { roundTimeoutMs = ROUND_TIMEOUT_MS } = ports;
     this.#ports = ports;
-    this.#seats = new ValidatorIndex(ports);
+    this.#validatorIndex = new ValidatorIndex(ports);
     this.#rules = qbftRules({ roundTimeoutMs, resendMs: RESEND_MS });
-    this.#heads = new HeadStatements(ports, this.#seats);
+    this.#heads = new HeadStatements(ports, this.#validatorIndex);
     this.#forks = new ForkDetector(ports);
-    this.#catchUp = new CatchUp(this.#seats.self, this.#seats.voters());
+    this.#catchUp = new CatchUp(this.#validatorIndex.self, this.#validatorIndex.voters());
     this.#votes = new VoteJournal(ports);
     this.#signing = new VoteSigning(ports);
-    const parts = { ports, seats: this.#seats, heads: this.#heads, catchUp: this.#catchUp };
-    this.#past = new DoubleSignGuard({ ...parts, votes: this.#votes });
+    const parts = { ports, validatorIndex: this.#validatorIndex, heads: this.#heads, catchUp: this.#catchUp };
+    this.#doubleSignGuard = new DoubleSignGuard({ ...parts, votes: this.#votes });
     this.failure = new Promise((resolve) => (this.#fail = resolve));
   }
 
   async start(): Promise<void> {
     const { application, clock, transport } = this.#ports;
     if (this.#state !== 'new') throw new ConsensusError('stopped', 'a driver starts once');
-    const records = await this.#past.open();
+    const records = await this.#doubleSignGuard.open();
     this.#state = 'running';
     const { height, hash } = application.head();
     const head = { height, hash: blockHashOf(hash) };
-    this.#core = new PbftCore(this.#rules, { ...this.#seats.seatAt(height + 1), head, records });
+    this.#core = new PbftCore(this.#rules, { ...this.#validatorIndex.seatAt(height + 1), head, records });
     this.#peers = new ConsensusPeers({
       ports: this.#ports,
-      seats: this.#seats,
+      validatorIndex: this.#validatorIndex,
       rules: this.#rules,
       core: this.#core,
       heads: this.#heads,
       forks: this.#forks,
       catchUp: this.#catchUp,
-      past: this.#past,
+      doubleSignGuard: this.#doubleSignGuard,
       signing: this.#signing,
       timers: this.#timers,
       step: (event) => this.#step(event),
@@ -112,8 +112,8 @@ class Driver implements ConsensusDriver {
     });
     this.#catchUp.reached(height, clock.now());
     transport.onMessage((id, bytes) => {
-      const from = this.#seats.numberOf(id);
-      if (from !== undefined && from !== this.#seats.self) this.#push({ kind: 'wire', from, bytes });
+      const from = this.#validatorIndex.numberOf(id);
+      if (from !== undefined && from !== this.#validatorIndex.self) this.#push({ kind: 'wire', from, bytes });
     });
     this.#push({ kind: 'tick' });
     this.#push({ kind: 'event', event: { kind: 'start' } });
@@ -140,7 +140,7 @@ class Driver implements ConsensusDriver {
       phase: core?.phase ?? 'idle',
       syncing: this.#catchUp.isBehind(),
       abstains: core?.abstains ?? true,
-      recalls: this.#past.silentThrough() !== undefined,
+      recalls: this.#doubleSignGuard.silentThrough() !== undefined,
       othersAheadMs: this.#heads.clockOffsetMs(),
       lastSeen: this.#heads.lastSeen(),
     };
@@ -154,7 +154,7 @@ class Driver implements ConsensusDriver {
     const core = this.#core?.status();
     if (core === undefined || core.abstains || core.round > 0) return undefined;
     const height = core.phase === 'idle' || core.phase === 'proposing' ? core.height : core.height + 1;
-    const validators = this.#seats.setAt(height);
+    const validators = this.#validatorIndex.setAt(height);
     const proposer = validators?.[this.#rules.proposerOf(height, 0, validators.length)];
     return proposer && { height, proposer: proposer.id, isNear: core.phase !== 'preparing' };
   }
@@ -187,7 +187,7 @@ class Driver implements ConsensusDriver {
     try {
       while (this.#state === 'running' && (!this.#inbox.isEmpty || this.#outbox.length > 0)) {
         this.#stepWaiting();
-        if (this.#past.hasNews) await this.#past.remember();
+        if (this.#doubleSignGuard.hasNews) await this.#doubleSignGuard.remember();
         if (this.#votes.isDirty) await this.#votes.sync();
         const outward = this.#outbox;
         this.#outbox = [];
@@ -259,18 +259,18 @@ class Driver implements ConsensusDriver {
         return this.#commit(effect.block, effect.certificate);
       case 'evidence': {
         const { height, validator } = effect.first;
-        const accused = this.#seats.setAt(height)?.[validator]?.id ?? new Uint8Array(32);
+        const accused = this.#validatorIndex.setAt(height)?.[validator]?.id ?? new Uint8Array(32);
         this.#ports.logger.warn({ validator: toHex(accused), vote: effect.first.kind }, 'equivocation');
         const evidence = encodeEvidence(effect.first, effect.second);
         for (const listener of this.#onEvidence) listener(evidence, accused);
         return;
       }
       case 'answer': {
-        const to = this.#seats.peerAt(effect.height, effect.validator);
+        const to = this.#validatorIndex.peerAt(effect.height, effect.validator);
         return to === undefined ? undefined : this.#peers?.answer(to, effect.height, 1);
       }
       case 'syncFrom': {
-        const peer = this.#seats.peerAt(effect.height, effect.validator);
+        const peer = this.#validatorIndex.peerAt(effect.height, effect.validator);
         if (peer !== undefined) this.#catchUp.claim(peer, effect.height - 1);
         this.#look();
       }
@@ -284,7 +284,11 @@ class Driver implements ConsensusDriver {
 
   async #validate(effect: Effect<BlockBody> & { kind: 'validate' }): Promise<void> {
     const { hash, height, body } = effect.block;
-    const proposer = this.#rules.proposerOf(height, effect.round, this.#seats.seatAt(height).validatorCount);
+    const proposer = this.#rules.proposerOf(
+      height,
+      effect.round,
+      this.#validatorIndex.seatAt(height).validatorCount,
+    );
     const fresh = effect.fresh ? { proposer, roundMs: this.#rules.roundTimeoutMs(effect.round) } : undefined;
     const verdict = await validateProposal(this.#ports, body.block, fresh);
     if (!verdict.ok) this.#ports.logger.warn({ height, code: verdict.code }, 'proposal-refused');
@@ -298,13 +302,13 @@ class Driver implements ConsensusDriver {
     if (!application.knowsRules()) return;
     const verdict = await application.validate(block, true);
     if (!verdict.ok) throw new ConsensusError('state-diverged', `height ${proposal.height}: ${verdict.code}`);
-    const n = this.#seats.seatAt(proposal.height).validatorCount;
+    const n = this.#validatorIndex.seatAt(proposal.height).validatorCount;
     const commitCertificate = commitCertificateOf(certificate, n, quorum(n));
     await application.commit(block, commitCertificate, bytes);
     await this.#votes.committed();
     this.#catchUp.reached(proposal.height, clock.now());
-    this.#catchUp.setVoters(this.#seats.voters());
-    const next = this.#seats.seatAt(proposal.height + 1);
+    this.#catchUp.setVoters(this.#validatorIndex.voters());
+    const next = this.#validatorIndex.seatAt(proposal.height + 1);
     // Before the core begins the next height: it may have votes for it that it would answer at once.
     if (!application.knowsRules()) this.#step({ kind: 'abstain', on: true });
     this.#step({ kind: 'committed', height: proposal.height, hash: proposal.hash, next });
@@ -335,7 +339,7 @@ class Driver implements ConsensusDriver {
   /** Says where this node is, and looks whether the network is elsewhere or a heartbeat block is due. */
   #tick(): void {
     this.#peers?.announce();
-    this.#past.tick();
+    this.#doubleSignGuard.tick();
     this.#look();
     this.#heads.compareClocks();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
@@ -349,7 +353,7 @@ class Driver implements ConsensusDriver {
   #look(): void {
     const { application, clock } = this.#ports;
     if (!application.knowsRules()) return this.#waitForRelease();
-    this.#step({ kind: 'abstain', on: this.#past.isSilent() || this.#catchUp.isBehind() });
+    this.#step({ kind: 'abstain', on: this.#doubleSignGuard.isSilent() || this.#catchUp.isBehind() });
     // While what was given is still being taken, asking for the rest would bring it again after every block of it.
     const request = this.#inbox.isInRange ? undefined : this.#catchUp.next(clock.now());
     if (request !== undefined) this.#peers?.send(request.validator, { kind: 'sync', from: request.from });
@@ -386,7 +390,10 @@ class Driver implements ConsensusDriver {
         if (at !== undefined && at > 0) this.#peers?.send(from, { kind: 'sync', from: at });
         return this.#catchUp.failed(from, this.#ports.clock.now());
       }
-      const certificate = votesOf(certified.certificate, this.#seats.seatAt(height + 1).validatorCount);
+      const certificate = votesOf(
+        certified.certificate,
+        this.#validatorIndex.seatAt(height + 1).validatorCount,
+      );
       this.#step({ kind: 'certified', block: certified.proposal, certificate });
     }
   }

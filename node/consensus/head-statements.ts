@@ -25,14 +25,14 @@ interface ReceivedStatement {
 /** The newest signed head statement of each validator: how a node knows, and can show, that its view is fresh. */
 export class HeadStatements {
   readonly #ports: ConsensusPorts;
-  readonly #seats: ValidatorIndex;
+  readonly #validatorIndex: ValidatorIndex;
   /** By peer number. */
   readonly #heard = new Map<number, ReceivedStatement>();
   #clockDiffers = false;
 
-  constructor(ports: ConsensusPorts, seats: ValidatorIndex) {
+  constructor(ports: ConsensusPorts, validatorIndex: ValidatorIndex) {
     this.#ports = ports;
-    this.#seats = seats;
+    this.#validatorIndex = validatorIndex;
   }
 
   /** This node's own statement, signed now. */
@@ -54,7 +54,7 @@ export class HeadStatements {
    * statement is not its own or not newer than the last: a repeated one proves nothing. Whoever has been silent may come
    * back with an earlier time: its clock was set right.
    */
-  hear(peer: number, statement: HeadStatement): number | undefined {
+  receive(peer: number, statement: HeadStatement): number | undefined {
     const { backend, clock } = this.#ports;
     const signer = this.#validator(peer);
     const before = this.#heard.get(peer);
@@ -77,7 +77,7 @@ export class HeadStatements {
   freshness(): HeadFreshness {
     const { height } = this.#ports.application.head();
     const nowMs = this.#ports.clock.now();
-    let statements = this.#validator(this.#seats.self) === undefined ? 0 : 1;
+    let statements = this.#validator(this.#validatorIndex.self) === undefined ? 0 : 1;
     let newest = height;
     for (const [peer, heard] of this.#heard) {
       const isOld = !isFresh(heard, nowMs) || heard.statedAtMs < nowMs - HEAD_STATED_MS;
@@ -107,15 +107,15 @@ export class HeadStatements {
 
   lastSeen(): PeerHead[] {
     return [...this.#heard].flatMap(([peer, { height, seenAtMs }]) => {
-      const id = this.#seats.idOf(peer);
+      const id = this.#validatorIndex.idOf(peer);
       return id === undefined ? [] : [{ id, height, seenAtMs }];
     });
   }
 
   /** Only those who decide now say anything about now: one that was removed counts no more. */
   #validator(peer: number): Validator | undefined {
-    const id = this.#seats.idOf(peer);
-    return id && this.#seats.present().find((validator) => equalBytes(validator.id, id));
+    const id = this.#validatorIndex.idOf(peer);
+    return id && this.#validatorIndex.present().find((validator) => equalBytes(validator.id, id));
   }
 
   #bytes(height: number, hash: Uint8Array, timeMs: number): Uint8Array {

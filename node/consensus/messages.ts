@@ -38,7 +38,7 @@ export interface HeadStatement {
 /** What validators say to each other, around and including the protocol's own messages. */
 export type PeerMessage =
   /** `reserve`, with a proposal: who is to be left out of the votes. Earlier releases do not read it, and leave nobody out. */
-  | { readonly kind: 'vote'; readonly message: Uint8Array; readonly reserve?: readonly number[] }
+  | { readonly kind: 'vote'; readonly message: Uint8Array; readonly standby?: readonly number[] }
   | { readonly kind: 'head'; readonly statement: HeadStatement }
   | { readonly kind: 'sync'; readonly from: number }
   | { readonly kind: 'range'; readonly blocks: readonly CertifiedBytes[] }
@@ -57,7 +57,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
 function fieldsOf(message: PeerMessage): unknown[] {
   switch (message.kind) {
     case 'vote':
-      return message.reserve?.length ? [message.message, message.reserve] : [message.message];
+      return message.standby?.length ? [message.message, message.standby] : [message.message];
     case 'head': {
       const { height, hash, timeMs, signature } = message.statement;
       return [height, hash, timeMs, signature];
@@ -84,11 +84,11 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
     case 'vote': {
       const message = asBytes(fields[1], 1, MESSAGE_BYTES_MAX, 'vote');
       if (fields.length === 2) return { kind, message };
-      const reserve = asArray(fields[2], 1, VALIDATORS_MAX, 'reserve');
+      const standby = asArray(fields[2], 1, VALIDATORS_MAX, 'standby');
       return {
         kind,
         message,
-        reserve: reserve.map((one) => asInteger(one, 0, VALIDATORS_MAX - 1, 'reserve')),
+        standby: standby.map((one) => asInteger(one, 0, VALIDATORS_MAX - 1, 'standby')),
       };
     }
     case 'head': {

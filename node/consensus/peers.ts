@@ -45,13 +45,13 @@ interface Dropped {
 
 export interface ConsensusPeersInit {
   readonly ports: ConsensusPorts;
-  readonly seats: ValidatorIndex;
+  readonly validatorIndex: ValidatorIndex;
   readonly rules: Rules;
   readonly core: PbftCore<BlockBody>;
   readonly heads: HeadStatements;
   readonly catchUp: CatchUp;
   readonly forks: ForkDetector;
-  readonly past: DoubleSignGuard;
+  readonly doubleSignGuard: DoubleSignGuard;
   readonly signing: VoteSigning;
   /** Those of the driver, which cancels them when it stops. */
   readonly timers: Map<string, () => void>;
@@ -69,8 +69,8 @@ export interface ConsensusPeersInit {
 export class ConsensusPeers {
   readonly #init: ConsensusPeersInit;
   readonly #server: BlockServer;
-  readonly #awaited: EmptyBlockRequests;
-  readonly #reserve: StandbyValidators;
+  readonly #emptyBlocks: EmptyBlockRequests;
+  readonly #standby: StandbyValidators;
   /** At most one of each peer. */
   readonly #early = new Map<number, { readonly height: number; readonly block: CertifiedBytes }>();
   #dropped: Dropped = { from: 0, height: 0 };
@@ -81,8 +81,8 @@ export class ConsensusPeers {
   constructor(init: ConsensusPeersInit) {
     this.#init = init;
     this.#server = new BlockServer(init.ports);
-    this.#awaited = new EmptyBlockRequests(init.ports);
-    this.#reserve = new StandbyValidators({
+    this.#emptyBlocks = new EmptyBlockRequests(init.ports);
+    this.#standby = new StandbyValidators({
       ...init,
       clock: init.ports.clock,
       send: (to, bytes) => this.#post(to, bytes),
@@ -91,15 +91,15 @@ export class ConsensusPeers {
 
   /** Something waits in the ledger, or somebody for a block, be it empty: above round 0 that is sure. */
   hasWork(round = 0): boolean {
-    return round > 0 || this.#awaited.hasWork();
+    return round > 0 || this.#emptyBlocks.hasWork();
   }
 
   /** Tells the others where this node is and, should it not vote yet, above which block it will. */
   announce(): void {
-    const { heads, past, ports, seats } = this.#init;
-    if (seats.seatAt(ports.application.head().height + 1).self < 0) return;
+    const { heads, doubleSignGuard, ports, validatorIndex } = this.#init;
+    if (validatorIndex.seatAt(ports.application.head().height + 1).self < 0) return;
     this.send('all', { kind: 'head', statement: heads.own() });
-    const height = past.silentThrough();
+    const height = doubleSignGuard.silentThrough();
     if (typeof height === 'number') this.send('all', { kind: 'await', height });
   }
 
@@ -111,14 +111,14 @@ export class ConsensusPeers {
 
   /** A message of the core, to a validator by its place at the height of the vote. */
   vote(to: number | 'all', message: Message<BlockBody>): void {
-    const { ports, seats } = this.#init;
+    const { ports, validatorIndex } = this.#init;
     const { vote } = message;
     const wire = { kind: 'vote', message: encodeMessage(message) } as const;
-    if (to !== 'all') return this.#post(seats.peerAt(vote.height, to), encodePeerMessage(wire));
-    const reserve =
-      message.kind === 'pre-prepare' ? this.#reserve.choose(vote, message.block.body.bytes.length) : [];
-    const bytes = encodePeerMessage({ ...wire, reserve });
-    const left = this.#reserve.withhold(vote, bytes).map((peer) => seats.idOf(peer));
+    if (to !== 'all') return this.#post(validatorIndex.peerAt(vote.height, to), encodePeerMessage(wire));
+    const standby =
+      message.kind === 'pre-prepare' ? this.#standby.choose(vote, message.block.body.bytes.length) : [];
+    const bytes = encodePeerMessage({ ...wire, standby });
+    const left = this.#standby.withhold(vote, bytes).map((peer) => validatorIndex.idOf(peer));
     ports.transport.broadcast(
       bytes,
       left.filter((id) => id !== undefined),
@@ -127,8 +127,8 @@ export class ConsensusPeers {
 
   /** This member has handed over a transaction, and waits for its block. */
   waits(id: Uint8Array): void {
-    const peer = this.#init.seats.numberOf(id);
-    if (peer !== undefined) this.#reserve.waits(peer);
+    const peer = this.#init.validatorIndex.numberOf(id);
+    if (peer !== undefined) this.#standby.waits(peer);
   }
 
   /** The newest block was decided in this round and is on the disk. */
@@ -139,12 +139,12 @@ export class ConsensusPeers {
       this.#early.delete(from);
       this.#init.queueRange(from, [early.block]);
     }
-    const reserve = this.#reserve.decided(height, round);
-    const block = reserve.length === 0 ? undefined : this.#init.ports.application.blockAt(height);
+    const standby = this.#standby.decided(height, round);
+    const block = standby.length === 0 ? undefined : this.#init.ports.application.blockAt(height);
     if (block === undefined) return;
     // After the answers to those who wait here.
     await new Promise((resolve) => process.nextTick(resolve));
-    for (const peer of reserve) this.send(peer, { kind: 'range', blocks: [block] });
+    for (const peer of standby) this.send(peer, { kind: 'range', blocks: [block] });
   }
 
   /** Votes that were dropped do not come again, and nothing else would say before the next tick that their block is decided. */
@@ -170,8 +170,8 @@ export class ConsensusPeers {
   }
 
   #post(to: number | undefined, bytes: Uint8Array): void {
-    const { ports, seats } = this.#init;
-    const id = to === undefined ? undefined : seats.idOf(to);
+    const { ports, validatorIndex } = this.#init;
+    const id = to === undefined ? undefined : validatorIndex.idOf(to);
     if (id === undefined) return;
     try {
       ports.transport.send(id, bytes);
@@ -218,10 +218,10 @@ export class ConsensusPeers {
     const { heads, catchUp, forks, step } = this.#init;
     switch (message.kind) {
       case 'vote':
-        return this.#takeVote(from, message.message, message.reserve);
+        return this.#takeVote(from, message.message, message.standby);
       case 'head': {
-        const silentMs = heads.hear(from, message.statement);
-        const validator = this.#init.seats.indexAt(this.#init.core.status().height, from);
+        const silentMs = heads.receive(from, message.statement);
+        const validator = this.#init.validatorIndex.indexAt(this.#init.core.status().height, from);
         // Whoever joined since is no validator to a node that is far behind, but has the blocks it wants.
         if (silentMs === undefined && validator >= 0) return;
         catchUp.claim(from, message.statement.height);
@@ -243,8 +243,8 @@ export class ConsensusPeers {
         return;
       }
       case 'await': {
-        if (this.#init.seats.indexAt(this.#init.core.status().height, from) < 0) return;
-        this.#awaited.wish(from, message.height);
+        if (this.#init.validatorIndex.indexAt(this.#init.core.status().height, from) < 0) return;
+        this.#emptyBlocks.request(from, message.height);
         if (this.hasWork()) step({ kind: 'work' });
       }
     }
@@ -254,27 +254,27 @@ export class ConsensusPeers {
    * A vote counts only from its signer's own link, but for those of this node itself, which any peer may show it; one for
    * a height long committed is answered unread.
    */
-  #takeVote(from: number, bytes: Uint8Array, reserve?: readonly number[]): void {
-    const { core, past, seats, signing, step } = this.#init;
+  #takeVote(from: number, bytes: Uint8Array, standby?: readonly number[]): void {
+    const { core, doubleSignGuard, validatorIndex, signing, step } = this.#init;
     const message = decodeMessage(bytes);
     const { height, validator } = message.vote;
     const behind = core.status().height - height;
     if (behind > 1) return this.answer(from, height, 1);
     if (behind === 1) return this.#answerLater(from, height);
     this.#late.delete(from);
-    const set = seats.setAt(height);
+    const set = validatorIndex.setAt(height);
     if (set === undefined) return this.#takeFarVote(from, message.vote);
-    const own = past.isOwn(message.vote);
-    if (seats.indexAt(height, from) !== validator && !own) return;
+    const own = doubleSignGuard.isOwn(message.vote);
+    if (validatorIndex.indexAt(height, from) !== validator && !own) return;
     const verified = verifyMessage(message, signing.verifier(set));
     if (verified === undefined) return this.refuse(from, 'unverified');
     if (own) return this.#recall(verified.vote);
-    if (reserve !== undefined) this.#reserve.follow(verified.vote, reserve);
+    if (standby !== undefined) this.#standby.follow(verified.vote, standby);
     step({ kind: 'message', message: verified });
   }
 
   #recall(vote: SignedVote): void {
-    if (this.#init.past.recalled(vote)) this.#init.step({ kind: 'abstain', on: true });
+    if (this.#init.doubleSignGuard.recalled(vote)) this.#init.step({ kind: 'abstain', on: true });
   }
 
   /** A vote for a height whose set this node does not know yet: a claim of whoever sends it, or its own from a past it lost. */
@@ -290,7 +290,7 @@ export class ConsensusPeers {
   refuse(from: number, code: string): void {
     const count = (this.#refused.get(from) ?? 0) + 1;
     this.#refused.set(from, count);
-    const peer = this.#init.seats.idOf(from);
+    const peer = this.#init.validatorIndex.idOf(from);
     if (peer === undefined || !Number.isInteger(Math.log2(count))) return;
     this.#init.ports.logger.warn({ peer: toHex(peer), code, count }, 'message-refused');
   }
@@ -317,7 +317,7 @@ class EmptyBlockRequests {
     this.#ports = ports;
   }
 
-  wish(peer: number, height: number): void {
+  request(peer: number, height: number): void {
     const { application, clock } = this.#ports;
     const { height: head } = application.head();
     const [heardAtMs, nowMs] = [this.#heardAtMs.get(peer), clock.now()];

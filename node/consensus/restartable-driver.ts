@@ -23,7 +23,7 @@ export class RestartableDriver implements ConsensusDriver {
   }
 
   /** Nothing is signed or committed during the work, nor after one that throws. To be awaited before `stop`. */
-  async rest(work: () => Promise<void>): Promise<void> {
+  async pauseWhile(work: () => Promise<void>): Promise<void> {
     await this.#driver.stop();
     // One that stopped for safety has no successor.
     if (this.#hasFailed) return;

@@ -10,7 +10,7 @@ export const STANDBY_BLOCK_BYTES_MAX = 2_048;
 
 export interface StandbyValidatorsInit {
   readonly clock: Clock;
-  readonly seats: Pick<ValidatorIndex, 'self' | 'seatAt' | 'peerAt'>;
+  readonly validatorIndex: Pick<ValidatorIndex, 'self' | 'seatAt' | 'peerAt'>;
   readonly rules: Pick<Rules, 'proposerOf'>;
   /** Those of the driver, which cancels them when it stops. */
   readonly timers: Map<string, () => void>;
@@ -45,15 +45,15 @@ export class StandbyValidators {
 
   /** For an own proposal: those whose turn is furthest away, and never the next proposer. */
   choose({ height, round }: SignedVote, blockBytes: number): readonly number[] {
-    const { rules, seats } = this.#init;
-    const n = seats.seatAt(height).validatorCount;
+    const { rules, validatorIndex } = this.#init;
+    const n = validatorIndex.seatAt(height).validatorCount;
     // A proposal that is repeated has waited long enough.
     const isFirst = round === 0 && height !== this.#height;
     const count = isFirst && this.#quick > n && blockBytes <= STANDBY_BLOCK_BYTES_MAX ? n - quorum(n) : 0;
     const validators: number[] = [];
     for (let turn = n - 1; turn > 1 && validators.length < count; turn--) {
       const validator = rules.proposerOf(height, turn, n);
-      if (!this.#waiting.has(seats.peerAt(height, validator) ?? -1)) validators.push(validator);
+      if (!this.#waiting.has(validatorIndex.peerAt(height, validator) ?? -1)) validators.push(validator);
     }
     this.#waiting.clear();
     if (isFirst) this.#named = { height, validators };
@@ -62,8 +62,11 @@ export class StandbyValidators {
 
   /** What came with the verified proposal of another. A lie costs `STANDBY_TIMEOUT_MS`. */
   follow({ height, round, validator }: SignedVote, validators: readonly number[]): void {
-    const { rules, seats } = this.#init;
-    if (round === 0 && validator === rules.proposerOf(height, 0, seats.seatAt(height).validatorCount))
+    const { rules, validatorIndex } = this.#init;
+    if (
+      round === 0 &&
+      validator === rules.proposerOf(height, 0, validatorIndex.seatAt(height).validatorCount)
+    )
       this.#named = { height, validators };
   }
 
@@ -77,27 +80,27 @@ export class StandbyValidators {
 
   /** A height is decided; says which peers wait for its block from this node. */
   decided(height: number, round: number): number[] {
-    const { clock, rules, seats, timers } = this.#init;
+    const { clock, rules, validatorIndex, timers } = this.#init;
     if (round > 0) this.#quick = 0;
     if (height !== this.#height) return [];
     timers.get('reserve')?.();
     const isQuick = round === 0 && isWithin(STANDBY_TIMEOUT_MS, this.#begunAtMs, clock.now());
     this.#quick = isQuick ? this.#quick + 1 : 0;
-    const { self, validatorCount: n } = seats.seatAt(height);
+    const { self, validatorCount: n } = validatorIndex.seatAt(height);
     if (self !== rules.proposerOf(height, 0, n) || this.#named.height !== height) return [];
     // Also those who were told the votes after all: the others may have gone on without telling theirs.
-    return this.#named.validators.flatMap((validator) => seats.peerAt(height, validator) ?? []);
+    return this.#named.validators.flatMap((validator) => validatorIndex.peerAt(height, validator) ?? []);
   }
 
   #begin(height: number): void {
-    const { clock, seats, timers } = this.#init;
+    const { clock, validatorIndex, timers } = this.#init;
     this.#height = height;
     this.#begunAtMs = clock.now();
     this.#withheld = new Map();
     if (this.#named.height !== height) return;
     for (const validator of this.#named.validators) {
-      const peer = seats.peerAt(height, validator);
-      if (peer !== undefined && peer !== seats.self) this.#withheld.set(peer, []);
+      const peer = validatorIndex.peerAt(height, validator);
+      if (peer !== undefined && peer !== validatorIndex.self) this.#withheld.set(peer, []);
     }
     if (this.#withheld.size === 0) return;
     timers.set(

@@ -50,12 +50,12 @@ export type ChainReaderStore = Pick<
 export function withBlockSource(store: LedgerStore, blockAt: LedgerStore['blockAt']): ChainReaderStore {
   return {
     blockAt,
-    get: (room, key) => store.get(room, key),
-    list: (room) => store.list(room),
+    get: (namespace, key) => store.get(namespace, key),
+    list: (namespace) => store.list(namespace),
     range: (...range) => store.range(...range),
     write: (rows) => store.write(rows),
     writeSoon: (rows) => store.writeSoon(rows),
-    delete: (room, key) => store.delete(room, key),
+    delete: (namespace, key) => store.delete(namespace, key),
     scrub: () => store.scrub(),
   };
 }

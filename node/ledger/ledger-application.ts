@@ -104,7 +104,7 @@ export class LedgerApplication {
   readonly #listeners = new Set<(committed: CommittedBlock) => void>();
   readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#state)(key);
   #changes: { number: number; promised: boolean; list: readonly SetChange[] } | undefined;
-  #keeper: StateStore;
+  #stateStore: StateStore;
   #state: LedgerState;
   #header: Header | undefined;
   #certificate: CommitCertificate | null = null;
@@ -115,7 +115,7 @@ export class LedgerApplication {
     this.#init = init;
     this.#newest = new RecentBlockCache(init.store);
     this.#hash = init.chainId;
-    this.#keeper = new StateStore(init);
+    this.#stateStore = new StateStore(init);
     this.#state = this.#restored();
     if (this.#header !== undefined) this.#checkRestored();
     this.rules = new RulesVersionGate({
@@ -135,8 +135,8 @@ export class LedgerApplication {
   }
 
   /** Goes on from the block of others to which the store has leapt. @throws as the constructor */
-  leapt(): void {
-    this.#keeper = new StateStore(this.#init);
+  snapshotInstalled(): void {
+    this.#stateStore = new StateStore(this.#init);
     this.#state = this.#restored();
     this.#checkRestored();
     this.#overlays = new Map();
@@ -296,7 +296,7 @@ export class LedgerApplication {
     });
     await this.#init.store.synced();
     this.#decoder.forget(this.#newest.keep(block, stored)?.transactions ?? []);
-    const state = this.#keeper.advance(overlay.state, block.header.height, changes);
+    const state = this.#stateStore.advance(overlay.state, block.header.height, changes);
     carryOverReads(this.#state, state, overlay.changes);
     this.#state = state;
     this.#header = block.header;
@@ -373,13 +373,13 @@ export class LedgerApplication {
   #restored(): LedgerState {
     const head = this.#init.store.head();
     if (head === undefined) {
-      this.#keeper.clear();
+      this.#stateStore.clear();
       return genesisState(this.#init.genesis);
     }
     this.#header = decodeBlock(head.block).header;
     this.#certificate = decodeCertificate(head.certificate);
     this.#hash = hashHeader(this.#header);
-    return this.#keeper.open(this.#header.stateRoot);
+    return this.#stateStore.open(this.#header.stateRoot);
   }
 
   /** A store that was tampered with, or belongs to another chain, does not start. */

@@ -10,7 +10,7 @@ import type { LedgerApplication } from './ledger-application.ts';
  */
 export function withTimeSlicedValidation(
   application: LedgerApplication,
-  ahead?: Pick<StateDiffSync, 'foretell'>,
+  ahead?: Pick<StateDiffSync, 'prefetchDiff'>,
 ): ConsensusApplication {
   /** Judged before, or made here. */
   const known = new WeakSet<Block>();
@@ -26,7 +26,7 @@ export function withTimeSlicedValidation(
     build: (args) => remember(application.build(args)),
     validate: async (block, isCertified) => {
       const isNew = isCertified === true && !known.has(block);
-      if (isNew && (await ahead?.foretell(block)) !== true) await checkSignatures(application, block);
+      if (isNew && (await ahead?.prefetchDiff(block)) !== true) await checkSignatures(application, block);
       remember(block);
       return application.validate(block, isCertified);
     },

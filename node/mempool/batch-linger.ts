@@ -28,8 +28,8 @@ export class BatchLinger {
   /** The senders of the last two blocks. */
   #before: readonly ReadonlySet<string>[] = [];
   #expected: readonly string[] = [];
-  #inVain = 0;
-  #resting = 0;
+  #wastedLingers = 0;
+  #backoffBlocks = 0;
   #cancel: (() => void) | undefined;
 
   constructor(init: BatchLingerInit) {
@@ -54,7 +54,7 @@ export class BatchLinger {
     this.#judgeWait(senders);
     const regulars = [...senders].filter((sender) => this.#before.some((earlier) => earlier.has(sender)));
     this.#before = [senders, ...this.#before.slice(0, 1)];
-    this.#expected = this.#resting === 0 && regulars.length >= REPEAT_SENDERS_MIN ? regulars : [];
+    this.#expected = this.#backoffBlocks === 0 && regulars.length >= REPEAT_SENDERS_MIN ? regulars : [];
     if (this.#expected.length === 0) return;
     this.#cancel = this.#init.clock.setTimeout(() => {
       this.#cancel = undefined;
@@ -63,10 +63,10 @@ export class BatchLinger {
   }
 
   #judgeWait(senders: ReadonlySet<string>): void {
-    this.#resting = Math.max(0, this.#resting - 1);
+    this.#backoffBlocks = Math.max(0, this.#backoffBlocks - 1);
     if (this.#expected.length === 0) return;
     const come = this.#expected.filter((sender) => senders.has(sender)).length;
-    this.#inVain = come < this.#expected.length / 2 ? this.#inVain + 1 : 0;
-    if (this.#inVain >= WASTED_LINGERS_MAX) this.#resting = LINGER_BACKOFF_BLOCKS;
+    this.#wastedLingers = come < this.#expected.length / 2 ? this.#wastedLingers + 1 : 0;
+    if (this.#wastedLingers >= WASTED_LINGERS_MAX) this.#backoffBlocks = LINGER_BACKOFF_BLOCKS;
   }
 }

@@ -22,7 +22,7 @@ export interface TransactionForwarderInit {
   readonly link: { reaches(node: Uint8Array): boolean; send(to: Uint8Array, bytes: Uint8Array): void };
   openBlock(): OpenBlock | undefined;
   /** The next block waits for more, see `Gathering`. */
-  isGathering(): boolean;
+  isLingering(): boolean;
   /** The id of a transaction in a block. */
   hashOf(wire: Uint8Array): Uint8Array;
   /** Tells every member of these. */
@@ -134,7 +134,7 @@ export class TransactionForwarder {
   }
 
   #sendLater(): void {
-    if (this.#cancelAgain !== undefined || !this.#init.isGathering()) return;
+    if (this.#cancelAgain !== undefined || !this.#init.isLingering()) return;
     this.#cancelAgain = this.#init.clock.setTimeout(() => {
       this.#cancelAgain = undefined;
       this.#send(true);

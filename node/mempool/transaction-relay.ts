@@ -29,7 +29,7 @@ export interface TransactionRelayInit extends Omit<TransactionForwarderInit, 'sp
  * where it was submitted is not passed on; should it get lost, it comes again, and then all pass it on.
  */
 export class TransactionRelay {
-  readonly handover: TransactionForwarder;
+  readonly forwarder: TransactionForwarder;
   readonly #init: TransactionRelayInit;
   #queue: Uint8Array[] = [];
   #flushing = false;
@@ -46,7 +46,7 @@ export class TransactionRelay {
       this.#queue.push(...wires);
       void this.#flush();
     };
-    this.handover = new TransactionForwarder({ ...init, spread });
+    this.forwarder = new TransactionForwarder({ ...init, spread });
     init.mempool.onOwnRefused = (wire) => init.log.withdraw(wire);
   }
 
@@ -64,7 +64,7 @@ export class TransactionRelay {
 
   #repeat(): void {
     this.#cancelRepeat = this.#init.clock.setTimeout(() => {
-      const pending = this.#init.mempool.ownPending().filter((wire) => !this.handover.holds(wire));
+      const pending = this.#init.mempool.ownPending().filter((wire) => !this.forwarder.holds(wire));
       this.#isRepeating ||= pending.length > 0;
       this.#queue.push(...pending);
       this.#attempt += 1;
@@ -75,7 +75,7 @@ export class TransactionRelay {
 
   stop(): void {
     this.#cancelRepeat?.();
-    this.handover.stop();
+    this.forwarder.stop();
   }
 
   /** Takes a transaction of one of this node's own people and spreads it. */
@@ -85,7 +85,7 @@ export class TransactionRelay {
     if (admission.kind === 'new') {
       log.add(wire);
       if (log.isLong) log.replace(mempool.ownPending('all'));
-      this.handover.add(admission.hash, wire);
+      this.forwarder.add(admission.hash, wire);
       this.#init.notifyWork();
     }
     return admission;

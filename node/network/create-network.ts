@@ -30,14 +30,14 @@ class MemberNetwork implements Network {
   readonly blocks: NetworkBlocks;
   readonly gossip: MemberGossip;
   readonly direct: DirectMessaging;
-  readonly handover: DirectMessaging;
+  readonly forwarding: DirectMessaging;
   readonly #host: Libp2pHost;
   readonly #membership: Membership;
   readonly #requests: RequestResponse;
   readonly #init: NetworkInit;
   readonly #limits: NetworkLimits;
   readonly #listeners: PeerListener[] = [];
-  #keeper: Reconnector | undefined;
+  #reconnector: Reconnector | undefined;
   #state: 'new' | 'started' | 'stopped' = 'new';
 
   constructor(init: NetworkInit, privateKey: PrivateKey) {
@@ -63,7 +63,7 @@ class MemberNetwork implements Network {
       directFrameBytesMax: limits.gossipBytesMax,
       directQueueBytesMax: 2 * limits.gossipBytesMax,
     };
-    this.handover = new DirectMessaging(FORWARD_PROTOCOL, { ...parts, limits: { ...limits, ...short } });
+    this.forwarding = new DirectMessaging(FORWARD_PROTOCOL, { ...parts, limits: { ...limits, ...short } });
     this.blocks = new HeliaBlocks({ host: () => this.#started(), store: blockstore, membership });
     this.#host.addBlockBroker(
       new BlockExchange({
@@ -87,10 +87,10 @@ class MemberNetwork implements Network {
     const { libp2p } = this.#host;
     await this.#requests.start(libp2p);
     await this.direct.start(libp2p);
-    await this.handover.start(libp2p);
+    await this.forwarding.start(libp2p);
     this.gossip.start(libp2p.services.pubsub);
     // Dial last: a peer that connects finds every protocol answered.
-    this.#keeper = new Reconnector({
+    this.#reconnector = new Reconnector({
       libp2p,
       membership: this.#membership,
       limits: this.#limits,
@@ -98,17 +98,17 @@ class MemberNetwork implements Network {
       hasSpoken: (member) => this.direct.hasSpoken(member),
       onPeer: (node, state) => this.#peerChanged(node, state),
     });
-    this.#keeper.start();
+    this.#reconnector.start();
     this.#init.logger.info({ peerId: this.peerId, addresses: this.addresses() }, 'network-started');
   }
 
   async stop(): Promise<void> {
     if (this.#state !== 'started') return;
     this.#state = 'stopped';
-    this.#keeper?.stop();
+    this.#reconnector?.stop();
     this.gossip.stop();
     this.direct.stop();
-    this.handover.stop();
+    this.forwarding.stop();
     this.#requests.stop();
     await this.#host.stop();
   }
@@ -148,13 +148,13 @@ class MemberNetwork implements Network {
 
   membersChanged(): void {
     this.direct.prune();
-    this.handover.prune();
-    this.#keeper?.tick();
+    this.forwarding.prune();
+    this.#reconnector?.tick();
   }
 
   #peerChanged(node: NodeId, state: 'up' | 'down'): void {
     this.direct.peerChanged(node, state);
-    this.handover.peerChanged(node, state);
+    this.forwarding.peerChanged(node, state);
     for (const listener of this.#listeners) listener(node, state);
   }
 

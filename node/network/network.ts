@@ -120,7 +120,7 @@ export interface Network {
   /** Votes, and blocks for who lacks them. */
   readonly direct: NetworkDirect;
   /** Transactions for the proposer of the next block. */
-  readonly handover: NetworkDirect;
+  readonly forwarding: NetworkDirect;
   /**
    * One request, one answer.
    * @throws NetworkError `unknown-peer` | `not-connected` | `timeout` | `aborted` | `busy` | `refused` | `remote-failed` |

@@ -16,7 +16,7 @@ interface Served {
   readonly protocol: ProtocolId;
   readonly handler: RequestHandler;
   readonly options: HandleOptions;
-  readonly slots: RequestLimiter;
+  readonly limiter: RequestLimiter;
 }
 
 /** Requests and answers, one stream each, with caps on size, time and number. */
@@ -46,7 +46,7 @@ export class RequestResponse {
 
   handle(protocol: ProtocolId, handler: RequestHandler, options: HandleOptions): void {
     if (this.#served.has(protocol)) throw new NetworkError('protocol-taken', { facts: { protocol } });
-    const served = { protocol, handler, options, slots: new RequestLimiter(options.concurrentMax) };
+    const served = { protocol, handler, options, limiter: new RequestLimiter(options.concurrentMax) };
     this.#served.set(protocol, served);
     if (this.#libp2p === undefined) return;
     this.#register(this.#libp2p, served).catch((error: unknown) => {
@@ -155,7 +155,7 @@ export class RequestResponse {
     frames: FrameStream,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const release = served.slots.take(member.key);
+    const release = served.limiter.take(member.key);
     if (release === undefined) return new Uint8Array([STATUS.busy]);
     let working: Promise<Uint8Array> | undefined;
     try {

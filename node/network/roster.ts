@@ -23,7 +23,7 @@ export interface RosterPeer {
  * until a block changes them.
  */
 export class PeerRoster {
-  readonly #member: NodeContext;
+  readonly #context: NodeContext;
   readonly #application: LedgerApplication;
   #height = -1;
   #members: readonly InstitutionEntry[] = [];
@@ -33,7 +33,7 @@ export class PeerRoster {
   #epochs: { present: Epoch; last: Epoch } | undefined;
 
   constructor(member: NodeContext, application: LedgerApplication) {
-    this.#member = member;
+    this.#context = member;
     this.#application = application;
   }
 
@@ -60,7 +60,7 @@ export class PeerRoster {
 
   /** True when the node's own institution has left, or was made to. */
   hasLeft(): boolean {
-    const untilHeight = this.institution(this.#member.keys.id)?.untilHeight ?? null;
+    const untilHeight = this.institution(this.#context.keys.id)?.untilHeight ?? null;
     return untilHeight !== null && untilHeight <= this.#application.height + 1;
   }
 
@@ -76,7 +76,7 @@ export class PeerRoster {
     this.#epochs = { present, last };
     const members = membersAt(this.#get, height + 1);
     const coming = membersAt(this.#get, last.fromHeight);
-    const told = this.#member.config.peers.map(({ node, peerId, addresses }) => ({
+    const told = this.#context.config.peers.map(({ node, peerId, addresses }) => ({
       id: new Uint8Array(Buffer.from(node, 'hex')),
       peerId,
       addresses,

@@ -22,11 +22,11 @@ export type DepositReleaserInit = CommittedView &
  */
 export class DepositReleaser {
   readonly #init: DepositReleaserInit;
-  readonly #cabinet: ShareStore;
+  readonly #shareStore: ShareStore;
 
   constructor(init: DepositReleaserInit) {
     this.#init = init;
-    this.#cabinet = new ShareStore({ ...init, state: () => init.head().state });
+    this.#shareStore = new ShareStore({ ...init, state: () => init.head().state });
   }
 
   /** @throws ProxyRefusal */
@@ -34,7 +34,7 @@ export class DepositReleaser {
     const { backend, chainId, keys } = this.#init;
     await waitForFreshView(this.#init, signal);
     const before = this.#ground(request);
-    const part = await this.#cabinet.partOf(before.sharing, signal);
+    const part = await this.#shareStore.partOf(before.sharing, signal);
     const sealed = await this.#init.fetchBlock(before.sharing.sealed, signal);
     const capsules: ReleaseCapsule[] = [];
     for (const item of request.items) {
@@ -47,7 +47,7 @@ export class DepositReleaser {
     if (toHex(sharing.id) !== toHex(before.sharing.id)) throw new ProxyRefusal('sharing-off');
     // Shared again meanwhile: this node's share is another one now, and is given when it is asked again.
     if (sharing.sharesHeight !== before.sharing.sharesHeight) throw new ProxyRefusal('stale-view');
-    const index = this.#cabinet.index();
+    const index = this.#shareStore.index();
     const view = this.#init.head();
     const box = sealRelease(backend, {
       holder: { id: keys.id, index, secretKey: keys.validator.secretKey },
@@ -71,7 +71,7 @@ export class DepositReleaser {
 
   /** Wipes the opened shares of a deposit that is over. */
   forget(sharing: Uint8Array): void {
-    this.#cabinet.forget(toHex(sharing));
+    this.#shareStore.forget(toHex(sharing));
   }
 
   /** Whom a refusal is about, once the request is on the ledger. */

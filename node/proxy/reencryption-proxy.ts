@@ -50,13 +50,13 @@ type ProxyRequest =
  */
 export class ReencryptionProxy {
   readonly #init: ReencryptionProxyInit & { verified: VerifiedHeaderCache };
-  readonly #cabinet: ShareStore;
+  readonly #shareStore: ShareStore;
   readonly #releases: DepositReleaser;
   readonly #refusals: RefusalLog;
 
   constructor(init: ReencryptionProxyInit) {
     this.#init = { ...init, verified: new VerifiedHeaderCache() };
-    this.#cabinet = new ShareStore({ ...init, state: () => init.head().state });
+    this.#shareStore = new ShareStore({ ...init, state: () => init.head().state });
     this.#releases = new DepositReleaser(this.#init);
     const { clock, refusalStore: store } = init;
     const setTimeout = (fn: () => void, ms: number): (() => void) => clock.setTimeout(fn, ms);
@@ -116,19 +116,19 @@ export class ReencryptionProxy {
 
   /** Wipes the shares of a revoked grant. */
   revoked(grantId: Uint8Array): void {
-    this.#cabinet.forget(toHex(grantId));
+    this.#shareStore.forget(toHex(grantId));
   }
 
   /** Wipes what is opened of a grant or deposit (32-byte id) whose blocks are gone. */
   released(owner: Uint8Array): void {
-    this.#cabinet.forget(toHex(owner));
+    this.#shareStore.forget(toHex(owner));
     this.#releases.forget(owner);
   }
 
   async #answer(accessId: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     await waitForFreshView(this.#init, signal);
     const { access, grant } = this.#authorize(accessId);
-    const { shares } = await this.#cabinet.partOf(grant, signal);
+    const { shares } = await this.#shareStore.partOf(grant, signal);
     const items: ProxyAnswerItem[] = [];
     for (const [item] of access.items.entries()) {
       signal.throwIfAborted();
@@ -141,7 +141,7 @@ export class ReencryptionProxy {
     const payload = {
       access: accessId,
       node: keys.id,
-      index: this.#cabinet.index(),
+      index: this.#shareStore.index(),
       height: access.height,
       items,
     };
@@ -188,7 +188,7 @@ export class ReencryptionProxy {
     const conversion = convert(backend, {
       share,
       E: slot.E,
-      index: this.#cabinet.index(),
+      index: this.#shareStore.index(),
       context: {
         chainId,
         grantId: grant.id,

@@ -42,8 +42,8 @@ const ENTRY_BYTES_MAX = 512;
 
 /** Where refusals outlast the process: rows of the node's own database. */
 export interface RefusalStore {
-  list(room: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
-  update(room: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
+  list(namespace: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
+  update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
 }
 
 /**

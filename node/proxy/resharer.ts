@@ -87,7 +87,7 @@ export interface ResharerInit {
  */
 export class Resharer {
   readonly #init: ResharerInit;
-  readonly #cabinet: ShareStore;
+  readonly #shareStore: ShareStore;
   readonly #aborter = new AbortController();
   /** Grants and deposits whose holders are to change, by hex id. */
   readonly #due = new Map<string, Uint8Array>();
@@ -102,7 +102,7 @@ export class Resharer {
 
   constructor(init: ResharerInit) {
     this.#init = init;
-    this.#cabinet = new ShareStore({ ...init, state: () => init.head().state });
+    this.#shareStore = new ShareStore({ ...init, state: () => init.head().state });
   }
 
   start(): void {
@@ -231,7 +231,7 @@ export class Resharer {
   #done(name: string, id: Uint8Array): void {
     this.#due.delete(name);
     this.#later.delete(name);
-    this.#cabinet.forget(name);
+    this.#shareStore.forget(name);
     if (this.#due.size === 0) this.#judged.clear();
     this.#init.logger.info({ owner: toHex(id) }, 'reshared');
   }
@@ -268,7 +268,7 @@ export class Resharer {
     const dealt = dealSubShares(backend, {
       owner: held.id,
       epoch: epoch.number,
-      dealer: { id: keys.id, index: this.#cabinet.index(), secretKey: keys.validator.secretKey },
+      dealer: { id: keys.id, index: this.#shareStore.index(), secretKey: keys.validator.secretKey },
       ...part,
       threshold: reshareThreshold(genesis, held, members.length),
       holders: members.map(({ id, index, sealKey }) => ({ id, index, seal: sealKey })),
@@ -287,7 +287,7 @@ export class Resharer {
   /** A share that this node never got right it can not share again: the others do. */
   async #partOf(held: Held, signal: AbortSignal): Promise<HeldPart | undefined> {
     try {
-      return await this.#cabinet.partOf(held, signal);
+      return await this.#shareStore.partOf(held, signal);
     } catch (error) {
       signal.throwIfAborted();
       const { name } = error instanceof Error ? error : { name: 'unknown' };
@@ -333,7 +333,7 @@ export class Resharer {
         owner: held.id,
         epoch: deal.epoch,
         dealer: { id: dealer.id, index, signPublicKey: dealer.validatorKey },
-        holder: { id: keys.id, index: this.#cabinet.index(), seal: keys.seal },
+        holder: { id: keys.id, index: this.#shareStore.index(), seal: keys.seal },
         count: commitmentsOf(held).length,
         commitments,
         lock: lockOf(held),

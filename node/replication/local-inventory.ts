@@ -17,7 +17,7 @@ const NONE = new Uint8Array(0);
 
 export interface LocalInventoryInit {
   readonly rows: Pick<LedgerStore, 'get' | 'write'>;
-  readonly register: Pick<RecordNumbering, 'count' | 'advance' | 'record' | 'numberOf'>;
+  readonly numbering: Pick<RecordNumbering, 'count' | 'advance' | 'record' | 'numberOf'>;
   readonly has: (cid: CID) => Promise<boolean>;
   /** Every block of a record, header first; undefined when header or list of its body is not here, or damaged. */
   readonly blocksOf: (header: CID) => Promise<readonly CID[] | undefined>;
@@ -74,7 +74,7 @@ export class LocalInventory {
 
   /** Takes over what was written down, if the disk is still like that. */
   async recall(): Promise<void> {
-    const { rows, register } = this.#init;
+    const { rows, numbering } = this.#init;
     const stopped = rows.get(STOPPED, KEY);
     const counts = stopped ?? rows.get(STOPPED, NOTED);
     if (counts === undefined) return;
@@ -83,14 +83,14 @@ export class LocalInventory {
     const view = new DataView(counts.buffer, counts.byteOffset);
     const through = view.getUint32(0);
     const sections = Array.from({ length: sectionCount(through) }, (_, i) => rows.get(SEEN, uint32(i)));
-    if (through > register.count || sections.includes(undefined)) return;
+    if (through > numbering.count || sections.includes(undefined)) return;
     for (const [i, bits = NONE] of sections.entries()) {
       this.held.replace(i, bits.subarray(0, bits.length / 2));
       this.gone.replace(i, bits.subarray(bits.length / 2));
     }
     [this.#through, this.#gone] = [through, view.getUint32(4)];
     this.#written = sections.map((_, i) => this.#hashOf(i));
-    if (stopped === undefined) this.doubt();
+    if (stopped === undefined) this.markSuspect();
     for (let i = 0; i < SAMPLES && through > 0; i += 1) {
       const number = randomInt(through);
       if (!this.held.has(number) || (await this.look(number)) || this.gone.has(number)) continue;
@@ -100,8 +100,8 @@ export class LocalInventory {
 
   /** Looks at the next records until `isOver`. Gives whether there are others. */
   async examine(isOver: () => boolean): Promise<boolean> {
-    const { register } = this.#init;
-    while (this.#through < register.count) {
+    const { numbering } = this.#init;
+    while (this.#through < numbering.count) {
       if (isOver()) return true;
       await this.look(this.#through);
       this.#through += 1;
@@ -115,7 +115,7 @@ export class LocalInventory {
   }
 
   /** The disk may have lost more than one record. */
-  doubt(): void {
+  markSuspect(): void {
     this.#again = { from: 0, to: this.#through };
   }
 
@@ -129,7 +129,7 @@ export class LocalInventory {
 
   /** Looks on the disk for one record. Gives whether it is here. */
   async look(number: number): Promise<boolean> {
-    const record = this.#init.register.record(number);
+    const record = this.#init.numbering.record(number);
     if (record === undefined) {
       this.erased(number);
       return false;

@@ -52,7 +52,7 @@ export interface RecordDag {
 export async function walkRecords(
   headers: readonly CID[],
   patient: Uint8Array,
-  recordOf: RecordHeaderParser,
+  parseHeader: RecordHeaderParser,
   read: (cid: CID) => Promise<Uint8Array | undefined>,
 ): Promise<RecordDag> {
   const present = new Map<string, CID>();
@@ -67,7 +67,7 @@ export async function walkRecords(
   for (const header of headers) {
     const headerBytes = await visit(header);
     if (headerBytes === undefined) continue;
-    const { recordId, links } = decodeOrMalformed(() => recordOf(headerBytes, patient));
+    const { recordId, links } = decodeOrMalformed(() => parseHeader(headerBytes, patient));
     records.push({ recordId, header });
     for (const root of links) {
       const rootBytes = await visit(root);

@@ -16,7 +16,7 @@ const BLOCKS_AT_ONCE = 16;
 export interface ReplicaHolderInit {
   readonly chainId: Uint8Array;
   readonly blockstore: DurableBlockstore;
-  readonly recordOf: RecordHeaderParser;
+  readonly parseHeader: RecordHeaderParser;
   /** 32 bytes that name chain, patient and the records with their headers; what a receipt is signed over. */
   readonly storedHashOf: (
     chainId: Uint8Array,
@@ -26,7 +26,7 @@ export interface ReplicaHolderInit {
   /** Signs a stored hash with this node's validator key, 64 bytes. */
   readonly signReceipt: (storedHash: Uint8Array) => Uint8Array;
   /** Default: nothing is refused, and nothing is ever deleted behind the back of a receipt. */
-  readonly custody?: PendingBlockPolicy;
+  readonly pendingBlocks?: PendingBlockPolicy;
 }
 
 /** What becomes of blocks that no committed transaction names yet. */
@@ -57,7 +57,7 @@ export class ReplicaHolder {
       case 'have':
         return encodeReplicaResponse({ kind: 'missing', cids: await this.#lacking(request.cids) });
       case 'store':
-        await this.#init.custody?.take(request.blocks);
+        await this.#init.pendingBlocks?.take(request.blocks);
         // The store hashes every block against its CID and returns after the disk has it.
         await Promise.all(
           request.blocks.map(({ cid, bytes: block }) => this.#init.blockstore.put(cid, block)),
@@ -74,20 +74,20 @@ export class ReplicaHolder {
    * @throws NetworkError `malformed` when a block is no record header of `patient` or no body root
    */
   async receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
-    const { custody } = this.#init;
+    const { pendingBlocks } = this.#init;
     const look = (): Promise<ReplicaResponse> => this.#receipt(patient, headers);
-    return await (custody === undefined ? look() : custody.undisturbed(look));
+    return await (pendingBlocks === undefined ? look() : pendingBlocks.undisturbed(look));
   }
 
   async #receipt(patient: Uint8Array, headers: readonly CID[]): Promise<ReplicaResponse> {
-    const { chainId, custody, recordOf, signReceipt, storedHashOf } = this.#init;
-    const { missing, present, records } = await walkRecords(headers, patient, recordOf, async (cid) =>
+    const { chainId, pendingBlocks, parseHeader, signReceipt, storedHashOf } = this.#init;
+    const { missing, present, records } = await walkRecords(headers, patient, parseHeader, async (cid) =>
       this.#readWhole(cid),
     );
     if (missing.length > 0) return { kind: 'missing', cids: missing.slice(0, REPLICA_LINKS_MAX) };
-    await custody?.promise([...present.values()]);
+    await pendingBlocks?.promise([...present.values()]);
     const signature = signReceipt(storedHashOf(chainId, patient, records));
-    custody?.signed(records);
+    pendingBlocks?.signed(records);
     return { kind: 'receipt', signature };
   }
 

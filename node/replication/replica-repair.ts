@@ -45,7 +45,7 @@ export interface ReplicaRepairInit extends Omit<InventoryPollerInit, 'now' | 're
   /** All institutions that decide now, this one among them. */
   readonly members: () => readonly Uint8Array[];
   readonly connected: () => readonly Uint8Array[];
-  readonly register: Pick<RecordNumbering, 'count' | 'advance' | 'follow' | 'record' | 'numberOf'>;
+  readonly numbering: Pick<RecordNumbering, 'count' | 'advance' | 'follow' | 'record' | 'numberOf'>;
   readonly rows: Pick<LedgerStore, 'get' | 'write' | 'writeSoon'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -85,13 +85,13 @@ export class ReplicaRepair {
 
   constructor(init: ReplicaRepairInit) {
     this.#init = init;
-    const { register, clock, self } = init;
+    const { numbering, clock, self } = init;
     this.#keptAtMs = clock.now();
     this.#own = new LocalInventory(init);
     this.#watch = new InventoryPoller({
       ...init,
       now: () => clock.now(),
-      record: (number) => register.record(number),
+      record: (number) => numbering.record(number),
       members: () => init.members().filter((id) => !equalBytes(id, self)),
     });
   }
@@ -115,7 +115,7 @@ export class ReplicaRepair {
 
   /** Numbers the records of new blocks while these are in memory, and looks for them a little later. */
   committed(): void {
-    if (!this.#stopping.signal.aborted) this.#init.register.follow();
+    if (!this.#stopping.signal.aborted) this.#init.numbering.follow();
     this.wake(Math.max(SETTLE_MS, this.#own.through / RECORDS_PER_MS));
   }
 
@@ -134,13 +134,13 @@ export class ReplicaRepair {
 
   /** This node has just signed for a record. */
   async stored(id: Uint8Array): Promise<void> {
-    const number = this.#init.register.numberOf(id);
+    const number = this.#init.numbering.numberOf(id);
     if (number !== undefined && number < this.#own.through) await this.#own.look(number);
   }
 
   /** A record was erased, or replaced by its device. */
   released(id: Uint8Array): void {
-    const number = this.#init.register.numberOf(id);
+    const number = this.#init.numbering.numberOf(id);
     if (number !== undefined && number < this.#own.through) this.#own.erased(number);
   }
 
@@ -149,15 +149,15 @@ export class ReplicaRepair {
    * @returns bytes read; undefined behind the last record
    */
   async reread(number: number): Promise<number | undefined> {
-    const { register, blocksOf, read, logger } = this.#init;
+    const { numbering, blocksOf, read, logger } = this.#init;
     if (number >= this.#own.through) return undefined;
-    const record = this.#own.held.has(number) ? register.record(number) : undefined;
+    const record = this.#own.held.has(number) ? numbering.record(number) : undefined;
     if (record === undefined) return 0;
     let bytes = 0;
     const blocks = await blocksOf(record.header);
     for (const cid of blocks ?? []) bytes += (await read(cid))?.length ?? 0;
     // What was damaged is set aside by now, so that a look finds out.
-    if (!(await this.#own.look(number)) && register.record(number) !== undefined) {
+    if (!(await this.#own.look(number)) && numbering.record(number) !== undefined) {
       logger.warn({ record: number }, 'own-copy-missing');
       this.wake(0);
     }
@@ -178,12 +178,12 @@ export class ReplicaRepair {
       case 'section':
         return encodeRepairMessage({ bits: this.#own.held.section(request.section) });
       case 'prove': {
-        const isKept = this.#init.register.record(request.record) !== undefined;
+        const isKept = this.#init.numbering.record(request.record) !== undefined;
         const block = isKept ? await this.#init.read(request.cid) : undefined;
         if (isKept && block === undefined && this.#own.held.has(request.record)) {
           this.#init.logger.warn({ record: request.record }, 'own-copy-missing');
           // Where one is missing others may be: all are looked at again.
-          this.#own.doubt();
+          this.#own.markSuspect();
           this.wake(0);
         }
         const { self } = this.#init;
@@ -224,12 +224,12 @@ export class ReplicaRepair {
 
   /** Numbers what was committed and looks whether it is here. Gives whether something is left to be looked at. */
   async #lookAround(): Promise<boolean> {
-    const { register, clock } = this.#init;
+    const { numbering, clock } = this.#init;
     const untilMs = clock.now() + ROUND_MS;
     for (;;) {
       const isOver = startTimeSlice();
-      let isMore = register.advance(1);
-      while (isMore && !isOver()) isMore = register.advance(1);
+      let isMore = numbering.advance(1);
+      while (isMore && !isOver()) isMore = numbering.advance(1);
       const isLeft = await this.#own.examine(isOver);
       if (!isMore && !isLeft) return false;
       await this.#pause(0);
@@ -289,10 +289,10 @@ export class ReplicaRepair {
 
   /** Gives whether copies were made. */
   async #copy(work: ReplicaCensus['work']): Promise<boolean> {
-    const { register, bodyBytesOf, clock, logger } = this.#init;
+    const { numbering, bodyBytesOf, clock, logger } = this.#init;
     if (work.length === 0) return false;
     const willing = this.#near().filter((one) => !one.isDoubted && one.unwillingUntilMs <= clock.now());
-    const jobs = await planRepairJobs(work, willing, (number) => register.record(number), bodyBytesOf);
+    const jobs = await planRepairJobs(work, willing, (number) => numbering.record(number), bodyBytesOf);
     const budget = new BandwidthLimiter(this.#init.clock);
     let records = 0;
     const open = jobs.values();
@@ -331,10 +331,10 @@ export class ReplicaRepair {
 
   /** Asks a member to prove one block that it says to hold: over a nonce, so that it has to have the bytes now. */
   async #challenge(member: PeerInventory): Promise<void> {
-    const { register, blocksOf, read, ask, logger } = this.#init;
+    const { numbering, blocksOf, read, ask, logger } = this.#init;
     if (!this.#watch.speaks(member)) return;
     const number = this.#draw(member);
-    const record = number === undefined ? undefined : register.record(number);
+    const record = number === undefined ? undefined : numbering.record(number);
     const blocks = record && (await blocksOf(record.header));
     const cid = blocks?.[randomInt(blocks.length)];
     const block = cid && (await read(cid));
@@ -344,7 +344,7 @@ export class ReplicaRepair {
       const answer = await ask(member.id, { kind: 'prove', record: number, cid, nonce }, this.#patience());
       const isGood = equalBytes(decodePossessionProof(answer), proofOf(nonce, member.id, block));
       // Erased while it was asked for: nobody has to have it.
-      if (!isGood && register.record(number) === undefined) return;
+      if (!isGood && numbering.record(number) === undefined) return;
       member.proved(number, isGood);
       if (!isGood) logger.warn({ peer: toHex(member.id), record: number }, 'copy-not-proved');
     } catch (error) {

@@ -189,8 +189,8 @@ class RecordReplication implements Replication {
     headers: readonly CID[],
     signal: AbortSignal,
   ): Promise<Pick<RecordDag, 'records'> & { cids: CID[] }> {
-    const { recordOf, network } = this.#init;
-    const { present, records } = await walkRecords(headers, patient, recordOf, async (cid) =>
+    const { parseHeader, network } = this.#init;
+    const { present, records } = await walkRecords(headers, patient, parseHeader, async (cid) =>
       network.blocks.get(cid, { signal }),
     );
     if (present.size > REPLICA_LINKS_MAX) {

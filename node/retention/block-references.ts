@@ -86,8 +86,8 @@ export class BlockReferences {
 
   /** The digests of blocks that rows of `link` link. */
   linkedIn(rows: readonly PrivateRow[]): Uint8Array[] {
-    return rows.flatMap(([room, key, value]) =>
-      room === OF_BLOCK && value !== null ? [key.slice(0, ID_BYTES)] : [],
+    return rows.flatMap(([namespace, key, value]) =>
+      namespace === OF_BLOCK && value !== null ? [key.slice(0, ID_BYTES)] : [],
     );
   }
 

@@ -40,7 +40,7 @@ export const SECURE_DELETE_PENDING: PrivateRow = [UNSCRUBBED, HEIGHT, NONE];
 
 export interface BlockRetentionInit {
   store: ChainReaderStore;
-  links: BlockReferences;
+  references: BlockReferences;
   clock: Clock;
   logger: Logger;
   state(): LedgerState;
@@ -102,13 +102,13 @@ export class BlockRetention {
   /** True when nothing that the chain says is left to be done. */
   settled(): boolean {
     const { store, height } = this.#init;
-    const isPending = [LEAVING, FORGETTING].some((room) => store.range(room, NONE, 1).length > 0);
+    const isPending = [LEAVING, FORGETTING].some((namespace) => store.range(namespace, NONE, 1).length > 0);
     return this.#through() >= height() && !isPending;
   }
 
   /** A block came by: if it is a header, or a list of body blocks, what it names is kept for its record. */
   async seen(cid: CID): Promise<void> {
-    await this.#readAll(this.#init.links.ownersOf(cid));
+    await this.#readAll(this.#init.references.ownersOf(cid));
   }
 
   #schedule(delayMs: number): void {
@@ -203,23 +203,23 @@ export class BlockRetention {
   }
 
   #write(rows: readonly PrivateRow[]): void {
-    const { store, links, linked } = this.#init;
-    if (rows.some(([room]) => TO_DO.includes(room))) this.#isIdle = false;
+    const { store, references, linked } = this.#init;
+    if (rows.some(([namespace]) => TO_DO.includes(namespace))) this.#isIdle = false;
     store.writeSoon(rows);
-    linked(links.linkedIn(rows));
+    linked(references.linkedIn(rows));
   }
 
   #rowsOf(one: RetentionEffect): PrivateRow[] {
-    const { links } = this.#init;
+    const { references } = this.#init;
     switch (one.kind) {
       case 'keep':
         return [
-          ...links.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment),
+          ...references.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment),
           ...this.#ofTheGone(one),
         ];
       case 'record': {
         const row = concatBytes(one.person, one.header.bytes);
-        const header = links.link(one.owner, one.person, [one.header], REFERENCE_KIND.header);
+        const header = references.link(one.owner, one.person, [one.header], REFERENCE_KIND.header);
         return [...header, [UNREAD, one.owner, row], ...this.#ofTheGone(one)];
       }
       case 'newest': {
@@ -253,12 +253,15 @@ export class BlockRetention {
 
   /** Refused from here on, deleted soon: what the owner alone keeps as far as it is known now. */
   #leaving(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
-    return [[LEAVING, owner, person], ...this.#init.links.erased(this.#init.links.goingWith(owner))];
+    return [
+      [LEAVING, owner, person],
+      ...this.#init.references.erased(this.#init.references.goingWith(owner)),
+    ];
   }
 
   async #leave(): Promise<void> {
     const { store } = this.#init;
-    this.#isIdle ||= TO_DO.every((room) => store.range(room, NONE, 1).length === 0);
+    this.#isIdle ||= TO_DO.every((namespace) => store.range(namespace, NONE, 1).length === 0);
     // In between, new blocks are gone through: what they erase is refused at once.
     if (!this.#isIdle && (await this.#readOn())) return this.wake();
     if (!this.#isIdle) await this.#letAll();
@@ -278,10 +281,14 @@ export class BlockRetention {
   }
 
   async #letAll(): Promise<void> {
-    const { store, links } = this.#init;
+    const { store, references } = this.#init;
     for (const rows of this.#pages(FORGETTING)) {
       for (const [person] of rows) {
-        for (let owners = links.ownersBy(person); owners.length > 0; owners = links.ownersBy(person)) {
+        for (
+          let owners = references.ownersBy(person);
+          owners.length > 0;
+          owners = references.ownersBy(person)
+        ) {
           for (const owner of owners) await this.#let(owner, person);
         }
         store.delete(FORGETTING, person);
@@ -292,9 +299,9 @@ export class BlockRetention {
   }
 
   /** The rows of a room, some at a time: there may be one for every record that other nodes hold. */
-  *#pages(room: string, first: Uint8Array = NONE): Generator<[key: Uint8Array, value: Uint8Array][]> {
+  *#pages(namespace: string, first: Uint8Array = NONE): Generator<[key: Uint8Array, value: Uint8Array][]> {
     for (let from = first; ;) {
-      const rows = this.#init.store.range(room, NONE, ROWS_AT_ONCE, from);
+      const rows = this.#init.store.range(namespace, NONE, ROWS_AT_ONCE, from);
       const last = rows.at(-1)?.[0];
       if (last === undefined) return;
       yield rows;
@@ -308,12 +315,12 @@ export class BlockRetention {
     if (this.#stopped) throw new Error('stopped');
     // Its body may have come after the record was agreed on.
     await this.#readAll([owner]);
-    const going = this.#init.links.goingWith(owner);
-    store.write(this.#init.links.erased(going));
+    const going = this.#init.references.goingWith(owner);
+    store.write(this.#init.references.erased(going));
     for (const { cid } of going) await this.#init.delete(cid);
     onRelease(owner);
     store.write([
-      ...this.#init.links.release(owner, person),
+      ...this.#init.references.release(owner, person),
       [UNREAD, owner, null],
       [LEAVING, owner, null],
       SECURE_DELETE_PENDING,
@@ -338,14 +345,14 @@ export class BlockRetention {
 
   /** Rows that link the body of a record to it; none while its header is not here. */
   async #read(owner: Uint8Array): Promise<PrivateRow[]> {
-    const { store, links, bodyOf } = this.#init;
+    const { store, references, bodyOf } = this.#init;
     const row = store.get(UNREAD, owner);
     if (row === undefined) return [];
     const person = row.slice(0, ID_BYTES);
     const body = await bodyOf(CID.decode(row.slice(ID_BYTES)));
     // Asked again: while the header was read, the record may have left with everything.
     if (body === undefined || store.get(UNREAD, owner) === undefined) return [];
-    const claimed = links.link(owner, person, body, REFERENCE_KIND.body);
+    const claimed = references.link(owner, person, body, REFERENCE_KIND.body);
     // A record that is leaving takes what it names along and brings nothing back.
     const isLeaving = store.get(LEAVING, owner) !== undefined;
     const rows = isLeaving ? claimed.filter(([, , value]) => value !== null) : claimed;

@@ -22,7 +22,7 @@ export const PENDING_UPLOAD_TTL_MS = 24 * 3_600_000;
 
 export interface PendingUploadsInit {
   store: LedgerStore;
-  links: BlockReferences;
+  references: BlockReferences;
   clock: Clock;
   logger: Logger;
   /** True when this node has gone through everything that a quorum has committed: only then is anything deleted. */
@@ -81,14 +81,14 @@ export class PendingUploads {
    * @returns false when the person has too much unfinished already: nothing is noted then
    */
   stage(blocks: readonly { cid: CID; bytes: Uint8Array }[], person: Uint8Array = NOBODY): boolean {
-    const { store, links, clock } = this.#init;
+    const { store, references, clock } = this.#init;
     const time = uint64(clock.now());
     const rows: PrivateRow[] = [];
     let added = 0;
     for (const { cid, bytes } of blocks) {
       const { digest } = cid.multihash;
       const known = store.get(UNFINISHED, digest);
-      if (known === undefined && links.isLinked(digest)) continue;
+      if (known === undefined && references.isLinked(digest)) continue;
       if (known === undefined) added += bytes.length;
       // Who sent it first answers for it; that it came again makes it young.
       const owner = known?.subarray(0, ID_BYTES) ?? person;
@@ -116,8 +116,10 @@ export class PendingUploads {
    * ever deleted, so a promise that gets there no later than that needs no wait.
    */
   async promise(cids: readonly CID[]): Promise<void> {
-    const { store, links } = this.#init;
-    const digests = cids.map(({ multihash }) => multihash.digest).filter((digest) => !links.isLinked(digest));
+    const { store, references } = this.#init;
+    const digests = cids
+      .map(({ multihash }) => multihash.digest)
+      .filter((digest) => !references.isLinked(digest));
     if (digests.length === 0) return;
     const unwritten = this.#sinceWritten();
     const isLate = !digests.every((digest) => unwritten.get(toHex(digest)) === true);
@@ -138,14 +140,14 @@ export class PendingUploads {
 
   /** Forgets what has been committed, and deletes what nobody finished. Resolves with the number of blocks deleted. */
   async sweep(): Promise<number> {
-    const { store, links, clock, isSettled, logger } = this.#init;
-    const finished = [...this.#rows()].filter(({ digest }) => links.isLinked(digest));
+    const { store, references, clock, isSettled, logger } = this.#init;
+    const finished = [...this.#rows()].filter(({ digest }) => references.isLinked(digest));
     this.#drop(finished);
     const oldMs = clock.now() - this.#keptMs;
     let deleted = 0;
     for (const row of [...this.#rows()].filter(({ timeMs }) => timeMs <= oldMs)) {
       const isKept = (): boolean =>
-        links.isLinked(row.digest) ||
+        references.isLinked(row.digest) ||
         store.get(PROMISED, row.digest) !== undefined ||
         // It may have come again since.
         (this.#row(row.digest)?.timeMs ?? Number.POSITIVE_INFINITY) > oldMs;
@@ -192,9 +194,9 @@ export class PendingUploads {
 
   /** What of a person's has been committed counts no longer. */
   #settle(person: Uint8Array): void {
-    const { links } = this.#init;
+    const { references } = this.#init;
     this.#drop(
-      [...this.#rows()].filter((row) => equalBytes(row.person, person) && links.isLinked(row.digest)),
+      [...this.#rows()].filter((row) => equalBytes(row.person, person) && references.isLinked(row.digest)),
     );
   }
 

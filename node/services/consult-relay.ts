@@ -48,22 +48,22 @@ export interface RelayedNote {
  */
 export class ConsultRelay {
   readonly #init: ConsultRelayInit;
-  readonly #shelf: ConsultStore;
+  readonly #store: ConsultStore;
   readonly #hours: HourlyRateLimit;
   #sweptAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(init: ConsultRelayInit) {
     this.#init = init;
-    this.#shelf = new ConsultStore(init.rows);
+    this.#store = new ConsultStore(init.rows);
     this.#hours = new HourlyRateLimit(CONSULT_NOTES_PER_HOUR, init.clock);
   }
 
   threads(reader: Uint8Array): ConsultThread[] {
-    return this.#shelf.threads(reader);
+    return this.#store.threads(reader);
   }
 
   read(reader: Uint8Array, grant: Uint8Array): StoredConsultNote[] {
-    return this.#shelf.read(reader, grant);
+    return this.#store.read(reader, grant);
   }
 
   /**
@@ -82,7 +82,7 @@ export class ConsultRelay {
     else await this.#carry(posted, parties.reader.home, signal);
     // Other notes of the writer may have come meanwhile.
     this.#requireRoom(posted.writer, parties.grant, own);
-    this.#shelf.keep(posted.writer, parties.grant, own, clock.now());
+    this.#store.keep(posted.writer, parties.grant, own, clock.now());
   }
 
   /** Answers a member: canonical `{ refused }`, which is null when the note is on this disk. */
@@ -103,7 +103,7 @@ export class ConsultRelay {
     const nowMs = this.#init.clock.now();
     if (nowMs - this.#sweptAtMs < SWEEP_MS && !events.some(({ kind }) => kind === 'person.erase')) return;
     this.#sweptAtMs = nowMs;
-    this.#shelf.sweep(this.#init.get, nowMs);
+    this.#store.sweep(this.#init.get, nowMs);
   }
 
   #take({ note, box }: RelayedNote, { grant, reader }: Parties): void {
@@ -111,11 +111,11 @@ export class ConsultRelay {
     if (!equalBytes(reader.home, nodeId)) throw new ServiceError('forbidden', { what: 'advice' });
     const kept = { note, isOwn: false, box };
     this.#requireRoom(reader.id, grant, kept);
-    if (this.#shelf.keep(reader.id, grant, kept, clock.now())) this.#init.onArrival(reader.id);
+    if (this.#store.keep(reader.id, grant, kept, clock.now())) this.#init.onArrival(reader.id);
   }
 
   #requireRoom(reader: Uint8Array, grant: Grant, note: StoredConsultNote): void {
-    if (!this.#shelf.hasRoom(reader, grant.id, note))
+    if (!this.#store.hasRoom(reader, grant.id, note))
       throw new ServiceError('quota-reached', { what: 'advice' });
   }
 

@@ -55,16 +55,16 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   application: LedgerApplication;
   relay: TransactionRelay;
   store: LedgerStore;
-  past: Pick<Backfill, 'progress'>;
+  backfill: Pick<Backfill, 'progress'>;
   retention: Pick<BlockRetention, 'seen'>;
   recordLog: Pick<RecordLog, 'read'>;
   directory: Pick<DirectoryService, 'read'>;
-  unfinished: Pick<PendingUploads, 'stage'>;
+  pendingUploads: Pick<PendingUploads, 'stage'>;
   disk: Pick<DiskSpace, 'require'>;
   network: Network;
   advice: NodeServices['advice'];
   ownBoxes: NodeServices['ownBoxes'];
-  safekeeping: { keep(shelf: PeerBackupSource): { changed(): void; end(): void } };
+  peerBackup: { keep(source: PeerBackupSource): { changed(): void; end(): void } };
   status(): NodeStatus;
   /** False when so few validators are in reach that nothing can commit. */
   quorumInReach(): boolean;
@@ -81,8 +81,8 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
 export function createNodeServices(init: NodeServicesInit): NodeServices {
   const { application, network, store } = init;
   const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
-  const looks = new ViewerPresence(init);
-  application.onCommit(({ events }) => looks.committed(events));
+  const presence = new ViewerPresence(init);
+  application.onCommit(({ events }) => presence.committed(events));
   const recovered = new RecoveredAccounts(store, get);
   application.onCommit(({ events }) => recovered.committed(events));
   const tagIndex = new TagIndex({ recordLog: init.recordLog, state: () => application.state });
@@ -106,10 +106,10 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     },
     submit: (transaction, { signal }) => submit(init, transaction, signal),
     read: (keys) => {
-      looks.read(keys);
+      presence.read(keys);
       return readProven(application, keys);
     },
-    isWatched: (device, { signal }) => looks.isLookedAt(readPerson(get, device)?.owner ?? device, signal),
+    isWatched: (device, { signal }) => presence.isViewed(readPerson(get, device)?.owner ?? device, signal),
     institutions: () => {
       const { institutions, admissions } = listInstitutionIds(get);
       return { ...readProven(application, rosterKeys(institutions, admissions)), institutions, admissions };
@@ -133,7 +133,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     },
     advice: init.advice,
     ownBoxes: init.ownBoxes,
-    safekeep: (shelf) => init.safekeeping.keep(shelf),
+    safekeep: (source) => init.peerBackup.keep(source),
     identityKey: () => init.identityKey,
     identities: (args, { signal }) => collectIdentities({ ...init, ...holders }, args, signal),
     hardenings: (args, { signal }) => collectHardenings({ ...init, ...holders }, args, signal),
@@ -231,7 +231,7 @@ const addressOf = (codec: 'raw' | 'dag-cbor', bytes: Uint8Array): CID =>
 
 /** @throws ServiceError `storage-full`, `quota-reached` */
 async function admitBlocks(
-  { disk, unfinished }: NodeServicesInit,
+  { disk, pendingUploads }: NodeServicesInit,
   blocks: readonly { cid: CID; bytes: Uint8Array }[],
   person: Uint8Array | undefined,
 ): Promise<void> {
@@ -240,7 +240,7 @@ async function admitBlocks(
   } catch (cause) {
     throw storageFailure(cause);
   }
-  if (!unfinished.stage(blocks, person)) throw new ServiceError('quota-reached');
+  if (!pendingUploads.stage(blocks, person)) throw new ServiceError('quota-reached');
 }
 
 /** @throws ServiceError `storage-full`, and `forbidden` for what was erased: it does not come back */
@@ -312,9 +312,9 @@ async function replicateAttachments(
   }
 }
 
-function refused({ past }: NodeServicesInit, refusal: Refusal): ServiceError {
+function refused({ backfill }: NodeServicesInit, refusal: Refusal): ServiceError {
   // It may be in a block that is not here yet: who is told that his nonce is used signs the same again.
-  if (refusal.code === 'nonce-used' && past.progress !== undefined)
+  if (refusal.code === 'nonce-used' && backfill.progress !== undefined)
     return new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
   return new ServiceError('refused-by-ledger', { refusal: refusal.code, ...refusal.facts });
 }

@@ -36,8 +36,8 @@ export interface IdentityOracleInit {
   state(): LedgerState;
   /** Durable counters: a restart forgives nothing. */
   rows: {
-    get(room: string, key: Uint8Array): Uint8Array | undefined;
-    put(room: string, key: Uint8Array, value: Uint8Array): void;
+    get(namespace: string, key: Uint8Array): Uint8Array | undefined;
+    put(namespace: string, key: Uint8Array, value: Uint8Array): void;
   };
 }
 

@@ -107,7 +107,7 @@ export interface NodeServices {
     open(context: Uint8Array, box: Uint8Array): Uint8Array;
   };
   /** Has other institutions keep a shelf: `changed` is to be called after each change, `end` before it is closed. */
-  safekeep(shelf: PeerBackupSource): { changed(): void; end(): void };
+  safekeep(source: PeerBackupSource): { changed(): void; end(): void };
 }
 
 /**

@@ -60,7 +60,7 @@ export class ViewerPresence {
   }
 
   /** Waits a while for a look when there was none lately. True for who asks for the first time: nobody knows. */
-  async isLookedAt(patient: Uint8Array, signal: AbortSignal): Promise<boolean> {
+  async isViewed(patient: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const watched = this.#watchedOf(patient);
     const isNow = (): boolean => this.#clock.now() - watched.lookedMs < PRESENCE_TTL_MS;
     if (isNow() || this.#waiting >= WAITING_MAX) return isNow();

@@ -82,10 +82,10 @@ export interface NodeComponents extends SyncComponents {
   readonly recordLog: RecordLog;
   readonly directory: DirectoryService;
   readonly directoryLists: DirectoryLists;
-  readonly unfinished: PendingUploads;
-  readonly copies: ReplicaRepair;
+  readonly pendingUploads: PendingUploads;
+  readonly repair: ReplicaRepair;
   readonly scrub: Scrub;
-  readonly safekeeping: PeerBackup;
+  readonly peerBackup: PeerBackup;
   readonly disk: DiskSpace;
   readonly proxy: ReencryptionProxy;
   readonly oracle: IdentityOracle;
@@ -93,68 +93,71 @@ export interface NodeComponents extends SyncComponents {
   readonly evidence: EvidenceRelay;
   readonly resharer: Resharer;
   readonly roster: PeerRoster;
-  readonly rules: VersionExchange;
+  readonly versions: VersionExchange;
   /** Closes what is open on disk, after writes under way. */
   readonly files: AsyncDisposableStack;
 }
 
 /** Opens what lies on disk and wires it to the network. @throws StartRefused, StorageError */
-export async function openComponents(member: NodeContext): Promise<NodeComponents> {
-  const { dataDir } = member.config;
+export async function openComponents(context: NodeContext): Promise<NodeComponents> {
+  const { dataDir } = context.config;
   await using files = new AsyncDisposableStack();
   const store = files.adopt(openLedgerStore(join(dataDir, 'ledger')), (it) => it.close());
-  const links = new BlockReferences(store);
-  const isErased = (digest: Uint8Array): boolean => links.isErased(digest);
+  const references = new BlockReferences(store);
+  const isErased = (digest: Uint8Array): boolean => references.isErased(digest);
   const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased });
   files.defer(() => blockstore.close());
   const journal = files.adopt(openJournal(join(dataDir, 'journal')), (it) => it.close());
-  const { clock, logger } = member;
-  const rulesKnownBy = (node: Uint8Array): number | undefined => rules.heard(node)?.rules;
-  const application = new LedgerApplication({ ...member, store, now: () => clock.now(), rulesKnownBy });
-  const roster = new PeerRoster(member, application);
+  const { clock, logger } = context;
+  const rulesKnownBy = (node: Uint8Array): number | undefined => versions.heard(node)?.rules;
+  const application = new LedgerApplication({ ...context, store, now: () => clock.now(), rulesKnownBy });
+  const roster = new PeerRoster(context, application);
   const gate = new ServingGate(() => driver.freshness().statements >= quorum(roster.members().length));
-  const network = await openNetwork(member, roster, blockstore, gate);
-  const rules = openVersionExchange(member, { application, network, roster });
-  const walkers = () => [retention, copies, lists.recordLog, lists.directoryLists];
+  const network = await openNetwork(context, roster, blockstore, gate);
+  const versions = openVersionExchange(context, { application, network, roster });
+  const walkers = () => [retention, repair, lists.recordLog, lists.directoryLists];
   const disk = new DiskSpace(dataDir);
   const later = { driver: () => driver, walkers };
-  const joining = openSync(member, { application, store, network, roster, gate, disk, ...later });
-  const gathering = openBatchLinger(member, { application, files }, () => driver.notifyWork());
-  const hasWork = (): boolean => application.hasWork() && !gathering.isOn();
-  const judging = { ...withTimeSlicedValidation(application, joining.changes), hasWork };
-  const driver = openDriver(member, { application: judging, network, journal });
-  const relay = openTransactionRelay(member, {
+  const snapshotSync = openSync(context, { application, store, network, roster, gate, disk, ...later });
+  const linger = openBatchLinger(context, { application, files }, () => driver.notifyWork());
+  const hasWork = (): boolean => application.hasWork() && !linger.isOn();
+  const judging = { ...withTimeSlicedValidation(application, snapshotSync.stateDiffSync), hasWork };
+  const driver = openDriver(context, { application: judging, network, journal });
+  const relay = openTransactionRelay(context, {
     files,
     store,
     application,
     network,
     driver,
     roster,
-    gathering,
+    linger,
   });
-  const attachments = openAttachments(member, { store, network, isErased });
+  const attachments = openAttachments(context, { store, network, isErased });
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
   const remove = (cid: CID): Promise<void> => blockstore.delete(cid);
-  const unfinished = new PendingUploads({ store, links, clock, logger, isSettled, delete: remove });
+  const pendingUploads = new PendingUploads({ store, references, clock, logger, isSettled, delete: remove });
   const signed = (records: RecordDag['records']) =>
-    recordSignedReceipt({ copies, retention }, records, clock);
-  const replication = openReplication(member, { roster, blockstore, network, unfinished, disk, signed });
-  const evidence = openEvidence(member, { application, store, network, driver });
-  const proxy = openProxy(member, { roster, application, network, driver, evidence, store });
-  const oracle = new IdentityOracle({ ...member, state: () => application.state, rows: store });
-  const hardener = new PassphraseHardener(member);
-  const { past } = joining;
+    recordSignedReceipt({ repair, retention }, records, clock);
+  const replication = openReplication(context, { roster, blockstore, network, pendingUploads, disk, signed });
+  const evidence = openEvidence(context, { application, store, network, driver });
+  const proxy = openProxy(context, { roster, application, network, driver, evidence, store });
+  const oracle = new IdentityOracle({ ...context, state: () => application.state, rows: store });
+  const hardener = new PassphraseHardener(context);
+  const { backfill } = snapshotSync;
   // Two long walks: what people read comes first.
-  const blockAt = (at: number) => (past.isWhole ? application.blockAt(at) : undefined);
-  const kept = { store: withBlockSource(store, blockAt), links, blockstore };
-  const copies = openReplicaRepair(member, { ...kept, roster, application, network, replication, gate });
-  const scrub = openScrub(member, { ...kept, attachments, copies });
-  const safekeeping = openPeerBackup(member, { ...kept, roster, network, disk });
-  const retention = openRetention({ ...kept, application, proxy, attachments, copies, unfinished }, member);
+  const blockAt = (at: number) => (backfill.isWhole ? application.blockAt(at) : undefined);
+  const kept = { store: withBlockSource(store, blockAt), references, blockstore };
+  const repair = openReplicaRepair(context, { ...kept, roster, application, network, replication, gate });
+  const scrub = openScrub(context, { ...kept, attachments, repair });
+  const peerBackup = openPeerBackup(context, { ...kept, roster, network, disk });
+  const retention = openRetention(
+    { ...kept, application, proxy, attachments, repair, pendingUploads },
+    context,
+  );
   gate.watch(retention);
-  const lists = openIndexes(member, { application, store, network });
-  const resharer = openResharer(member, { application, network, replication, relay });
+  const lists = openIndexes(context, { application, store, network });
+  const resharer = openResharer(context, { application, network, replication, relay });
   return {
     store,
     application,
@@ -165,11 +168,11 @@ export async function openComponents(member: NodeContext): Promise<NodeComponent
     attachments,
     retention,
     ...lists,
-    ...joining,
-    unfinished,
-    copies,
+    ...snapshotSync,
+    pendingUploads,
+    repair,
     scrub,
-    safekeeping,
+    peerBackup,
     disk,
     proxy,
     oracle,
@@ -177,32 +180,32 @@ export async function openComponents(member: NodeContext): Promise<NodeComponent
     evidence,
     resharer,
     roster,
-    rules,
+    versions,
     files: files.move(),
   };
 }
 
 /** A receipt is out: its records count as held here, and their bodies belong to them, also when they were committed long ago. */
 async function recordSignedReceipt(
-  { copies, retention }: Pick<NodeComponents, 'copies' | 'retention'>,
+  { repair, retention }: Pick<NodeComponents, 'repair' | 'retention'>,
   records: RecordDag['records'],
   clock: Clock,
 ): Promise<void> {
   const step = createTimeSlicer(clock);
   for (const { recordId, header } of records) {
     await step();
-    await copies.stored(recordId);
+    await repair.stored(recordId);
     await retention.seen(header);
   }
 }
 
 function openEvidence(
-  member: NodeContext,
+  context: NodeContext,
   parts: Pick<NodeComponents, 'application' | 'store' | 'network' | 'driver'>,
 ): EvidenceRelay {
   const { application, store, network, driver } = parts;
   const evidence = new EvidenceRelay({
-    ...member,
+    ...context,
     application,
     store,
     publish: (bytes) => network.gossip.publish(EVIDENCE_TOPIC, bytes),
@@ -240,12 +243,12 @@ function openVersionExchange(
 }
 
 function openNetwork(
-  member: NodeContext,
+  context: NodeContext,
   roster: PeerRoster,
   blockstore: DurableBlockstore,
   gate: ServingGate,
 ): Promise<Network> {
-  const { config, keys, logger } = member;
+  const { config, keys, logger } = context;
   return createNetwork({
     peerSeed: keys.peerSeed,
     listen: config.listen,
@@ -262,10 +265,10 @@ function openNetwork(
 }
 
 function openDriver(
-  member: NodeContext,
+  context: NodeContext,
   parts: Pick<ConsensusPorts, 'application' | 'journal'> & Pick<NodeComponents, 'network'>,
 ): RestartableDriver {
-  const { backend, keys, chainId, clock, logger } = member;
+  const { backend, keys, chainId, clock, logger } = context;
   const { application, journal, network } = parts;
   const ports: ConsensusPorts = {
     application,
@@ -274,7 +277,7 @@ function openDriver(
     identity: { id: keys.id, publicKey: keys.validator.publicKey, secretKey: keys.validator.secretKey },
     chainId,
     clock,
-    isNewKey: member.takeUnused(),
+    isNewKey: context.takeUnused(),
     transport: network.direct,
     logger,
   };
@@ -282,41 +285,41 @@ function openDriver(
 }
 
 function openReplication(
-  member: NodeContext,
+  context: NodeContext,
   {
     roster,
     blockstore,
     network,
-    unfinished,
+    pendingUploads,
     disk,
     signed,
-  }: Pick<NodeComponents, 'roster' | 'network' | 'unfinished' | 'disk'> & {
+  }: Pick<NodeComponents, 'roster' | 'network' | 'pendingUploads' | 'disk'> & {
     blockstore: DurableBlockstore;
     signed: (records: RecordDag['records']) => Promise<void>;
   },
 ): Replication {
-  const { backend, keys, chainId, logger } = member;
+  const { backend, keys, chainId, logger } = context;
   return createReplication({
     network,
     self: keys.id,
     nodes: () => roster.members().map(({ id }) => id),
     chainId,
     blockstore,
-    recordOf: summarizeRecordHeader,
+    parseHeader: summarizeRecordHeader,
     storedHashOf,
-    custody: {
+    pendingBlocks: {
       take: async (blocks) => {
         await disk.require(blocks.reduce((sum, { bytes }) => sum + bytes.length, 0));
-        unfinished.stage(blocks);
+        pendingUploads.stage(blocks);
       },
-      promise: (cids) => unfinished.promise(cids),
+      promise: (cids) => pendingUploads.promise(cids),
       // The receipt is out; what fails here is found again when the disk is looked at next.
       signed: (records) => {
         signed(records).catch((error: unknown) =>
           logger.debug({ code: errorCode(error) }, 'copies-not-noted'),
         );
       },
-      undisturbed: (run) => unfinished.undisturbed(run),
+      undisturbed: (run) => pendingUploads.undisturbed(run),
     },
     signReceipt: (storedHash) => signTagged(backend, DOMAIN.receipt, storedHash, keys.validator.secretKey),
     verifyReceipt: (node, storedHash, signature) => {
@@ -328,7 +331,7 @@ function openReplication(
 }
 
 function openProxy(
-  member: NodeContext,
+  context: NodeContext,
   {
     roster,
     application,
@@ -338,7 +341,7 @@ function openProxy(
     store,
   }: Pick<NodeComponents, 'roster' | 'application' | 'network' | 'driver' | 'evidence' | 'store'>,
 ): ReencryptionProxy {
-  const { backend, keys, chainId, clock, genesis } = member;
+  const { backend, keys, chainId, clock, genesis } = context;
   return new ReencryptionProxy({
     backend,
     keys,
@@ -355,7 +358,7 @@ function openProxy(
 
 /** A node's own transactions go the way of its people's: durable here until a block has them. */
 function openResharer(
-  member: NodeContext,
+  context: NodeContext,
   {
     application,
     network,
@@ -364,7 +367,7 @@ function openResharer(
   }: Pick<NodeComponents, 'application' | 'network' | 'replication' | 'relay'>,
 ): Resharer {
   return new Resharer({
-    ...member,
+    ...context,
     head: () => ({ ...headOf(application), state: application.state }),
     timeAt: (height) => {
       const known = application.blockAt(height);
@@ -394,17 +397,17 @@ function headOf(application: LedgerApplication): { height: number; timeMs: numbe
 
 /** What a node makes of the committed blocks for those who ask: the logs of records, and the lists of people, which members sign for each other. */
 function openIndexes(
-  member: NodeContext,
+  context: NodeContext,
   { application, network, ...parts }: Pick<NodeComponents, 'application' | 'store' | 'network'>,
 ): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists'> {
-  const { clock, logger } = member;
+  const { clock, logger } = context;
   const { decode } = application;
   const store = withBlockSource(parts.store, (at) => application.blockAt(at));
   const height = (): number => application.height;
   const recordLog = new RecordLog({ store, clock, logger, state: () => application.state, height, decode });
   const directoryLists = new DirectoryLists({ store, clock, logger, height, decode });
   const directory = new DirectoryService({
-    ...member,
+    ...context,
     lists: directoryLists,
     validatorsAt: (at) => application.validatorsAt(at),
     certifiedHead: () => application.certifiedHead(),
@@ -422,19 +425,19 @@ function openIndexes(
 function openTransactionRelay(
   { clock, config, keys }: NodeContext,
   parts: Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'> & {
-    gathering: BatchLinger;
+    linger: BatchLinger;
   },
 ): TransactionRelay {
-  const { files, store, application, network, driver, roster, gathering } = parts;
+  const { files, store, application, network, driver, roster, linger } = parts;
   const relay = new TransactionRelay({
     self: keys.id,
     mempool: application.mempool,
     log: files.adopt(new SubmissionLog(join(config.dataDir, 'submissions.log')), (it) => it.close()),
     store,
     clock,
-    link: network.handover,
+    link: network.forwarding,
     openBlock: () => driver.openBlock(),
-    isGathering: () => gathering.isOn(),
+    isLingering: () => linger.isOn(),
     hashOf: (wire) => application.decode(wire).hash,
     publish: (bytes) => network.gossip.publish(TRANSACTIONS_TOPIC, bytes),
     reachesAll: () => {
@@ -443,9 +446,9 @@ function openTransactionRelay(
     },
     notifyWork: (from) => driver.notifyWork(from),
   });
-  network.handover.onMessage((from, bytes) => relay.handover.receive(bytes, from));
-  driver.onLock(({ transactions }) => relay.handover.locked(transactions));
-  driver.onCommit(() => relay.handover.committed());
+  network.forwarding.onMessage((from, bytes) => relay.forwarder.receive(bytes, from));
+  driver.onLock(({ transactions }) => relay.forwarder.locked(transactions));
+  driver.onCommit(() => relay.forwarder.committed());
   return relay;
 }
 
@@ -456,9 +459,9 @@ function openBatchLinger(
   notifyWork: () => void,
 ): BatchLinger {
   const hasSender = (sender: string): boolean => application.mempool.hasSender(sender);
-  const gathering = files.adopt(new BatchLinger({ clock, hasSender, notifyWork }), (it) => it.stop());
-  application.onCommit(({ events }) => gathering.committed(events));
-  return gathering;
+  const linger = files.adopt(new BatchLinger({ clock, hasSender, notifyWork }), (it) => it.stop());
+  application.onCommit(({ events }) => linger.committed(events));
+  return linger;
 }
 
 /** Makes the keeper of copies and lets the other members ask it. */
@@ -471,22 +474,22 @@ function openReplicaRepair(
     replication: Replication;
     store: ChainReaderStore;
     blockstore: DurableBlockstore;
-    links: BlockReferences;
+    references: BlockReferences;
     gate: ServingGate;
   },
 ): ReplicaRepair {
-  const { roster, application, network, replication, store, blockstore, links, gate } = parts;
+  const { roster, application, network, replication, store, blockstore, references, gate } = parts;
   const read = (cid: CID): Promise<Uint8Array | undefined> => blockstore.find(cid);
-  const copies = new ReplicaRepair({
+  const repair = new ReplicaRepair({
     self: keys.id,
     members: () => roster.members().map(({ id }) => id),
     connected: () => network.connected(),
-    register: new RecordNumbering({
+    numbering: new RecordNumbering({
       store,
       height: () => application.height,
       state: () => application.state,
       decode: application.decode,
-      isErased: (digest) => links.isErased(digest),
+      isErased: (digest) => references.isErased(digest),
     }),
     rows: store,
     clock,
@@ -510,13 +513,13 @@ function openReplicaRepair(
     lacking: (node, cids, signal) => replication.lacking(node, cids, { signal }),
     copy: (node, records, signal) => replication.copy(node, records, { signal }),
   });
-  network.handle(REPAIR_PROTOCOL, (_from, bytes) => copies.answer(bytes), {
+  network.handle(REPAIR_PROTOCOL, (_from, bytes) => repair.answer(bytes), {
     requestBytesMax: REPAIR_REQUEST_BYTES_MAX,
     responseBytesMax: REPAIR_RESPONSE_BYTES_MAX,
     concurrentMax: REPAIR_CONCURRENT_MAX,
   });
-  network.onPeer(() => copies.wake());
-  return copies;
+  network.onPeer(() => repair.wake());
+  return repair;
 }
 
 /** Makes what looks after the disk itself: records go back to the keeper of copies, the rest is fetched. */
@@ -525,21 +528,21 @@ function openScrub(
   parts: {
     store: ChainReaderStore;
     blockstore: DurableBlockstore;
-    links: BlockReferences;
+    references: BlockReferences;
     attachments: AttachmentFetcher;
-    copies: ReplicaRepair;
+    repair: ReplicaRepair;
   },
 ): Scrub {
-  const { store, blockstore, links, attachments, copies } = parts;
+  const { store, blockstore, references, attachments, repair } = parts;
   return new Scrub({
     rows: store,
     clock,
     logger,
     has: (cid) => blockstore.has(cid),
     read: (cid) => blockstore.find(cid),
-    attachments: (from, rows) => links.attachments(from, rows),
+    attachments: (from, rows) => references.attachments(from, rows),
     want: (cids) => attachments.want(cids),
-    reread: (number) => copies.reread(number),
+    reread: (number) => repair.reread(number),
   });
 }
 
@@ -549,7 +552,7 @@ function openPeerBackup(
   parts: { roster: PeerRoster; network: Network; store: ChainReaderStore; disk: DiskSpace },
 ): PeerBackup {
   const { roster, network, store, disk } = parts;
-  const safekeeping = new PeerBackup({
+  const peerBackup = new PeerBackup({
     backend,
     keys,
     clock,
@@ -564,27 +567,27 @@ function openPeerBackup(
         signal,
       }),
   });
-  network.handle(PEER_BACKUP_PROTOCOL, (from, bytes) => safekeeping.answer(from, bytes), {
+  network.handle(PEER_BACKUP_PROTOCOL, (from, bytes) => peerBackup.answer(from, bytes), {
     requestBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
     responseBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
     concurrentMax: PEER_BACKUP_CONCURRENT_MAX,
   });
-  return safekeeping;
+  return peerBackup;
 }
 
 /** Makes what keeps the disk as the chain says. */
 function openRetention(
-  parts: Pick<NodeComponents, 'application' | 'proxy' | 'attachments' | 'copies' | 'unfinished'> & {
+  parts: Pick<NodeComponents, 'application' | 'proxy' | 'attachments' | 'repair' | 'pendingUploads'> & {
     store: ChainReaderStore;
-    links: BlockReferences;
+    references: BlockReferences;
     blockstore: DurableBlockstore;
   },
   { clock, logger }: NodeContext,
 ): BlockRetention {
-  const { store, links, application, blockstore, proxy, attachments, copies, unfinished } = parts;
+  const { store, references, application, blockstore, proxy, attachments, repair, pendingUploads } = parts;
   return new BlockRetention({
     store,
-    links,
+    references,
     clock,
     logger,
     state: () => application.state,
@@ -593,10 +596,10 @@ function openRetention(
     bodyOf: (header) => bodyBlocks(header, (cid) => blockstore.findEvenErased(cid)),
     delete: (cid) => blockstore.delete(cid),
     want: (cids) => attachments.want(cids),
-    linked: (digests) => unfinished.finished(digests),
+    linked: (digests) => pendingUploads.finished(digests),
     onRelease: (owner) => {
       proxy.released(owner);
-      copies.released(owner);
+      repair.released(owner);
     },
   });
 }

@@ -43,19 +43,19 @@ interface Init {
 }
 
 export interface SyncComponents {
-  readonly joining: SnapshotSync;
-  readonly returning: LagDetector;
-  readonly past: Backfill;
-  readonly offers: SnapshotServer;
-  readonly changes: StateDiffSync;
+  readonly snapshotSync: SnapshotSync;
+  readonly lagDetector: LagDetector;
+  readonly backfill: Backfill;
+  readonly snapshotServer: SnapshotServer;
+  readonly stateDiffSync: StateDiffSync;
 }
 
 /** Lets members that lack the ledger, or the end of it, have it from this node, and makes what takes it from them. */
-export function openSync(member: NodeContext, init: Init): SyncComponents {
+export function openSync(context: NodeContext, init: Init): SyncComponents {
   const { application, store, network, roster, gate, disk, driver, walkers } = init;
   const onBlocks = (): void => walkers().forEach((one) => one.wake());
-  const offers = new SnapshotServer({ application, clock: member.clock });
-  serve(network, SNAPSHOT_PROTOCOL, (request) => offers.answer(request), {
+  const snapshotServer = new SnapshotServer({ application, clock: context.clock });
+  serve(network, SNAPSHOT_PROTOCOL, (request) => snapshotServer.answer(request), {
     requestBytesMax: SNAPSHOT_REQUEST_BYTES_MAX,
     responseBytesMax: SNAPSHOT_RESPONSE_BYTES_MAX,
   });
@@ -63,34 +63,40 @@ export function openSync(member: NodeContext, init: Init): SyncComponents {
     requestBytesMax: BACKFILL_REQUEST_BYTES_MAX,
     responseBytesMax: PEER_MESSAGE_BYTES_MAX,
   });
-  const parts = { ...member, application, store, peers: () => network.connected() };
-  const past = new Backfill({
+  const parts = { ...context, application, store, peers: () => network.connected() };
+  const backfill = new Backfill({
     ...parts,
     ask: createRequester(network, BACKFILL_PROTOCOL, PEER_MESSAGE_BYTES_MAX),
     onBlocks,
   });
-  const blocksFrom = (peer: Uint8Array, height: number) => past.blocksFrom(peer, height);
-  const joining = new SnapshotSync({
+  const blocksFrom = (peer: Uint8Array, height: number) => backfill.blocksFrom(peer, height);
+  const snapshotSync = new SnapshotSync({
     ...parts,
     needed: () => Math.min(roster.peers().length - 1, faultBound(roster.members().length) + 1),
     ask: createRequester(network, SNAPSHOT_PROTOCOL, SNAPSHOT_RESPONSE_BYTES_MAX),
     blocksFrom,
   });
-  const returning = new LagDetector({
+  const lagDetector = new LagDetector({
     ...parts,
-    joining,
+    snapshotSync,
     blocksFrom,
     newest: () => newestOf(init),
     requireDisk: (bytes) => disk.require(bytes),
-    resting: (work) =>
-      driver().rest(async () => {
+    whilePaused: (work) =>
+      driver().pauseWhile(async () => {
         gate.close();
-        await past.stop();
+        await backfill.stop();
         await work();
-        past.start();
+        backfill.start();
       }),
   });
-  return { joining, returning, past, offers, changes: openStateDiffSync(member, init) };
+  return {
+    snapshotSync,
+    lagDetector,
+    backfill,
+    snapshotServer,
+    stateDiffSync: openStateDiffSync(context, init),
+  };
 }
 
 /** The height that the network has surely reached. */

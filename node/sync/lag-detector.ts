@@ -25,15 +25,15 @@ const COSTS = {
   blockMsMax: 500,
   pieceMs: 40,
   /** The agreement begins anew, and listens before it signs. */
-  leapMs: 5_000,
+  installMs: 5_000,
   /** So few are taken one by one whatever they hold: a busy network leaves a node that far behind now and then. */
   blocksMin: 64,
 };
 
 export interface LagDetectorInit {
   readonly application: Pick<LedgerApplication, 'height' | 'head' | 'state' | 'knowsRules'>;
-  readonly store: Pick<LedgerStore, 'coming'>;
-  readonly joining: Pick<SnapshotSync, 'look' | 'take'>;
+  readonly store: Pick<LedgerStore, 'stagedSnapshot'>;
+  readonly snapshotSync: Pick<SnapshotSync, 'findOffers' | 'install'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly costs?: Partial<typeof COSTS>;
@@ -44,11 +44,11 @@ export interface LagDetectorInit {
   /** Rejects when the disk has no room for so many bytes more. */
   readonly requireDisk: (bytes: number) => Promise<void>;
   /** Does the work while nothing is signed, committed or given to others. */
-  readonly resting: (work: () => Promise<void>) => Promise<void>;
+  readonly whilePaused: (work: () => Promise<void>) => Promise<void>;
 }
 
 interface Listeners {
-  readonly onLeap: () => void;
+  readonly onSnapshotInstalled: () => void;
   /** The node can not go on. */
   readonly onFailure: (cause: unknown) => void;
 }
@@ -63,9 +63,9 @@ export class LagDetector {
   #cancel: (() => void) | undefined;
   #work: Promise<void> = Promise.resolve();
   #isStopped = false;
-  #againMs = RETRY_MS;
+  #retryMs = RETRY_MS;
   /** An attempt, also one before this start, may have left a part of a state on the disk. */
-  #hasRest = true;
+  #mayHaveStaged = true;
 
   constructor(init: LagDetectorInit) {
     this.#init = init;
@@ -86,7 +86,7 @@ export class LagDetector {
   }
 
   /** Gives the time until the next look. */
-  async #watch({ onLeap }: Listeners): Promise<number> {
+  async #watch({ onSnapshotInstalled }: Listeners): Promise<number> {
     const { application, newest } = this.#init;
     const { blocksMin, blockMsMax } = this.#costs;
     const behind = newest() - application.height;
@@ -94,27 +94,27 @@ export class LagDetector {
     const ownPieces = (): number => (application.state.tree?.weight ?? 0) / SNAPSHOT_CHUNK_WEIGHT_MAX;
     if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownPieces()) || !application.knowsRules()) {
       if (newest() > 0) this.#tidy();
-      this.#againMs = RETRY_MS;
+      this.#retryMs = RETRY_MS;
       return WATCH_MS;
     }
-    if (await this.leap()) {
-      onLeap();
+    if (await this.installSnapshot()) {
+      onSnapshotInstalled();
       return WATCH_MS;
     }
     this.#tidy();
-    const waitMs = this.#againMs;
-    this.#againMs = Math.min(2 * waitMs, RETRY_MS_MAX);
+    const waitMs = this.#retryMs;
+    this.#retryMs = Math.min(2 * waitMs, RETRY_MS_MAX);
     return waitMs;
   }
 
   /** Takes the first offer that is worth it and true. @throws as `SnapshotSync.take` */
-  async leap(): Promise<boolean> {
-    const { joining, resting } = this.#init;
+  async installSnapshot(): Promise<boolean> {
+    const { snapshotSync, whilePaused } = this.#init;
     const outcome = { isTaken: false };
-    for (const offer of await joining.look()) {
+    for (const offer of await snapshotSync.findOffers()) {
       if (this.#isStopped || !(await this.#isWorth(offer))) continue;
-      this.#hasRest = true;
-      await resting(async () => void (outcome.isTaken = await joining.take(offer)));
+      this.#mayHaveStaged = true;
+      await whilePaused(async () => void (outcome.isTaken = await snapshotSync.install(offer)));
       if (outcome.isTaken) break;
     }
     return outcome.isTaken;
@@ -156,15 +156,15 @@ export class LagDetector {
   }
 
   #stateMs(pieces: number): number {
-    return this.#costs.leapMs + pieces * this.#costs.pieceMs;
+    return this.#costs.installMs + pieces * this.#costs.pieceMs;
   }
 
   #tidy(): void {
     // After a stop the next start may have use for it.
-    if (!this.#hasRest || this.#isStopped) return;
-    this.#hasRest = false;
+    if (!this.#mayHaveStaged || this.#isStopped) return;
+    this.#mayHaveStaged = false;
     try {
-      this.#init.store.coming.drop();
+      this.#init.store.stagedSnapshot.drop();
     } catch (error) {
       this.#init.logger.debug({ code: errorCode(error) }, 'state-not-dropped');
     }

@@ -56,7 +56,7 @@ export interface SnapshotOffer {
 export interface SnapshotSyncInit {
   readonly backend: Backend;
   readonly genesis: Genesis;
-  readonly application: Pick<LedgerApplication, 'height' | 'changes' | 'rules' | 'leapt'>;
+  readonly application: Pick<LedgerApplication, 'height' | 'changes' | 'rules' | 'snapshotInstalled'>;
   readonly store: LedgerStore;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -97,9 +97,9 @@ export class SnapshotSync {
   async run(): Promise<void> {
     for (let i = 0; i < ROUNDS_MAX && this.#init.application.height === 0; i += 1) {
       // Offers are not kept for long: after a failure that came late there are others, and what is here already stays.
-      const offers = await this.look();
+      const offers = await this.findOffers();
       if (offers.length === 0) return;
-      for (const offer of offers) if (await this.take(offer)) return;
+      for (const offer of offers) if (await this.install(offer)) return;
     }
   }
 
@@ -107,7 +107,7 @@ export class SnapshotSync {
    * Leaps to the offered state, while nothing else commits. False when it did not come, and the ledger is as it was.
    * @throws StorageError, StartRefused when the leap itself failed: the node is to start anew
    */
-  async take(offer: SnapshotOffer): Promise<boolean> {
+  async install(offer: SnapshotOffer): Promise<boolean> {
     const { application, store, logger } = this.#init;
     const { head } = offer;
     if (head.height <= application.height || this.#stopping.signal.aborted) return false;
@@ -122,14 +122,14 @@ export class SnapshotSync {
     } finally {
       this.#progress = undefined;
     }
-    store.leap(head, ends, [backfillStartRow(store, application.height, head.height)]);
-    application.leapt();
+    store.installSnapshot(head, ends, [backfillStartRow(store, application.height, head.height)]);
+    application.snapshotInstalled();
     logger.info(facts, 'state-taken');
     return true;
   }
 
   /** Asks whoever comes into reach until enough have answered. The newest offer is the first. */
-  async look(): Promise<SnapshotOffer[]> {
+  async findOffers(): Promise<SnapshotOffer[]> {
     const { clock, needed, peers } = this.#init;
     const endMs = clock.now() + POLL_INTERVAL_MS;
     const asked = new Set<string>();
@@ -227,14 +227,14 @@ export class SnapshotSync {
 
   async #inPages(height: number, onRows: (stored: number) => void): Promise<LedgerState> {
     const { store, clock } = this.#init;
-    const keeper = new StateStore({ store, pages: store.coming.newPages() });
+    const stateStore = new StateStore({ store, pages: store.stagedSnapshot.newPages() });
     let stored = 0;
-    for (const rows of keeper.storeRows(store.coming.rows(), height)) {
+    for (const rows of stateStore.storeRows(store.stagedSnapshot.rows(), height)) {
       onRows((stored += rows));
       await yieldToEventLoop(clock);
       this.#stopping.signal.throwIfAborted();
     }
-    return keeper.stored;
+    return stateStore.stored;
   }
 
   /** What an attempt before has brought is not asked for again. Gives the number of its rows. */
@@ -245,7 +245,7 @@ export class SnapshotSync {
     to: Uint8Array | undefined,
   ): Promise<number> {
     const { store, ask } = this.#init;
-    const there = store.coming.between(from, to);
+    const there = store.stagedSnapshot.between(from, to);
     if (there.length > 0 && equalBytes(rootOf(there as StateChange[]), root)) return there.length;
     const rows = decodeStateRows(decode(await ask(by, encode(request)), SNAPSHOT_RESPONSE_BYTES_MAX));
     const [first, last] = [rows[0]?.[0], rows.at(-1)?.[0]];
@@ -255,7 +255,7 @@ export class SnapshotSync {
       compareBytes(first, from) >= 0 &&
       (to === undefined || compareBytes(last, to) < 0);
     if (!isWithin || !equalBytes(rootOf(rows), root)) throw new ConsensusError('malformed', 'state piece');
-    store.coming.replace(from, to, rows);
+    store.stagedSnapshot.replace(from, to, rows);
     return rows.length;
   }
 }

@@ -48,18 +48,18 @@ export class StateDiffSync {
   #turn = 0;
   #batch = NOTHING;
   /** The next one, on its way while this one is used. */
-  #coming = Promise.resolve(NOTHING);
+  #prefetched = Promise.resolve(NOTHING);
 
   constructor(init: StateDiffSyncInit) {
     this.#init = init;
   }
 
   /** Whether the application knows the state after this certified block now, and has not to execute it. */
-  async foretell(block: Block): Promise<boolean> {
+  async prefetchDiff(block: Block): Promise<boolean> {
     const { application, logger } = this.#init;
     const { height } = block.header;
     if (!this.#isFar(height)) {
-      [this.#batch, this.#coming] = [NOTHING, Promise.resolve(NOTHING)];
+      [this.#batch, this.#prefetched] = [NOTHING, Promise.resolve(NOTHING)];
       return false;
     }
     const changes = changesAt(this.#batch, height) ?? changesAt(await this.#next(height), height);
@@ -79,10 +79,10 @@ export class StateDiffSync {
   }
 
   async #next(height: number): Promise<Batch> {
-    const coming = await this.#coming;
-    this.#batch = changesAt(coming, height) === undefined ? await this.#fetch(height) : coming;
+    const prefetched = await this.#prefetched;
+    this.#batch = changesAt(prefetched, height) === undefined ? await this.#fetch(height) : prefetched;
     const next = this.#batch.from + this.#batch.blocks.length;
-    this.#coming = next > height && this.#isFar(next) ? this.#fetch(next) : Promise.resolve(NOTHING);
+    this.#prefetched = next > height && this.#isFar(next) ? this.#fetch(next) : Promise.resolve(NOTHING);
     return this.#batch;
   }
 

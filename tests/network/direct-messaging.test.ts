@@ -150,25 +150,25 @@ describe('transactions for a proposer', () => {
     const mesh = await Mesh.start(2, undefined, (network) => {
       network.direct.onMessage((_from, bytes) => void heard.push(textOf(bytes)));
       // Never done with the first.
-      network.handover.onMessage(() => new Promise(() => void heard.push('transactions')));
+      network.forwarding.onMessage(() => new Promise(() => void heard.push('transactions')));
     });
     try {
       const [{ network }, other] = [mesh.node(0), mesh.node(1)];
-      await until(() => network.handover.reaches(other.id));
-      for (let i = 0; i < 40; i += 1) network.handover.send(other.id, new Uint8Array(500_000));
+      await until(() => network.forwarding.reaches(other.id));
+      for (let i = 0; i < 40; i += 1) network.forwarding.send(other.id, new Uint8Array(500_000));
       await until(() => heard.length > 0);
       network.direct.send(other.id, text('vote'));
       await until(() => heard.includes('vote'));
       expect(heard).toEqual(['transactions', 'vote']);
-      expect(network.handover.backlog(other.id).bytes).toBeLessThanOrEqual(2 << 20);
+      expect(network.forwarding.backlog(other.id).bytes).toBeLessThanOrEqual(2 << 20);
       await other.network.stop();
-      await until(() => !network.handover.reaches(other.id));
-      network.handover.send(other.id, text('waits'));
+      await until(() => !network.forwarding.reaches(other.id));
+      network.forwarding.send(other.id, text('waits'));
       // The same member with an earlier release.
       const earlier = await mesh.stranger({ seed: other.peerSeed });
       await earlier.dial(multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`));
-      await until(() => network.handover.backlog(other.id).frames === 0);
-      expect([network.connected(), network.handover.reaches(other.id)]).toEqual([[other.id], false]);
+      await until(() => network.forwarding.backlog(other.id).frames === 0);
+      expect([network.connected(), network.forwarding.reaches(other.id)]).toEqual([[other.id], false]);
     } finally {
       await mesh.stop();
     }

@@ -20,16 +20,16 @@ async function kept(connections: number, hasSpoken: readonly boolean[]) {
     getConnections: () => Array.from({ length: connections }, () => ({ abort: () => (seen.aborted += 1) })),
     services: { ping: { ping: () => Promise.reject(new Error(`ping ${(seen.pings += 1)}`)) } },
   };
-  const keeper = new Reconnector({
+  const reconnector = new Reconnector({
     libp2p,
     membership: { others: () => [{ key: 'member' }] },
     limits,
     logger: recordingLogger([]),
     hasSpoken: () => answers.shift(),
   } as unknown as ReconnectorInit);
-  keeper.start();
+  reconnector.start();
   await vi.advanceTimersByTimeAsync(hasSpoken.length * limits.heartbeatMs);
-  keeper.stop();
+  reconnector.stop();
   return seen;
 }
 

@@ -33,7 +33,7 @@ const somebodyElse = new Uint8Array(32).fill(3);
 const signal = new AbortController().signal;
 
 /** Headers of the test: [patient, body]; the record that one names is the hash of its body's link. */
-const recordOf: RecordHeaderParser = (header, of) => {
+const parseHeader: RecordHeaderParser = (header, of) => {
   const [named, body] = decode(header, 1000) as [Uint8Array, CID];
   if (Buffer.compare(named, of) !== 0) throw new Error('of another patient');
   return { recordId: sha256(body.bytes), links: [body] };
@@ -85,7 +85,7 @@ describe('replication', () => {
           self: node.id,
           blockstore: node.blockstore,
           nodes: () => mesh.members.map(({ id }) => id),
-          recordOf,
+          parseHeader,
           storedHashOf,
           signReceipt: (storedHash) =>
             signTagged(

@@ -87,12 +87,12 @@ const median = (list: number[]): number => list.toSorted((a, b) => a - b)[list.l
 function fill(directory: string, keys: number): void {
   const store = openLedgerStore(directory);
   const begun = processorMs();
-  const keeper = new StateStore({ store, pages: store.coming.newPages() });
-  for (const _step of keeper.storeRows(rowsOf(keys), 1));
+  const stateStore = new StateStore({ store, pages: store.stagedSnapshot.newPages() });
+  for (const _step of stateStore.storeRows(rowsOf(keys), 1));
   console.log(processorMs() - begun);
-  writeFileSync(join(directory, 'root'), keeper.stored.root);
+  writeFileSync(join(directory, 'root'), stateStore.stored.root);
   const bytes = new Uint8Array(1);
-  store.leap({ height: 1, block: bytes, certificate: bytes }, [], []);
+  store.installSnapshot({ height: 1, block: bytes, certificate: bytes }, [], []);
   store.close();
 }
 
@@ -109,8 +109,8 @@ function startMsOf(directory: string, root: Uint8Array): number {
 async function measure(directory: string, keys: number): Promise<Omit<StateMeasurements, 'firstStartMs'>> {
   const [heldBefore, memoryBefore] = [heldMiB(), memoryMiB()];
   const store = openLedgerStore(directory);
-  const keeper = new StateStore({ store });
-  let state = keeper.open(readFileSync(join(directory, 'root')));
+  const stateStore = new StateStore({ store });
+  let state = stateStore.open(readFileSync(join(directory, 'root')));
   const blocksMs: number[] = [];
   let changingMs = 0;
   const addBlock = async (height: number): Promise<void> => {
@@ -126,7 +126,7 @@ async function measure(directory: string, keys: number): Promise<Omit<StateMeasu
     await store.synced();
     const committed = processorMs();
     for (const [key] of changes) state.get(key);
-    state = keeper.advance(state.with(changes), height, changes);
+    state = stateStore.advance(state.with(changes), height, changes);
     await new Promise((resolve) => setImmediate(resolve));
     changingMs += processorMs() - committed;
     blocksMs.push(processorMs() - from);

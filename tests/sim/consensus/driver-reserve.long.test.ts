@@ -113,8 +113,8 @@ describe('the reserve', () => {
 
   test('has the block without its proposer, who died with it', async () => {
     const cluster = await quick();
-    const [proposer, reserve] = [inTurn(cluster, 0), inTurn(cluster, 3)];
-    cluster.cut = (from, to) => from === proposer && to === reserve;
+    const [proposer, standby] = [inTurn(cluster, 0), inTurn(cluster, 3)];
+    cluster.cut = (from, to) => from === proposer && to === standby;
     await decide(cluster, { at: [proposer] });
     cluster.kill(proposer);
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 2_100)).toBe(true);
@@ -122,11 +122,11 @@ describe('the reserve', () => {
 
   test('keeps a block that overtakes the one before it', async () => {
     const cluster = await quick(7);
-    const [proposer, reserve] = [inTurn(cluster, 0), inTurn(cluster, 6)];
-    cluster.heldBackMs = (from, to) => (from === proposer && to === reserve ? 20 : 0);
+    const [proposer, standby] = [inTurn(cluster, 0), inTurn(cluster, 6)];
+    cluster.heldBackMs = (from, to) => (from === proposer && to === standby ? 20 : 0);
     await decide(cluster, { at: [inTurn(cluster, 1)] });
     await decide(cluster);
-    expect([silent(cluster).includes(reserve), cluster.codes]).toEqual([true, []]);
+    expect([silent(cluster).includes(standby), cluster.codes]).toEqual([true, []]);
   });
 
   test('is given the block by a proposer that lost its patience when the others had not', async () => {

@@ -38,11 +38,11 @@ describe('a gateway that writes seldom', () => {
       },
     });
     const { signal } = new AbortController();
-    await looks.isLookedAt(patient, signal);
+    await looks.isViewed(patient, signal);
     ward.pass(HOUR_MS / 2);
     ward.wire = async (path, send) => {
       if (!path.endsWith('/watched')) return await send();
-      const watched = await looks.isLookedAt(patient, signal);
+      const watched = await looks.isViewed(patient, signal);
       ward.time.monotonicMs += MINUTE_MS;
       return Response.json({ watched });
     };

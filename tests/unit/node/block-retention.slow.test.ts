@@ -37,14 +37,14 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
   const faults = { deletes: 0 };
   const open = async () => {
     const store = openLedgerStore(join(directory, 'ledger'));
-    const links = new BlockReferences(store);
+    const references = new BlockReferences(store);
     const blocks = await openBlockstore(join(directory, 'blocks'), {
-      isErased: (digest) => links.isErased(digest),
+      isErased: (digest) => references.isErased(digest),
     });
     const read = async (cid: CID) => await blocks.findEvenErased(cid);
     const retention = new BlockRetention({
       store,
-      links,
+      references,
       clock: systemClock,
       logger,
       state: () => network.state,
@@ -289,14 +289,14 @@ test('nothing is given out before the chain is done and a quorum has confirmed t
 
 test('records whose bodies are not here are looked at once after a crash, some at a time, and by no other erasure', async () => {
   const store = openLedgerStore(scratchDirectory());
-  const links = new BlockReferences(store);
+  const references = new BlockReferences(store);
   const id = (name: string | number): Uint8Array => sha256(utf8(String(name)));
   const asked = vi.fn(() => Promise.resolve(undefined));
   const ranges = vi.spyOn(store, 'range');
   const open = (): BlockRetention =>
     new BlockRetention({
       store,
-      links,
+      references,
       clock: systemClock,
       logger,
       state: () => genesisState(genesisOf()),

@@ -19,17 +19,17 @@ const blockOf = (name: string, length = 1_000): { cid: CID; bytes: Uint8Array } 
 describe('blocks of uploads that nobody has finished', () => {
   let directory: string;
   let store: LedgerStore;
-  let links: BlockReferences;
+  let references: BlockReferences;
   let nowMs: number;
   let isSettled: boolean;
   let deleted: string[];
   let deletion: Promise<void>;
-  let unfinished: PendingUploads;
+  let uploads: PendingUploads;
 
   const open = (): PendingUploads =>
     new PendingUploads({
       store,
-      links,
+      references,
       logger,
       clock: { now: () => nowMs, setTimeout: () => () => undefined },
       isSettled: () => isSettled,
@@ -41,7 +41,7 @@ describe('blocks of uploads that nobody has finished', () => {
     });
   const commit = (person: Uint8Array, ...blocks: { cid: CID }[]): void =>
     store.write(
-      links.link(
+      references.link(
         sha256(utf8('a record')),
         person,
         blocks.map(({ cid }) => cid),
@@ -53,65 +53,65 @@ describe('blocks of uploads that nobody has finished', () => {
   beforeEach(() => {
     directory = scratchDirectory();
     store = openLedgerStore(join(directory, 'ledger'));
-    links = new BlockReferences(store);
+    references = new BlockReferences(store);
     nowMs = 1_000_000;
     isSettled = true;
     deleted = [];
     deletion = Promise.resolve();
-    unfinished = open();
+    uploads = open();
   });
 
   it('go after a day, and not before', async () => {
     const block = blockOf('one');
-    expect(unfinished.stage([block], maria)).toBe(true);
+    expect(uploads.stage([block], maria)).toBe(true);
     nowMs += PENDING_UPLOAD_TTL_MS - 1;
-    expect(await unfinished.sweep()).toBe(0);
+    expect(await uploads.sweep()).toBe(0);
     nowMs += 1;
-    expect(await unfinished.sweep()).toBe(1);
+    expect(await uploads.sweep()).toBe(1);
     expect(deleted).toEqual([digestOf(block)]);
-    expect(await unfinished.sweep()).toBe(0);
+    expect(await uploads.sweep()).toBe(0);
   });
 
   it('stay when a committed record names them, when they came again, and when a receipt was signed', async () => {
     const [named, again, promised, left] = ['a', 'b', 'c', 'd'].map((name) => blockOf(name));
-    unfinished.stage([named!, again!, promised!, left!], maria);
+    uploads.stage([named!, again!, promised!, left!], maria);
     commit(maria, named!);
-    await unfinished.promise([promised!.cid]);
+    await uploads.promise([promised!.cid]);
     nowMs += PENDING_UPLOAD_TTL_MS - 10;
-    unfinished.stage([again!], tom);
+    uploads.stage([again!], tom);
     nowMs += 10;
-    expect(await unfinished.sweep()).toBe(1);
+    expect(await uploads.sweep()).toBe(1);
     expect(deleted).toEqual([digestOf(left!)]);
     // A receipt may be used at any time, so its blocks outlast every day.
     nowMs += 1_000 * PENDING_UPLOAD_TTL_MS;
-    await unfinished.sweep();
+    await uploads.sweep();
     expect(deleted).toEqual([digestOf(left!), digestOf(again!)]);
   });
 
   it('stay as long as this node has not gone through what was committed', async () => {
-    unfinished.stage([blockOf('one')], maria);
+    uploads.stage([blockOf('one')], maria);
     nowMs += 2 * PENDING_UPLOAD_TTL_MS;
     isSettled = false;
-    expect(await unfinished.sweep()).toBe(0);
+    expect(await uploads.sweep()).toBe(0);
     isSettled = true;
-    expect(await unfinished.sweep()).toBe(1);
+    expect(await uploads.sweep()).toBe(1);
   });
 
   it('are so many bytes at most for one person, whatever others have', () => {
     const mine = Array.from({ length: 10 }, (_, i) => blockOf(`mine ${i}`));
-    expect(unfinished.stage(mine, maria)).toBe(true);
-    expect(unfinished.stage([blockOf('one more', 10)], maria)).toBe(false);
+    expect(uploads.stage(mine, maria)).toBe(true);
+    expect(uploads.stage([blockOf('one more', 10)], maria)).toBe(false);
     // What is there already takes no room, and others have their own.
-    expect(unfinished.stage(mine.slice(0, 3), maria)).toBe(true);
-    expect(unfinished.stage([blockOf('of tom')], tom)).toBe(true);
+    expect(uploads.stage(mine.slice(0, 3), maria)).toBe(true);
+    expect(uploads.stage([blockOf('of tom')], tom)).toBe(true);
     // Other members answer for their own people.
-    expect(unfinished.stage([blockOf('replica', 50_000)])).toBe(true);
+    expect(uploads.stage([blockOf('replica', 50_000)])).toBe(true);
     // The count is on the disk.
-    unfinished = open();
-    expect(unfinished.stage([blockOf('one more', 10)], maria)).toBe(false);
+    uploads = open();
+    expect(uploads.stage([blockOf('one more', 10)], maria)).toBe(false);
     commit(maria, mine[0]!);
-    expect(unfinished.stage([blockOf('one more', 10)], maria)).toBe(true);
-    expect(unfinished.stage([blockOf('and more', 1_000)], maria)).toBe(false);
+    expect(uploads.stage([blockOf('one more', 10)], maria)).toBe(true);
+    expect(uploads.stage([blockOf('and more', 1_000)], maria)).toBe(false);
   });
 
   it('stay after a power cut when a receipt was signed, which waits for the disk only when they are there as unfinished', async () => {
@@ -125,34 +125,34 @@ describe('blocks of uploads that nobody has finished', () => {
       return rooms;
     };
     const [quick, late] = [blockOf('quick'), blockOf('late')];
-    unfinished.stage([late]);
+    uploads.stage([late]);
     await store.allSynced();
     expect(roomsOf(late)).toEqual(['unfinished-blocks']);
-    unfinished.stage([quick]);
-    await unfinished.promise([quick.cid]);
+    uploads.stage([quick]);
+    await uploads.promise([quick.cid]);
     expect(roomsOf(quick)).toEqual([]);
-    await unfinished.promise([late.cid]);
+    await uploads.promise([late.cid]);
     for (const block of [quick, late])
       expect(roomsOf(block)).toEqual(['unfinished-blocks', 'promised-blocks']);
 
     // Deleted, and back before the disk knows of it: there it is still the old one, to be deleted.
     const back = blockOf('back');
-    unfinished.stage([back]);
+    uploads.stage([back]);
     await store.allSynced();
     nowMs += PENDING_UPLOAD_TTL_MS;
-    await unfinished.sweep();
-    unfinished.stage([back]);
-    await unfinished.promise([back.cid]);
+    await uploads.sweep();
+    uploads.stage([back]);
+    await uploads.promise([back.cid]);
     expect(roomsOf(back)).toEqual(['unfinished-blocks', 'promised-blocks']);
   });
 
   it('leave no row behind once a committed record names them, which would each cost a page of the disk', async () => {
     const [named, other] = [blockOf('a'), blockOf('b')];
     const rows = (room: string): string[] => [...store.list(room)].map(([digest]) => toHex(digest));
-    unfinished.stage([named, other]);
-    await unfinished.promise([named.cid, other.cid]);
+    uploads.stage([named, other]);
+    await uploads.promise([named.cid, other.cid]);
     commit(maria, named);
-    unfinished.finished([named.cid.multihash.digest, sha256(utf8('unknown'))]);
+    uploads.finished([named.cid.multihash.digest, sha256(utf8('unknown'))]);
     for (const room of ['unfinished-blocks', 'promised-blocks'])
       expect(rows(room)).toEqual([digestOf(other)]);
   });
@@ -160,25 +160,25 @@ describe('blocks of uploads that nobody has finished', () => {
   it('are not noted when a committed record names them already', async () => {
     const block = blockOf('known');
     commit(tom, block);
-    unfinished.stage([block], maria);
+    uploads.stage([block], maria);
     nowMs += 2 * PENDING_UPLOAD_TTL_MS;
-    expect(await unfinished.sweep()).toBe(0);
+    expect(await uploads.sweep()).toBe(0);
   });
 
   it('are not deleted while a receipt is being given, which waits for a deletion under way', async () => {
-    unfinished.stage([blockOf('one')], maria);
+    uploads.stage([blockOf('one')], maria);
     nowMs += PENDING_UPLOAD_TTL_MS;
     const looking = Promise.withResolvers<void>();
-    const receipt = unfinished.undisturbed(() => looking.promise);
-    expect(await unfinished.sweep()).toBe(0);
+    const receipt = uploads.undisturbed(() => looking.promise);
+    expect(await uploads.sweep()).toBe(0);
     looking.resolve();
     await receipt;
 
     const slow = Promise.withResolvers<void>();
     deletion = slow.promise;
-    const sweeping = unfinished.sweep();
+    const sweeping = uploads.sweep();
     let seen: number | undefined;
-    const second = unfinished.undisturbed(async () => {
+    const second = uploads.undisturbed(async () => {
       seen = deleted.length;
     });
     await Promise.resolve();
@@ -189,11 +189,11 @@ describe('blocks of uploads that nobody has finished', () => {
   });
 
   it('are tried again when the disk does not let them go', async () => {
-    unfinished.stage([blockOf('one')], maria);
+    uploads.stage([blockOf('one')], maria);
     nowMs += PENDING_UPLOAD_TTL_MS;
     deletion = Promise.reject(new Error('busy'));
-    await expect(unfinished.sweep()).rejects.toThrowError('busy');
+    await expect(uploads.sweep()).rejects.toThrowError('busy');
     deletion = Promise.resolve();
-    expect(await unfinished.sweep()).toBe(1);
+    expect(await uploads.sweep()).toBe(1);
   });
 });

@@ -31,18 +31,18 @@ function pass(ms: number): void {
 
 /** A gateway has asked, and nobody looked for an hour. */
 async function quiet(patient = MARIA): Promise<void> {
-  expect(await looks.isLookedAt(patient, signal)).toBe(true);
+  expect(await looks.isViewed(patient, signal)).toBe(true);
   pass(59 * MINUTE);
 }
 
 describe('whether somebody looks at a patient', () => {
   it('is said of one nobody has asked about, since nobody knows', async () => {
-    expect(await looks.isLookedAt(MARIA, signal)).toBe(true);
+    expect(await looks.isViewed(MARIA, signal)).toBe(true);
   });
 
   it('is answered the moment somebody does, and stays so for a while', async () => {
     await quiet();
-    const answer = looks.isLookedAt(MARIA, signal);
+    const answer = looks.isViewed(MARIA, signal);
     looks.read(look(OTHER));
     looks.read([stateKeys.person(MARIA)]);
     expect(timers).toHaveLength(1);
@@ -50,23 +50,23 @@ describe('whether somebody looks at a patient', () => {
     expect(await answer).toBe(true);
     expect(timers).toEqual([]);
     pass(9 * MINUTE);
-    expect(await looks.isLookedAt(MARIA, signal)).toBe(true);
+    expect(await looks.isViewed(MARIA, signal)).toBe(true);
   });
 
   it('is answered with no when nobody does for half a minute, or when who asks is gone', async () => {
     await quiet();
-    const answer = looks.isLookedAt(MARIA, signal);
+    const answer = looks.isViewed(MARIA, signal);
     pass(MINUTE / 2);
     expect(await answer).toBe(false);
     const gone = new AbortController();
-    const last = looks.isLookedAt(MARIA, gone.signal);
+    const last = looks.isViewed(MARIA, gone.signal);
     gone.abort();
     expect(await last).toBe(false);
   });
 
   it('shows in the ledger when it happens at another institution', async () => {
     await quiet();
-    const answer = looks.isLookedAt(MARIA, signal);
+    const answer = looks.isViewed(MARIA, signal);
     looks.committed([
       { kind: 'record.anchor', patient: MARIA },
       { kind: 'access.report', patient: OTHER },
@@ -80,9 +80,9 @@ describe('whether somebody looks at a patient', () => {
     const patients = Array.from({ length: 1_025 }, (_, i) =>
       new Uint8Array(32).fill(i % 256).fill(i >> 8, 16),
     );
-    for (const patient of patients) await looks.isLookedAt(patient, signal);
+    for (const patient of patients) await looks.isViewed(patient, signal);
     pass(30 * MINUTE);
-    const answers = patients.map((patient) => looks.isLookedAt(patient, signal));
+    const answers = patients.map((patient) => looks.isViewed(patient, signal));
     expect(timers).toHaveLength(1_024);
     expect(await answers.at(-1)).toBe(false);
     pass(MINUTE);

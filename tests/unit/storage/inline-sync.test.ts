@@ -8,7 +8,7 @@ function waitedFor(syncMs: (count: number) => number): number {
   let nowMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
   const wait = new InlineSyncBudget();
-  return Array.from({ length: 1_000 }, (_, i) => wait.tries(() => (nowMs += syncMs(i)))).filter(Boolean)
+  return Array.from({ length: 1_000 }, (_, i) => wait.tryInline(() => (nowMs += syncMs(i)))).filter(Boolean)
     .length;
 }
 

@@ -73,7 +73,7 @@ describe('a block on a slow disk', () => {
   const syncs: ((error: Error | null) => void)[] = [];
   beforeEach(() => {
     syncs.length = 0;
-    vi.spyOn(InlineSyncBudget.prototype, 'tries').mockReturnValue(false);
+    vi.spyOn(InlineSyncBudget.prototype, 'tryInline').mockReturnValue(false);
     fs.fdatasync = ((_fd: number, done: (error: Error | null) => void) => void syncs.push(done)) as never;
     syncBuiltinESMExports();
   });

@@ -8,7 +8,7 @@ function failing(code: string): ConsensusPeers {
   };
   const parts: unknown = {
     ports: { transport: { send, broadcast: () => undefined } },
-    seats: { idOf: () => new Uint8Array(32) },
+    validatorIndex: { idOf: () => new Uint8Array(32) },
   };
   return new ConsensusPeers(parts as ConsensusPeersInit);
 }

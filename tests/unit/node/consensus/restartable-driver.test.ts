@@ -23,20 +23,20 @@ function world({ isFailing = false } = {}) {
 
 test('no driver runs while the ledger is changed, and the next has the same listeners', async () => {
   const { driver, steps, work } = world();
-  await driver.rest(work);
+  await driver.pauseWhile(work);
   await driver.stop();
   expect(steps).toEqual(['listen 1', 'stop 1', 'work', 'listen 2', 'start 2', 'stop 2']);
 });
 
 test('none begins after a change that failed', async () => {
   const { driver, steps } = world();
-  await expect(driver.rest(() => Promise.reject(new Error('half done')))).rejects.toThrow('half done');
+  await expect(driver.pauseWhile(() => Promise.reject(new Error('half done')))).rejects.toThrow('half done');
   expect(steps).toEqual(['listen 1', 'stop 1']);
 });
 
 test('none begins after one that stopped for safety', async () => {
   const { driver, steps, work } = world({ isFailing: true });
-  await driver.rest(work);
+  await driver.pauseWhile(work);
   expect([steps, await driver.failure]).toEqual([['listen 1', 'stop 1'], 'disk']);
 });
 

@@ -79,13 +79,13 @@ it('killed at any moment of a commit, a node has every block and its state', asy
   const pages = store.pages();
   const copies: string[] = [];
   watchPages(store, 25, () => copies.push(copyOf(directory)));
-  const keeper = new StateStore({ store, limits: LIMITS });
+  const stateStore = new StateStore({ store, limits: LIMITS });
   let state = stateAt(0);
   for (let height = 1; height <= BLOCKS; height++) {
     const held = state;
     const next = state.with(changesAt(height));
     commit(store, height);
-    state = keeper.advance(next, height, changesAt(height));
+    state = stateStore.advance(next, height, changesAt(height));
     expect(toHex(state.root)).toBe(toHex(stateAt(height).root));
     copies.push(copyOf(directory));
     await vi.waitFor(() => expect(pages.isSaving).toBe(false), { interval: 1, timeout: 60_000 });
@@ -145,14 +145,14 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
     bytes[at] = (bytes[at] ?? 0) ^ 1;
     writeFileSync(file, bytes);
     const opened = openLedgerStore(directory);
-    const keeper = new StateStore({ store: opened });
-    const state = keeper.open(stateAt(3).root);
+    const stateStore = new StateStore({ store: opened });
+    const state = stateStore.open(stateAt(3).root);
     try {
       for (const [key] of stateAt(3).entries()) state.get(key);
     } catch (error) {
       expect(error).toMatchObject({ code: 'read-failed' });
       // A node that goes on with it would be wrong for long.
-      expect(() => keeper.advance(state, 4, [])).toThrow('read-failed');
+      expect(() => stateStore.advance(state, 4, [])).toThrow('read-failed');
     }
     opened.close();
     expectWhole(directory);
@@ -173,8 +173,8 @@ function large(weight: number, changedBytesMax: number) {
   commit(store, 1);
   for (const _step of new StateStore({ store, limits: STORED_AT_ONCE }).storeAll());
   vi.spyOn(StoredStates.prototype, 'weight', 'get').mockReturnValue(weight);
-  const keeper = () => new StateStore({ store, limits: { heldBytesMax: 0, changedBytesMax } });
-  return { store, keeper, [Symbol.dispose]: () => (vi.restoreAllMocks(), store.close()) };
+  const stateStore = () => new StateStore({ store, limits: { heldBytesMax: 0, changedBytesMax } });
+  return { store, stateStore, [Symbol.dispose]: () => (vi.restoreAllMocks(), store.close()) };
 }
 /** What the changes of a block count for in a state of a million keys. */
 const BLOCK_BYTES = 1_900_000;
@@ -187,12 +187,12 @@ it.each([
   'a state of %d bytes is begun to be stored with block %i: the larger, the less waits in memory',
   (weight, first) => {
     using kept = large(weight, 5.4 * BLOCK_BYTES);
-    const keeper = kept.keeper();
-    let [state, height] = [keeper.open(stateAt(1).root), 1];
+    const stateStore = kept.stateStore();
+    let [state, height] = [stateStore.open(stateAt(1).root), 1];
     const add = vi.spyOn(kept.store.pages(), 'add');
     while (add.mock.calls.length === 0) {
       height += 1;
-      state = keeper.advance(state.with(changesAt(height)), height, changesAt(height));
+      state = stateStore.advance(state.with(changesAt(height)), height, changesAt(height));
     }
     expect(height).toBe(first);
   },
@@ -206,7 +206,7 @@ it.each([
   (last, saved) => {
     using kept = large(1e8, BLOCK_BYTES);
     for (let height = 2; height <= last; height++) commit(kept.store, height);
-    expect(kept.keeper().open(stateAt(last).root).root).toEqual(stateAt(last).root);
+    expect(kept.stateStore().open(stateAt(last).root).root).toEqual(stateAt(last).root);
     expect(kept.store.pages().saved.height).toBe(saved);
   },
 );

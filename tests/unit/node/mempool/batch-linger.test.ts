@@ -13,7 +13,7 @@ const senders = (count: number, from = 0) =>
 
 function proposer() {
   const node = { waiting: senders(0), works: 0, timers: new Set<{ run: () => void; ms: number }>() };
-  const gathering = new BatchLinger({
+  const linger = new BatchLinger({
     clock: {
       now: () => 0,
       setTimeout: (run, ms) => {
@@ -28,30 +28,30 @@ function proposer() {
   /** Whether the block after each of these waits. */
   const waitsAfter = (...blocks: ReturnType<typeof senders>[]): boolean[] =>
     blocks.map((block) => {
-      gathering.committed(block);
-      return gathering.isOn();
+      linger.committed(block);
+      return linger.isOn();
     });
-  return { node, gathering, waitsAfter };
+  return { node, linger, waitsAfter };
 }
 
 test('a block waits for senders who fill every second one, until nine in ten are back', () => {
-  const { node, gathering, waitsAfter } = proposer();
+  const { node, linger, waitsAfter } = proposer();
   expect(waitsAfter(senders(20), senders(20, 20), senders(20))).toEqual([false, false, true]);
   node.waiting = [...senders(17), ...senders(20, 20)];
-  expect(gathering.isOn()).toBe(true);
+  expect(linger.isOn()).toBe(true);
   node.waiting = senders(18);
-  expect(gathering.isOn()).toBe(false);
+  expect(linger.isOn()).toBe(false);
 });
 
 test('it is made without them when its time is over, and no timer outlives a block or a stop', () => {
-  const { node, gathering, waitsAfter } = proposer();
+  const { node, linger, waitsAfter } = proposer();
   waitsAfter(senders(20), senders(20), senders(20));
   expect([...node.timers].map(({ ms }) => ms)).toEqual([LINGER_MS_MAX]);
   for (const timer of node.timers) if (node.timers.delete(timer)) timer.run();
-  expect([gathering.isOn(), node.works]).toEqual([false, 1]);
+  expect([linger.isOn(), node.works]).toEqual([false, 1]);
   expect(waitsAfter(senders(20))).toEqual([true]);
-  gathering.stop();
-  expect([gathering.isOn(), node.timers.size]).toEqual([false, 0]);
+  linger.stop();
+  expect([linger.isOn(), node.timers.size]).toEqual([false, 0]);
 });
 
 test('nobody waits for many who each send once, nor for a few, however much they send', () => {

@@ -24,7 +24,7 @@ class Node {
   open: OpenBlock | undefined;
   reachesAll = true;
   reachesProposer = true;
-  isGathering = false;
+  isLingering = false;
   works = 0;
   #nowMs = 0;
   readonly #timers = new Set<{ atMs: number; run: () => void }>();
@@ -54,7 +54,7 @@ class Node {
         send: (to, bytes) => void this.handed.push({ to, bytes }),
       },
       openBlock: () => this.open,
-      isGathering: () => this.isGathering,
+      isLingering: () => this.isLingering,
       hashOf: (wire) => decoder.decode(wire).hash,
       publish: (bytes) => Promise.resolve(void this.gossiped.push(bytes)),
       reachesAll: () => this.reachesAll,
@@ -77,7 +77,7 @@ class Node {
     const included = wires.map((wire) => ({ hash: hashTransaction(wire), sender: id32('anybody') }));
     this.mempool.committed(chain.height, included);
     this.open = open;
-    this.relay.handover.committed();
+    this.relay.forwarder.committed();
   }
 }
 
@@ -100,7 +100,7 @@ describe('the way to the next proposer', () => {
     const wire = report(chain);
     from.relay.submit(wire);
     expect(from.handed.map((one) => [one.to, wiresIn(one.bytes)])).toEqual([[SECOND, [wire]]]);
-    to.relay.handover.receive(from.handed[0]!.bytes);
+    to.relay.forwarder.receive(from.handed[0]!.bytes);
     expect([to.mempool.hasReady, to.works]).toEqual([true, 1]);
     from.commit(chain, [wire], near(2, THIRD));
     await from.pass(3_000);
@@ -118,7 +118,7 @@ describe('the way to the next proposer', () => {
     for (const wire of [c!, d!]) node.relay.submit(wire);
     expect(node.handed).toHaveLength(1);
     node.open = near(2, THIRD);
-    node.relay.handover.locked([a!.slice()]);
+    node.relay.forwarder.locked([a!.slice()]);
     node.commit(chain, [a!], near(2, THIRD));
     expect(node.handed.slice(1).map((one) => [one.to, wiresIn(one.bytes)])).toEqual([[THIRD, [b, c, d]]]);
   });
@@ -131,7 +131,7 @@ describe('the way to the next proposer', () => {
     for (const wire of [a!, b!]) node.relay.submit(wire);
     await node.pass(20);
     expect(node.handed).toHaveLength(1);
-    node.isGathering = true;
+    node.isLingering = true;
     node.relay.submit(c!);
     await node.pass(20);
     expect(node.handed.map(({ bytes }) => wiresIn(bytes))).toEqual([[a], [b, c]]);
@@ -193,7 +193,7 @@ describe('the way to the next proposer', () => {
     const wire = report(chain);
     const settled = from.mempool.wait(hashTransaction(wire), NEVER);
     from.relay.submit(wire);
-    to.relay.handover.receive(from.handed[0]!.bytes);
+    to.relay.forwarder.receive(from.handed[0]!.bytes);
     chain.must('north-admin-1', 'person.suspend', { person: person('alice').id, reason: null });
     await Promise.all([from.pass(FORWARD_TIMEOUT_MS), to.pass(FORWARD_TIMEOUT_MS)]);
     expect(await settled).toMatchObject({ kind: 'refused', refusal: { code: 'sender-not-active' } });
@@ -205,7 +205,7 @@ describe('the way to the next proposer', () => {
     const node = new Node(chain);
     const forged = report(chain, 'tom', { sender: person('maria').id, nonce: chain.nonce('maria') });
     for (const bytes of [new Uint8Array(9), encode({ transactions: [forged, report(chain)] })])
-      node.relay.handover.receive(bytes);
+      node.relay.forwarder.receive(bytes);
     expect([node.mempool.size, node.works]).toEqual([0, 0]);
   });
 });

@@ -17,7 +17,7 @@ function diskOf(count: number) {
           for (const [room, key, value] of written) rows.set(room + toHex(key), value);
         },
       },
-      register: {
+      numbering: {
         get count() {
           return disk.count;
         },
@@ -61,7 +61,7 @@ test('who is stopped before it has looked again goes on doubting', async () => {
   first.keep(true);
   const second = await disk.start();
   expect(await second.examine(() => true)).toBe(false);
-  second.doubt();
+  second.markSuspect();
   second.keep(true);
   expect(await (await disk.start()).examine(() => true)).toBe(true);
 });

@@ -17,7 +17,7 @@ afterEach(() => rmSync(scratch, { recursive: true, force: true }));
 interface House {
   readonly keys: NodeKeys;
   readonly rows: Map<string, Uint8Array>;
-  safekeeping: PeerBackup;
+  peerBackup: PeerBackup;
   isUp: boolean;
   isOld: boolean;
 }
@@ -33,7 +33,7 @@ class Houses {
     for (let i = 0; i < 4; i += 1) {
       const keys = deriveNodeKeys(nobleBackend, sha256(utf8(`house ${i}`)));
       const house = { keys, rows: new Map(), isUp: true, isOld: false };
-      this.houses.push(Object.assign(house, { safekeeping: this.#open(house) }));
+      this.houses.push(Object.assign(house, { peerBackup: this.#open(house) }));
     }
     this.wraps = this.#begin();
   }
@@ -45,24 +45,24 @@ class Houses {
       this.clock.now(),
     );
     const [own] = this.houses as [House];
-    own.safekeeping = this.#open(own);
-    const kept = own.safekeeping.keep(wraps.pages);
+    own.peerBackup = this.#open(own);
+    const kept = own.peerBackup.keep(wraps.pages);
     wraps.pages.onChange(kept.changed);
     return wraps;
   }
 
   async restart(isLost: boolean): Promise<void> {
-    await this.houses[0]!.safekeeping.stop();
+    await this.houses[0]!.peerBackup.stop();
     this.wraps.close();
     this.wraps = this.#begin(isLost);
   }
 
   async close(): Promise<void> {
-    await this.houses[0]!.safekeeping.stop();
+    await this.houses[0]!.peerBackup.stop();
     this.wraps.close();
   }
 
-  #open(own: Omit<House, 'safekeeping'>): PeerBackup {
+  #open(own: Omit<House, 'peerBackup'>): PeerBackup {
     const others = (): House[] => this.houses.filter(({ isUp, keys }) => isUp && keys !== own.keys);
     return new PeerBackup({
       backend: nobleBackend,
@@ -82,7 +82,7 @@ class Houses {
         const house = others().find(({ keys }) => keys.id === node);
         if (house === undefined) throw new NetworkError('not-connected');
         if (house.isOld) throw new NetworkError('refused');
-        return await house.safekeeping.answer(own.keys.id, encodePeerBackupMessage(request));
+        return await house.peerBackup.answer(own.keys.id, encodePeerBackupMessage(request));
       },
     });
   }

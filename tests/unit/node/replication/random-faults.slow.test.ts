@@ -44,8 +44,8 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i))(
       }
       await world.clock.pass(2 * MINUTE_MS);
       expect(world.fewestCopies()).toBeGreaterThanOrEqual(world.copies);
-      for (const { keeper } of world.disks)
-        expect(keeper.status).toMatchObject({ short: 0, away: 0, lost: 0 });
+      for (const { repair } of world.disks)
+        expect(repair.status).toMatchObject({ short: 0, away: 0, lost: 0 });
     }
     await world.close();
   },

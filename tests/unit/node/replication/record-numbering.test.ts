@@ -21,17 +21,17 @@ describe('the numbers of records', () => {
       for (const [i, { block, certificate }] of network.chain.slice(from).entries())
         store.commit({ height: from + i + 1, block, certificate, changes: [] });
     };
-    const register = new RecordNumbering({
+    const numbering = new RecordNumbering({
       store,
       height: () => store.head()?.height ?? 0,
       state: () => network.state,
       decode: decodeTransaction,
       isErased: () => false,
     });
-    return { directory, register, follow, store };
+    return { directory, numbering, follow, store };
   };
-  const all = ({ register }: { register: RecordNumbering }): void => {
-    while (register.advance(2));
+  const all = ({ numbering }: { numbering: RecordNumbering }): void => {
+    while (numbering.advance(2));
   };
 
   beforeAll(async () => {
@@ -56,26 +56,26 @@ describe('the numbers of records', () => {
     first.follow();
     all(first);
     second.follow();
-    expect(second.register.advance(10_000)).toBe(false);
-    for (const { register } of [first, second]) {
-      expect(register.count).toBe(uploaded.length);
-      const headers = uploaded.map((_, number) => register.record(number)?.header.toString());
+    expect(second.numbering.advance(10_000)).toBe(false);
+    for (const { numbering } of [first, second]) {
+      expect(numbering.count).toBe(uploaded.length);
+      const headers = uploaded.map((_, number) => numbering.record(number)?.header.toString());
       expect(headers).toEqual(uploaded.map(({ header }) => header.toString()));
-      expect(uploaded.map(({ recordId }) => register.numberOf(recordId))).toEqual([0, 1, 2, 3, 4, 5]);
+      expect(uploaded.map(({ recordId }) => numbering.numberOf(recordId))).toEqual([0, 1, 2, 3, 4, 5]);
     }
-    expect(first.register.numberOf(new Uint8Array(32))).toBeUndefined();
+    expect(first.numbering.numberOf(new Uint8Array(32))).toBeUndefined();
   });
 
   it('go on after a restart where they were', () => {
-    const { directory, register, follow, store } = open();
+    const { directory, numbering, follow, store } = open();
     follow();
-    register.advance(clinic.network.height - 1);
-    const before = register.count;
+    numbering.advance(clinic.network.height - 1);
+    const before = numbering.count;
     store.close();
     const again = open(directory);
-    expect(again.register.count).toBe(before);
+    expect(again.numbering.count).toBe(before);
     all(again);
-    expect(again.register.count).toBe(uploaded.length);
+    expect(again.numbering.count).toBe(uploaded.length);
   });
 
   it('stay when a record is erased, which then is nobody’s to keep', async () => {
@@ -84,12 +84,12 @@ describe('the numbers of records', () => {
     await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);
     node.follow();
     all(node);
-    expect(node.register.numberOf(recordId)).toBe(1);
-    expect([0, 1, 2].map((number) => node.register.record(number) !== undefined)).toEqual([
+    expect(node.numbering.numberOf(recordId)).toBe(1);
+    expect([0, 1, 2].map((number) => node.numbering.record(number) !== undefined)).toEqual([
       true,
       false,
       true,
     ]);
-    expect(toHex(node.register.record(2)!.patient)).toBe(toHex(clinic.maria.keys.id));
+    expect(toHex(node.numbering.record(2)!.patient)).toBe(toHex(clinic.maria.keys.id));
   });
 });

@@ -10,7 +10,7 @@ const open = (size: number, records = 60): ReplicationFixture => {
   world.write(records);
   return world;
 };
-const status = (disk: Disk) => disk.keeper.status;
+const status = (disk: Disk) => disk.repair.status;
 afterEach(async () => world.close());
 
 describe('copies of records', () => {
@@ -56,7 +56,7 @@ describe('copies of records', () => {
       for (const { cid } of blocks) late.blocks.delete(cid.toString());
       await world.clock.pass(4_000);
       for (const { cid, bytes } of blocks) late.blocks.set(cid.toString(), bytes);
-      for (const { id } of fresh) await late.keeper.stored(id);
+      for (const { id } of fresh) await late.repair.stored(id);
       for (const disk of world.disks) expect(status(disk)?.short).toBe(0);
     }
   });
@@ -171,7 +171,7 @@ describe('copies of records', () => {
       record.isErased = true;
       for (const disk of world.disks) {
         for (const { cid } of record.blocks) disk.blocks.delete(cid.toString());
-        disk.keeper.released(record.id);
+        disk.repair.released(record.id);
       }
     }
     await world.lose(lost);

@@ -48,7 +48,7 @@ export interface Disk {
   readonly id: Uint8Array;
   blocks: Map<string, Uint8Array>;
   rows: Map<string, Uint8Array>;
-  keeper: ReplicaRepair;
+  repair: ReplicaRepair;
   isUp: boolean;
   /** Says that it holds everything, and answers every proof with nothing. */
   lies: boolean;
@@ -88,9 +88,9 @@ export class ReplicationFixture {
         isOld: false,
         looks: 0,
       };
-      this.disks.push(Object.assign(disk, { keeper: this.#keeper(disk) }));
+      this.disks.push(Object.assign(disk, { repair: this.#repair(disk) }));
     }
-    for (const { keeper } of this.disks) keeper.start();
+    for (const { repair } of this.disks) repair.start();
   }
 
   /** Copies of a record that there are to be. */
@@ -115,7 +115,7 @@ export class ReplicationFixture {
       const patient = sha256(uint32(Math.floor(number / 10)));
       this.records.push({ id: sha256(uint32(number)), patient, header, blocks, isErased: false });
     }
-    for (const { keeper, isUp } of this.disks) if (isUp) keeper.wake();
+    for (const { repair, isUp } of this.disks) if (isUp) repair.wake();
   }
 
   /** Disks that have all of a record. */
@@ -129,14 +129,14 @@ export class ReplicationFixture {
 
   async stop(disk: Disk): Promise<void> {
     disk.isUp = false;
-    await disk.keeper.stop();
+    await disk.repair.stop();
   }
 
   start(disk: Disk): void {
     disk.isUp = true;
-    disk.keeper = this.#keeper(disk);
-    disk.keeper.start();
-    for (const { keeper, isUp } of this.disks) if (isUp) keeper.wake();
+    disk.repair = this.#repair(disk);
+    disk.repair.start();
+    for (const { repair, isUp } of this.disks) if (isUp) repair.wake();
   }
 
   /** Ends with an empty disk; the key alone is left. */
@@ -147,7 +147,7 @@ export class ReplicationFixture {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.disks.filter(({ isUp }) => isUp).map(({ keeper }) => keeper.stop()));
+    await Promise.all(this.disks.filter(({ isUp }) => isUp).map(({ repair }) => repair.stop()));
   }
 
   #disk(id: Uint8Array): Disk {
@@ -155,13 +155,13 @@ export class ReplicationFixture {
   }
 
   /** @throws NetworkError `not-connected` */
-  #reach(id: Uint8Array, from: Omit<Disk, 'keeper'>): Disk {
+  #reach(id: Uint8Array, from: Omit<Disk, 'repair'>): Disk {
     const disk = this.#disk(id);
     if (!disk.isUp || !from.isUp) throw new NetworkError('not-connected');
     return disk;
   }
 
-  #keeper(own: Omit<Disk, 'keeper'>): ReplicaRepair {
+  #repair(own: Omit<Disk, 'repair'>): ReplicaRepair {
     // As the ledger has it, unless that was lost as well.
     let count = own.rows.size === 0 ? 0 : this.records.length;
     const record = (number: number) => {
@@ -177,7 +177,7 @@ export class ReplicationFixture {
       self: own.id,
       members: () => this.disks.map(({ id }) => id),
       connected: () => this.disks.filter((disk) => disk.isUp && disk.id !== own.id).map(({ id }) => id),
-      register: {
+      numbering: {
         get count() {
           return count;
         },
@@ -208,7 +208,7 @@ export class ReplicationFixture {
         const disk = this.#reach(id, own);
         if (disk.isOld) throw new NetworkError('refused');
         const bytes = encodeRepairMessage(request);
-        if (!disk.lies) return await disk.keeper.answer(bytes);
+        if (!disk.lies) return await disk.repair.answer(bytes);
         return this.#lie(decodeRepairRequest(bytes).kind);
       },
       lacking: async (id, cids) => {
@@ -224,7 +224,7 @@ export class ReplicationFixture {
     });
   }
 
-  async #copy(from: Omit<Disk, 'keeper'>, to: Disk, headers: readonly CID[]): Promise<number> {
+  async #copy(from: Omit<Disk, 'repair'>, to: Disk, headers: readonly CID[]): Promise<number> {
     let sent = 0;
     const records = this.records.filter(({ header }) => headers.some((one) => one.equals(header)));
     for (const { cid } of records.flatMap(({ blocks }) => blocks)) {
@@ -235,7 +235,7 @@ export class ReplicationFixture {
       sent += bytes.length;
     }
     this.sent += sent;
-    for (const { id } of records) await to.keeper.stored(id);
+    for (const { id } of records) await to.repair.stored(id);
     return sent;
   }
 

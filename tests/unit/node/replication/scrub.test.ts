@@ -113,7 +113,7 @@ it('finds a record that rotted, and the others bring it back', async () => {
     read: async () => undefined,
     attachments: () => ({ cids: [], next: undefined }),
     want: () => undefined,
-    reread: (number) => disk!.keeper.reread(number),
+    reread: (number) => disk!.repair.reread(number),
   });
   scrub.start();
   closing.push(() => scrub.stop());

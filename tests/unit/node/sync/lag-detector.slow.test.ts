@@ -26,7 +26,7 @@ import {
 const LEFT_AT = 4;
 const OWN = utf8('own');
 const source = new SourceChain();
-const { joining, follow } = source;
+const { syncInto, follow } = source;
 /** That of block 2 is the first. */
 const transactions: Uint8Array[] = [];
 
@@ -60,9 +60,9 @@ function expectLevel({ application, store }: TestChain): void {
 
 /** Takes the blocks that it lacks; then it has every one, and knows where each transaction is. */
 async function expectWhole(chain: TestChain): Promise<void> {
-  const { past } = joining(chain);
-  past.start();
-  await until(() => past.isWhole);
+  const { backfill } = syncInto(chain);
+  backfill.start();
+  await until(() => backfill.isWhole);
   expectLevel(chain);
   for (let at = 1; at <= source.application.height; at += 1)
     expect(chain.store.blockAt(at)).toEqual(source.store.blockAt(at));
@@ -81,9 +81,9 @@ describe('a member that was away for long', () => {
   test('takes the state of the others, goes on from it, and keeps what it had', async () => {
     const chain = await absent();
     const shares: number[] = [];
-    const onPause = (): void => void shares.push(begin.progress!.done / begin.progress!.all);
-    const { begin, returning } = joining(chain, { onPause });
-    expect(await returning.leap()).toBe(true);
+    const onPause = (): void => void shares.push(snapshotSync.progress!.done / snapshotSync.progress!.all);
+    const { snapshotSync, lagDetector } = syncInto(chain, { onPause });
+    expect(await lagDetector.installSnapshot()).toBe(true);
     expect([shares[0]! < 0.1, shares.at(-1), shares]).toEqual([true, 1, shares.toSorted((a, b) => a - b)]);
     expectLevel(chain);
     expect(readBackfillProgress(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
@@ -98,13 +98,13 @@ describe('a member that was away for long', () => {
 
   test('is whole after a kill at any moment, before the leap or after it', async () => {
     const heights = new Set<number>();
-    const killed = await restartsAfterEachCrashPoint(source, await absent(), ({ returning }) =>
-      returning.leap(),
+    const killed = await restartsAfterEachCrashPoint(source, await absent(), ({ lagDetector }) =>
+      lagDetector.installSnapshot(),
     );
     expect(killed.length).toBeGreaterThan(5);
     for (const chain of killed) {
       heights.add(chain.application.height);
-      await joining(chain).returning.leap();
+      await syncInto(chain).lagDetector.installSnapshot();
       await expectWhole(chain);
     }
     expect([...heights]).toEqual([LEFT_AT, source.application.height]);
@@ -112,11 +112,11 @@ describe('a member that was away for long', () => {
 
   test('leaps again before it has the blocks of the first time', async () => {
     const chain = await absent();
-    await joining(chain).returning.leap();
+    await syncInto(chain).lagDetector.installSnapshot();
     await goOn(2);
     await follow(chain);
     await goOn(3);
-    expect(await joining(chain).returning.leap()).toBe(true);
+    expect(await syncInto(chain).lagDetector.installSnapshot()).toBe(true);
     expect(readBackfillProgress(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
     chain.restart(2);
     await expectWhole(chain);
@@ -124,12 +124,12 @@ describe('a member that was away for long', () => {
 
   test.each(['lacks', 'has'])('has a backup that is whole while it %s the missed blocks', async (what) => {
     const chain = await absent();
-    const { returning, past } = joining(chain);
-    await returning.leap();
+    const { lagDetector, backfill } = syncInto(chain);
+    await lagDetector.installSnapshot();
     await goOn(1);
     await follow(chain);
-    if (what === 'has') past.start();
-    await until(() => past.isWhole);
+    if (what === 'has') backfill.start();
+    await until(() => backfill.isWhole);
     const backup = scratchDirectory();
     await chain.store.allSynced();
     await copyLedger(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
@@ -140,21 +140,21 @@ describe('a member that was away for long', () => {
   test('drops a waiting transaction that a missed block has', async () => {
     const chain = await absent();
     expect(chain.application.mempool.admit(transactions.at(-1)!, true).kind).toBe('new');
-    await joining(chain).returning.leap();
+    await syncInto(chain).lagDetector.installSnapshot();
     expect(chain.application.mempool.size).toBe(0);
     chain.store.close();
   });
 
   test('tells nobody that his nonce is used while the block with his transaction may be missing', async () => {
     const chain = await absent();
-    const { returning, past } = joining(chain);
-    await returning.leap();
+    const { lagDetector, backfill } = syncInto(chain);
+    await lagDetector.installSnapshot();
     const { application, store } = chain;
     const relay = { submit: (wire: Uint8Array) => application.mempool.admit(wire, true) };
     const parts = {
       application,
       store,
-      past,
+      backfill,
       relay,
       quorumInReach: () => true,
       setTimeout: () => () => undefined,
@@ -162,8 +162,8 @@ describe('a member that was away for long', () => {
     const services = createNodeServices(parts as unknown as Parameters<typeof createNodeServices>[0]);
     const again = () => services.submit(transactions[LEFT_AT]!, { signal: new AbortController().signal });
     await expect(again()).rejects.toMatchObject({ code: 'unavailable' });
-    past.start();
-    await until(() => past.isWhole);
+    backfill.start();
+    await until(() => backfill.isWhole);
     expect(await again()).toMatchObject({ height: LEFT_AT + 2 });
     store.close();
   });
@@ -171,17 +171,17 @@ describe('a member that was away for long', () => {
   test.each(forgedResponses(source))('is not misled by %s', async (_name, lie) => {
     const chain = await absent();
     const tell: ResponseTamperer = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
-    expect(await joining(chain, { tell, peers: [LIAR] }).returning.leap()).toBe(false);
+    expect(await syncInto(chain, { tell, peers: [LIAR] }).lagDetector.installSnapshot()).toBe(false);
     expect(chain.application.height).toBe(LEFT_AT);
-    expect(await joining(chain, { tell, peers: [LIAR, HONEST] }).returning.leap()).toBe(true);
+    expect(await syncInto(chain, { tell, peers: [LIAR, HONEST] }).lagDetector.installSnapshot()).toBe(true);
     expectLevel(chain);
     chain.store.close();
   });
 
   let slowMs = 0;
-  test.each<[string, Parameters<typeof joining>[1]]>([
-    ['the blocks are quicker', { costs: { blocksMin: 2, leapMs: 0, pieceMs: 40 } }],
-    ['it missed few', { costs: { blocksMin: 64, leapMs: 0, pieceMs: 0 } }],
+  test.each<[string, Parameters<typeof syncInto>[1]]>([
+    ['the blocks are quicker', { costs: { blocksMin: 2, installMs: 0, pieceMs: 40 } }],
+    ['it missed few', { costs: { blocksMin: 64, installMs: 0, pieceMs: 0 } }],
     ['the disk has no room', { requireDisk: () => Promise.reject(new Error('full')) }],
     ['the pieces come too slowly', { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) }],
     [
@@ -190,7 +190,7 @@ describe('a member that was away for long', () => {
     ],
   ])('goes on block by block when %s', async (_name, init) => {
     const chain = await absent();
-    expect(await joining(chain, init).returning.leap()).toBe(false);
+    expect(await syncInto(chain, init).lagDetector.installSnapshot()).toBe(false);
     await expectUntouched(chain);
   });
 
@@ -198,7 +198,7 @@ describe('a member that was away for long', () => {
     const chain = new TestChain();
     await chain.commit();
     await register(chain, 'somebody else');
-    expect(await joining(chain).returning.leap()).toBe(false);
+    expect(await syncInto(chain).lagDetector.installSnapshot()).toBe(false);
     expect(chain.application.height).toBe(2);
     chain.store.close();
   });
@@ -211,9 +211,9 @@ describe('a member that was away for long', () => {
     await newer.adopt();
     for (let i = 0; i < 4; i += 1) await newer.commit();
     chain.restart(1);
-    expect(await newer.joining(chain).returning.leap()).toBe(false);
+    expect(await newer.syncInto(chain).lagDetector.installSnapshot()).toBe(false);
     chain.restart(2);
-    expect(await newer.joining(chain).returning.leap()).toBe(true);
+    expect(await newer.syncInto(chain).lagDetector.installSnapshot()).toBe(true);
     for (const { store } of [chain, newer]) store.close();
   });
 
@@ -222,22 +222,25 @@ describe('a member that was away for long', () => {
     const rests: number[] = [];
     const events: string[] = [];
     let [newest, looks] = [LEFT_AT, 0];
-    const { returning, asked } = joining(chain, {
+    const { lagDetector, asked } = syncInto(chain, {
       newest: () => ((looks += 1), newest),
       logger: { ...silentLogger, warn: (_facts, event) => void events.push(event) },
       tell: (_peer, said, request) => {
-        if (request.length === 0) rests.push([...chain.store.coming.rows()].length);
+        if (request.length === 0) rests.push([...chain.store.stagedSnapshot.rows()].length);
         return rests.length === 1 && request[1] === 6 ? null : said;
       },
     });
-    returning.start({ onLeap: () => events.push('leapt'), onFailure: () => events.push('failed') });
+    lagDetector.start({
+      onSnapshotInstalled: () => events.push('installed'),
+      onFailure: () => events.push('failed'),
+    });
     await until(() => looks > 3);
     expect(asked).toEqual([]);
     newest = source.application.height;
     await until(() => events.length === 2);
-    await returning.stop();
+    await lagDetector.stop();
     expect([events, rests]).toEqual([
-      ['state-not-taken', 'leapt'],
+      ['state-not-taken', 'installed'],
       [0, 0],
     ]);
     expect(existsSync(join(chain.directory, 'coming.pages'))).toBe(false);
@@ -265,11 +268,11 @@ describe('while it was away an institution joined, and left again', () => {
   test.each([1, 7])('it proves both changes to others at once, having left at block %i', async (height) => {
     const chain = new TestChain();
     await changed.follow(chain, height);
-    const { returning, past } = changed.joining(chain);
-    expect(await returning.leap()).toBe(true);
+    const { lagDetector, backfill } = changed.syncInto(chain);
+    expect(await lagDetector.installSnapshot()).toBe(true);
     expect(chain.application.changes()).toEqual(changed.application.changes());
-    past.start();
-    await until(() => past.isWhole);
+    backfill.start();
+    await until(() => backfill.isWhole);
     chain.restart(2);
     expect(chain.application.head()).toEqual(changed.application.head());
     chain.store.close();
@@ -278,9 +281,13 @@ describe('while it was away an institution joined, and left again', () => {
   test('it takes nothing from a member that keeps the changes to itself', async () => {
     const chain = new TestChain();
     const tell: ResponseTamperer = (_peer, said, request) => (request.length === 0 ? said.with(2, {}) : said);
-    const { begin } = changed.joining(chain, { tell });
-    const offers = await begin.look();
-    expect([offers.length, await begin.take(offers[0]!), chain.application.height]).toEqual([1, false, 0]);
+    const { snapshotSync } = changed.syncInto(chain, { tell });
+    const offers = await snapshotSync.findOffers();
+    expect([offers.length, await snapshotSync.install(offers[0]!), chain.application.height]).toEqual([
+      1,
+      false,
+      0,
+    ]);
     chain.store.close();
   });
 
@@ -294,7 +301,7 @@ describe('while it was away an institution joined, and left again', () => {
       }));
       return encodePeerMessage({ kind: 'range', blocks });
     };
-    await changed.joining(chain, { tellPast }).begin.run();
+    await changed.syncInto(chain, { tellPast }).snapshotSync.run();
     expect(chain.application.changes()).toEqual(changed.application.changes());
     chain.store.close();
   });

@@ -15,7 +15,7 @@ import {
 
 const BLOCKS = 12;
 const source = new SourceChain();
-const { joining, follow } = source;
+const { syncInto, follow } = source;
 
 beforeAll(async () => {
   await source.commit();
@@ -27,18 +27,21 @@ afterAll(() => source.store.close());
 describe('a node without a ledger', () => {
   test('begins with the state of the others, votes on it, and has the blocks before afterwards', async () => {
     const chain = new TestChain();
-    const { begin, past, asked, woken } = joining(chain);
-    await begin.run();
+    const { snapshotSync, backfill, asked, woken } = syncInto(chain);
+    await snapshotSync.run();
     const { height } = source.application;
     expect(chain.application.head()).toEqual(source.application.head());
     expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
     expect(asked.length).toBeGreaterThan(5);
-    expect([begin.progress, past.progress]).toEqual([undefined, { part: 'blocks', done: 0, all: height }]);
+    expect([snapshotSync.progress, backfill.progress]).toEqual([
+      undefined,
+      { part: 'blocks', done: 0, all: height },
+    ]);
     expect(chain.application.blockAt(1)).toBeUndefined();
     await register(source, 'since');
     await follow(chain);
-    past.start();
-    await until(() => past.progress === undefined);
+    backfill.start();
+    await until(() => backfill.progress === undefined);
     expect(woken()).toBeGreaterThan(0);
     for (let at = 1; at <= height + 1; at += 1)
       expect(chain.application.blockAt(at)).toEqual(source.application.blockAt(at));
@@ -52,7 +55,7 @@ describe('a node without a ledger', () => {
     const chain = new TestChain();
     let pieces = 0;
     let all = 0;
-    const broken = joining(chain, {
+    const broken = syncInto(chain, {
       tell: (_peer, said, request) => {
         if (request.length === 0)
           all = (said[3] as unknown[]).filter((one) => typeof one !== 'number').length;
@@ -60,11 +63,11 @@ describe('a node without a ledger', () => {
         return said;
       },
     });
-    await broken.begin.run();
+    await broken.snapshotSync.run();
     expect(chain.application.height).toBe(0);
     chain.restart(3);
-    const { begin, asked } = joining(chain);
-    await begin.run();
+    const { snapshotSync, asked } = syncInto(chain);
+    await snapshotSync.run();
     expect(chain.application.head()).toEqual(source.application.head());
     // What was on its way then is asked for once more.
     expect(broken.asked.length + asked.length).toBeLessThanOrEqual(2 + pieces + all);
@@ -74,11 +77,11 @@ describe('a node without a ledger', () => {
   test('is whole after a kill at any moment of its beginning', async () => {
     const { height } = source.application;
     const heights = new Set<number>();
-    for (const chain of await restartsAfterEachCrashPoint(source, new TestChain(), ({ begin }) =>
-      begin.run(),
+    for (const chain of await restartsAfterEachCrashPoint(source, new TestChain(), ({ snapshotSync }) =>
+      snapshotSync.run(),
     )) {
       heights.add(chain.application.height);
-      await joining(chain).begin.run();
+      await syncInto(chain).snapshotSync.run();
       expect(chain.application.head()).toEqual(source.application.head());
       expect(chain.application.state.root).toEqual(source.application.state.root);
       expect(readBackfillProgress(chain.store)).toEqual({ done: 0, all: height });
@@ -91,7 +94,7 @@ describe('a node without a ledger', () => {
     const chain = new TestChain();
     let isChanged = false;
     const { height } = source.application;
-    const { begin } = joining(chain, {
+    const { snapshotSync } = syncInto(chain, {
       tell: async (_peer, said, request) => {
         if (request.length > 0 && !isChanged) {
           isChanged = true;
@@ -100,7 +103,7 @@ describe('a node without a ledger', () => {
         return said;
       },
     });
-    await begin.run();
+    await snapshotSync.run();
     expect(chain.application.height).toBe(height);
     await follow(chain);
     expect(chain.application.head()).toEqual(source.application.head());
@@ -112,8 +115,8 @@ describe('a node without a ledger', () => {
     async (_name, lie) => {
       const chain = new TestChain();
       const tell: ResponseTamperer = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
-      const { begin } = joining(chain, { tell, peers: [LIAR, HONEST] });
-      await begin.run();
+      const { snapshotSync } = syncInto(chain, { tell, peers: [LIAR, HONEST] });
+      await snapshotSync.run();
       expect(chain.application.head()).toEqual(source.application.head());
       expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
       chain.store.close();
@@ -122,8 +125,8 @@ describe('a node without a ledger', () => {
 
   test('begins with the first block where the ledger is small, or nobody has one', async () => {
     const chain = new TestChain();
-    const { begin, asked } = joining(chain, { tell: () => null });
-    await begin.run();
+    const { snapshotSync, asked } = syncInto(chain, { tell: () => null });
+    await snapshotSync.run();
     expect(asked).toHaveLength(1);
     expect([chain.application.height, readBackfillProgress(chain.store)]).toEqual([0, undefined]);
     await follow(chain);
@@ -134,7 +137,7 @@ describe('a node without a ledger', () => {
   test('takes older blocks from nobody who changes them', async () => {
     const chain = new TestChain();
     const lies: Uint8Array[] = [];
-    const { begin, past } = joining(chain, {
+    const { snapshotSync, backfill } = syncInto(chain, {
       peers: [LIAR, HONEST],
       tellPast: (peer, said) => {
         if (peer !== LIAR) return said;
@@ -142,9 +145,9 @@ describe('a node without a ledger', () => {
         return serveBackfill(source.application, encode(2 + lies.length));
       },
     });
-    await begin.run();
-    past.start();
-    await until(() => past.progress === undefined);
+    await snapshotSync.run();
+    backfill.start();
+    await until(() => backfill.progress === undefined);
     expect(lies).toHaveLength(1);
     for (let at = 1; at <= chain.application.height; at += 1)
       expect(chain.application.blockAt(at)).toEqual(source.application.blockAt(at));

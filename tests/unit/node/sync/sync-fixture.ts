@@ -43,7 +43,7 @@ export async function until(isThere: () => boolean): Promise<void> {
 /** The ledger of the members that stayed. */
 export class SourceChain extends TestChain {
   /** What another node does with members that give what `tell` makes of the truth. */
-  readonly joining = (chain: TestChain, init: Peers = {}) => {
+  readonly syncInto = (chain: TestChain, init: Peers = {}) => {
     const { tell = (_peer, said) => said, tellPast = (_peer, said) => said, peers = [HONEST] } = init;
     const clock = {
       now: () => Date.now() + (init.aheadMs?.() ?? 0),
@@ -67,14 +67,14 @@ export class SourceChain extends TestChain {
       logger: init.logger ?? silentLogger,
     };
     let blocks = 0;
-    const past = new Backfill({
+    const backfill = new Backfill({
       ...own,
       peers: () => peers,
       ask: async (peer, request) => tellPast(peer, serveBackfill(this.application, request)),
       onBlocks: () => (blocks += 1),
     });
-    const blocksFrom = (peer: Uint8Array, height: number) => past.blocksFrom(peer, height);
-    const begin = new SnapshotSync({
+    const blocksFrom = (peer: Uint8Array, height: number) => backfill.blocksFrom(peer, height);
+    const snapshotSync = new SnapshotSync({
       ...own,
       peers: () => peers,
       needed: () => peers.length,
@@ -85,17 +85,17 @@ export class SourceChain extends TestChain {
       },
       blocksFrom,
     });
-    const returning = new LagDetector({
+    const lagDetector = new LagDetector({
       ...own,
-      joining: begin,
+      snapshotSync,
       blocksFrom,
       newest: () => this.application.height,
       requireDisk: async () => undefined,
-      resting: (work) => work(),
-      costs: { blocksMin: 2, leapMs: 0, pieceMs: 0 },
+      whilePaused: (work) => work(),
+      costs: { blocksMin: 2, installMs: 0, pieceMs: 0 },
       ...init,
     });
-    return { begin, returning, past, asked, woken: () => blocks };
+    return { snapshotSync, lagDetector, backfill, asked, woken: () => blocks };
   };
 
   /** Goes on with the blocks that were made here since. */
@@ -116,7 +116,7 @@ export async function restartsAfterEachCrashPoint(
   const disks: string[] = [];
   const onPause = (): void => void disks.push(chain.copy());
   onPause();
-  await run(source.joining(chain, { pieceWeightMax: 8_000, onPause }));
+  await run(source.syncInto(chain, { pieceWeightMax: 8_000, onPause }));
   onPause();
   cpSync(join(disks.at(-1)!, 'state.pages'), join(disks.at(-1)!, 'coming.pages'));
   cpSync(join(disks[0]!, 'state.pages'), join(disks.at(-1)!, 'state.pages'));
