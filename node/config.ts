@@ -19,7 +19,7 @@ const port = z.number().int().min(1).max(65_535);
 const path = z.string().min(1).max(4096);
 const count = (min: number, max: number) => z.number().int().min(min).max(max);
 
-/** Where the node listens for its peers: TCP only, the one transport of the network room. */
+/** A listen address for peers. TCP is the only transport. */
 const listenAddress = z.string().refine((text) => parseListenAddress(text) !== undefined, {
   message: 'expected /ip4/<address>/tcp/<port> or /ip6/<address>/tcp/<port>',
 });

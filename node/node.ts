@@ -49,7 +49,7 @@ export type { NodeInit } from './startup/node-context.ts';
 const STATUS_MS = 1_000;
 /** And after blocks not more often: a busy network makes dozens a second, and a status takes as long as a small one of them. */
 const STATUS_PAUSE_MS = 100;
-/** Logs, lists and register take the blocks of this time together. Whoever reads them does not wait for that. */
+/** Indexes and record numbering process the blocks of this interval together. Their readers do not wait for it. */
 const FOLLOW_PAUSE_MS = 200;
 
 export interface PhrNode {

@@ -11,7 +11,7 @@ import { StorageError } from './storage-error.ts';
  * The blocks of a ledger. They lie in a file beside its database, which has the positions of all but the newest; those of
  * earlier versions, and of a backup, lie in its tables `blocks` and `changes`. A position is written when its block is on the
  * disk, so a block that is not where its position says is damage, and never the trace of a crash. Blocks that came from others
- * without their changes lie in `blocks` as well: after a leap to one of them the file goes on with the next height.
+ * without their changes lie in `blocks` as well: after a snapshot the file continues above the snapshot's height.
  */
 export class Chain {
   readonly #database: DatabaseSync;
@@ -72,7 +72,7 @@ export class Chain {
         };
   }
 
-  /** The blocks of the file after a height and after any leap, from the oldest to the newest. */
+  /** The blocks in the file above a height and above any installed snapshot, oldest first. */
   *inFile(after = 0): Generator<ChainEntry> {
     const { last } = this.#prepare('SELECT coalesce(max(height), 0) AS last FROM blocks').get() ?? {};
     for (let height = Math.max(after, Number(last)) + 1; height <= this.#height; height += 1) {
@@ -100,7 +100,7 @@ export class Chain {
     }
   }
 
-  /** Those are there for good, and the highest of them is the head. */
+  /** Makes the highest block in the tables the head, once the snapshot's transaction is committed. */
   snapshotInstalled(): void {
     this.#height = this.#highestRow();
   }
@@ -200,7 +200,7 @@ export function* importChainFile(
       const entry = chain.at(height);
       if (entry === undefined || height > reached + 1) throw damaged(Math.min(height, reached + 1));
       block.run(height, entry.block, entry.certificate);
-      // What those before a leap changed is in the state that was leapt to.
+      // An installed snapshot already contains the changes of the blocks before it.
       if (height > reached && entry.changes.length > 0) changes.run(height, entry.changes);
       gone.run(height);
       reached = Math.max(reached, height);

@@ -57,22 +57,22 @@ export interface LedgerStore {
   putBlocks(blocks: readonly Omit<LedgerCommit, 'changes'>[]): void;
   readonly stagedSnapshot: StagedSnapshot;
   /**
-   * Goes on from a later block of others, with the state that has come as that after it. Blocks and rows that are here stay.
-   * All or nothing after any crash, with the older blocks and the rows that are given. Pages that were open are closed.
-   * @throws StorageError `height-out-of-order` unless it is above the head; `write-failed`
+   * Replaces the state with the staged snapshot and makes `head` the head. Existing blocks and private rows stay. Atomic across
+   * a crash, together with `older` and `rows`. Open pages are closed.
+   * @throws StorageError `height-out-of-order` unless `head` is above the current head; `write-failed`
    */
   installSnapshot(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void;
   findTransaction(hash: Uint8Array): { height: number; index: number } | undefined;
   readonly stateRows: StateRows;
   /** The state in pages, made from its rows and kept beside them: opened when first asked for, closed with the store. */
   pages(): StatePages;
-  /** A row of this node alone, under a room name such as 'evidence'. */
+  /** Writes a row that is private to this node, in a namespace such as 'evidence'. */
   put(namespace: string, key: Uint8Array, value: Uint8Array): void;
   get(namespace: string, key: Uint8Array): Uint8Array | undefined;
   delete(namespace: string, key: Uint8Array): void;
   /** Sets rows, or removes them with null, all in one transaction: one wait for the disk, not one a row. */
   update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
-  /** As `update` over several rooms: all or nothing after any crash. */
+  /** As `update` over several namespaces: all or nothing after any crash. */
   write(rows: Iterable<PrivateRow>): void;
   /**
    * As `write`, without waiting for the disk: the rows are there at once, and reach the disk together, with the next `write`
@@ -85,9 +85,9 @@ export interface LedgerStore {
   synced(): Promise<void>;
   /** As `synced`, with what `writeSoon` showed before. */
   allSynced(): Promise<void>;
-  /** The rows of a room, in key order. */
+  /** The rows of a namespace, in key order. */
   list(namespace: string): Iterable<[key: Uint8Array, value: Uint8Array]>;
-  /** The first `limit` rows of a room whose keys begin with `prefix`, in key order, from the key `from` on if it is given. */
+  /** The first `limit` rows of a namespace whose keys begin with `prefix`, in key order, from the key `from` on if it is given. */
   range(
     namespace: string,
     prefix: Uint8Array,

@@ -23,7 +23,7 @@ interface Moving {
 }
 
 /**
- * Rows by room and key. Most keys are hashes, so that each row has a page of its own to change, and that twice. So what is
+ * Rows by namespace and key. Most keys are hashes, so that each row has a page of its own to change, and that twice. So what is
  * written goes to the end of a log, the table `recent`, and is found in memory; later all goes to its place in the order of
  * the places, where many rows share a page. Everything happens within the transactions of the caller.
  */

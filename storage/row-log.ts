@@ -3,7 +3,7 @@ import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 /** A row of this node alone: set, or removed with null. */
 export type PrivateRow = readonly [namespace: string, key: Uint8Array, value: Uint8Array | null];
 
-/** Begins rows that are compressed; no name of a room is so long. */
+/** Begins rows that are compressed; no name of a namespace is so long. */
 const COMPRESSED = 0xff;
 /** Less is mostly hashes, and takes longer to set up the compressor for than to write. */
 const COMPRESSED_BYTES_MIN = 1024;
@@ -27,7 +27,7 @@ export function decodeRows(bytes: Uint8Array): PrivateRow[] {
 export const estimateRowBytes = (rows: readonly PrivateRow[]): number =>
   rows.reduce((sum, [, key, value]) => sum + key.length + (value?.length ?? 0), 0);
 
-/** For each row: u8 length and name of its room, u16 length and key, u32 length plus one and value; 0 for none. */
+/** For each row: u8 length and name of its namespace, u16 length and key, u32 length plus one and value; 0 for none. */
 function plainRows(rows: readonly PrivateRow[]): Buffer {
   let size = 0;
   for (const [namespace, key, value] of rows)
@@ -50,7 +50,7 @@ function plainRows(rows: readonly PrivateRow[]): Buffer {
   return bytes;
 }
 
-/** Rooms are constants of the program. */
+/** Namespaces are constants of the program. */
 const names = new Map<string, Uint8Array>();
 
 function nameOf(namespace: string): Uint8Array {

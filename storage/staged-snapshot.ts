@@ -10,8 +10,8 @@ const STAGED_PAGES_FILE = 'coming.pages';
 const ROWS_AT_ONCE = 4_000;
 
 /**
- * A later state while it comes from other nodes, as rows and then as pages. It lies beside the ledger's own, which is whole and
- * in use until `LedgerStore.leap` puts this one in its place. All of it can be had again, so nobody waits for the disk.
+ * A snapshot being downloaded, first as rows and then as pages. The ledger's own state stays in use until
+ * `LedgerStore.installSnapshot` replaces it. Writes are not synced, because everything can be fetched again.
  */
 export class StagedSnapshot {
   readonly #database: DatabaseSync;

@@ -5,7 +5,7 @@ import { decodeRows } from './row-log.ts';
 /** A row of the ledger's state: set, or removed with null. */
 export type StateRow = readonly [key: Uint8Array, value: Uint8Array | null];
 
-/** Rows of the state lie with the block that changed them, and are of no room. */
+/** State rows are stored with the block that changed them, under an empty namespace. */
 export const STATE_NAMESPACE = '';
 
 /** What the blocks did to the state, as the ledger keeps it: the source from which its pages are made. */

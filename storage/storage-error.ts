@@ -1,4 +1,4 @@
-/** Every reason for which this room refuses or fails. Facts beside a code are numbers and ids, never contents. */
+/** The error codes of #storage. Their facts are numbers and ids, never contents. */
 export const STORAGE_ERROR_CODES = [
   'block-erased',
   'block-mismatch',

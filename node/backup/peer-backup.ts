@@ -31,13 +31,13 @@ export interface PeerBackupInit {
   readonly connected: () => readonly Uint8Array[];
   /** So many others have to be asked before a page that they do not have counts as new. */
   readonly othersNeeded: () => number;
-  /** One request of the safekeeping protocol. */
+  /** One request of the peer backup protocol. */
   readonly ask: (node: Uint8Array, request: PeerBackupRequest, signal: AbortSignal) => Promise<Uint8Array>;
   /** Refuses when so much does not fit on the disk. */
   readonly require: (bytes: number) => Promise<void>;
 }
 
-/** Has the other institutions keep what this one alone has, sealed for this node's own key, and keeps the same for them. */
+/** Backs up data that only this node has to the other institutions, sealed to its own key, and stores their backups in turn. */
 export class PeerBackup {
   readonly #init: PeerBackupInit;
   /** Signed by this node itself: another can give an older page, and none that it made. */
@@ -59,7 +59,7 @@ export class PeerBackup {
     return this.#hasRestored;
   }
 
-  /** Begins to look after a shelf: `changed` is to be called after each change, `end` before it is closed. */
+  /** Starts backing up `source`. Call `changed` after each change, and `end` before closing it. */
   keep(source: PeerBackupSource): { changed(): void; end(): void } {
     this.#source = source;
     this.#after(0);

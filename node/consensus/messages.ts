@@ -1,3 +1,5 @@
+/** The wire format of messages between validators: votes, head statements and block ranges. */
+
 import { decode, encode } from '#crypto';
 import {
   asArray,
@@ -37,7 +39,7 @@ export interface HeadStatement {
 
 /** What validators say to each other, around and including the protocol's own messages. */
 export type PeerMessage =
-  /** `reserve`, with a proposal: who is to be left out of the votes. Earlier releases do not read it, and leave nobody out. */
+  /** `standby` comes with a proposal and names the validators to leave out of the votes. Earlier releases ignore it. */
   | { readonly kind: 'vote'; readonly message: Uint8Array; readonly standby?: readonly number[] }
   | { readonly kind: 'head'; readonly statement: HeadStatement }
   | { readonly kind: 'sync'; readonly from: number }

@@ -31,7 +31,7 @@ const SILENT_MS = 3_000;
 /** Whoever votes for a block that is decided mostly has it a moment later; who stays there is given it after one to two of these. */
 const LATE_VOTER_MS = 50;
 
-/** A wish is heard this often from one member: nobody keeps the others busy with empty blocks. */
+/** Minimum time between two requests of one member, so that nobody can keep the others busy with empty blocks. */
 const REQUEST_INTERVAL_MS = 60_000;
 
 /** No node has to wait for more than this many blocks above the others' head (`DoubleSignGuard`). */
@@ -125,7 +125,7 @@ export class ConsensusPeers {
     );
   }
 
-  /** This member has handed over a transaction, and waits for its block. */
+  /** Notes that a member has forwarded a transaction and waits for its block. */
   waits(id: Uint8Array): void {
     const peer = this.#init.validatorIndex.numberOf(id);
     if (peer !== undefined) this.#standby.waits(peer);
@@ -157,7 +157,7 @@ export class ConsensusPeers {
     timers.set('dropped', ports.clock.setTimeout(ask, ANSWER_INTERVAL_MS));
   }
 
-  /** The block for the reserve comes unasked, and may overtake the one before it. */
+  /** A standby validator gets its block without asking, and that block may overtake the previous one. */
   #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
     const { catchUp, core, takeRange } = this.#init;
     const [block] = blocks;

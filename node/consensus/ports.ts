@@ -1,3 +1,5 @@
+/** The interfaces between the consensus driver and the ledger, journal and transport around it. */
+
 import type { Backend } from '#crypto';
 import type { Block, CommitCertificate, ValidatorSet } from '#consensus';
 import type { Journal } from '#storage';

@@ -5,8 +5,8 @@ type Listener<Name extends 'onLock' | 'onCommit' | 'onEvidence' | 'onFork'> = Pa
 >[0];
 
 /**
- * A driver that can rest while the ledger is changed under it. It ends, and another begins with the journal and the new head: to
- * the agreement that is a restart of the node, so it needs no rule of its own for a head that leaps.
+ * A consensus driver that can pause while a snapshot is installed. It stops, and a new driver starts from the journal and the
+ * new head. The protocol sees an ordinary restart, so it needs no rule for a head that skips heights.
  */
 export class RestartableDriver implements ConsensusDriver {
   readonly failure: Promise<unknown>;

@@ -38,7 +38,7 @@ export class StandbyValidators {
     this.#init = init;
   }
 
-  /** Somebody waits at this peer for the next block, which the reserve has a moment later. */
+  /** Notes that a client of this peer waits for the next block, which standby validators get slightly later. */
   waits(peer: number): void {
     this.#waiting.add(peer);
   }

@@ -15,7 +15,7 @@ export interface ChainIndexerInit {
   clock: Clock;
   logger: Logger;
   height(): number;
-  /** What the rows are; `<name>-progress` is the room that remembers up to which height there are some. */
+  /** Name of the index. The namespace `<name>-progress` records the height that it has reached. */
   name: string;
   rowsOf(found: { readonly block: Uint8Array; readonly certificate: Uint8Array }): PrivateRow[];
   /** The rows of a block are there. */

@@ -20,7 +20,7 @@ const NAME = 'directory';
 const LINES = 'directory-lines';
 /** list -> its end. */
 const ENDS = 'directory-ends';
-/** What the lists are made with, see `Memory`. */
+/** Working data from which the lists are derived. */
 const MEMORY = 'directory-memory';
 
 const DIGEST_BYTES = 32;

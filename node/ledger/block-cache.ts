@@ -13,8 +13,8 @@ const decoded = new WeakMap<Uint8Array, Block>();
 export const decodeBlockCached = (bytes: Uint8Array): Block => decoded.get(bytes) ?? decodeBlock(bytes);
 
 /**
- * The last few blocks in memory: logs, lists, register and retention each go through every block right after its commit, and
- * would each read it from the disk, check its sum and decode it with all its transactions.
+ * The last few blocks, decoded. The indexes, record numbering and retention each read every block right after its commit, and
+ * would otherwise each load, check and decode it.
  */
 export class RecentBlockCache {
   readonly #store: Pick<LedgerStore, 'blockAt'>;

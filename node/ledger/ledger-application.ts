@@ -134,7 +134,7 @@ export class LedgerApplication {
     });
   }
 
-  /** Goes on from the block of others to which the store has leapt. @throws as the constructor */
+  /** Reloads the head and state after `LedgerStore.installSnapshot`. @throws as the constructor */
   snapshotInstalled(): void {
     this.#stateStore = new StateStore(this.#init);
     this.#state = this.#restored();

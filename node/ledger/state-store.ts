@@ -171,7 +171,7 @@ export class StateStore {
   *#storeMost(): Generator<Step, Changes> {
     const { baseHeight } = this.#rows;
     if (this.#pages.saved.height < baseHeight) {
-      // Of the state before a leap.
+      // These pages predate the installed snapshot.
       if (this.#pages.saved.height > 0) this.clear();
       // Where it was broken off: everything up to the last key is there.
       const base = this.#rows.base(this.stored.lastKey() ?? new Uint8Array(0));

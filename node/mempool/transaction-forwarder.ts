@@ -21,7 +21,7 @@ export interface TransactionForwarderInit {
   readonly clock: Clock;
   readonly link: { reaches(node: Uint8Array): boolean; send(to: Uint8Array, bytes: Uint8Array): void };
   openBlock(): OpenBlock | undefined;
-  /** The next block waits for more, see `Gathering`. */
+  /** Whether the next block is waiting for more transactions; see `BatchLinger`. */
   isLingering(): boolean;
   /** The id of a transaction in a block. */
   hashOf(wire: Uint8Array): Uint8Array;

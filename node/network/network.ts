@@ -1,3 +1,5 @@
+/** The interface of the members' private network; create-network.ts implements it with libp2p. */
+
 import type { CID } from 'multiformats/cid';
 import type { DurableBlockstore } from '#storage';
 import type { NetworkLimits } from './network-limits.ts';

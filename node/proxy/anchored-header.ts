@@ -1,3 +1,5 @@
+/** Fetches a record's header and verifies it against its anchor before the proxy converts it. */
+
 import {
   decodeRecordHeader,
   equalBytes,

@@ -17,7 +17,7 @@ export interface ReceiptCollectionInit {
   readonly candidates: readonly NodeId[];
   /** Holders worked with at a time, and receipts after which no more are waited for. */
   readonly wanted: number;
-  /** Receipts without which the gathering fails. */
+  /** Minimum number of receipts. */
   readonly needed: number;
   /** Gets one verified receipt; rejects when the node cannot give it. */
   readonly ask: (node: NodeId) => Promise<ReplicaReceipt>;

@@ -1,3 +1,5 @@
+/** Walks the blocks of a record: header, body root and leaves. */
+
 import {
   CryptoError,
   decode,

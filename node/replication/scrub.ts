@@ -37,9 +37,8 @@ export interface ScrubInit {
 }
 
 /**
- * Finds what the disk has lost before a reader does. After a start it looks whether the attachments are there (the keeper
- * of copies does so for records); then it reads all that lies here, slowly, over and over, and goes on after a restart
- * where it was.
+ * Finds lost or damaged blocks before a reader does. After a start it checks that the attachments are present (`ReplicaRepair`
+ * does that for records). Then it rereads all blocks slowly in a loop, and resumes after a restart.
  */
 export class Scrub {
   readonly #init: ScrubInit;

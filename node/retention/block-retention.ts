@@ -298,7 +298,7 @@ export class BlockRetention {
       for (const [owner, person] of rows) await this.#let(owner, person);
   }
 
-  /** The rows of a room, some at a time: there may be one for every record that other nodes hold. */
+  /** The rows of a namespace, in batches: there may be one for every record that other nodes hold. */
   *#pages(namespace: string, first: Uint8Array = NONE): Generator<[key: Uint8Array, value: Uint8Array][]> {
     for (let from = first; ;) {
       const rows = this.#init.store.range(namespace, NONE, ROWS_AT_ONCE, from);

@@ -13,7 +13,7 @@ export const IDENTITY_SEARCHES_PER_DAY = 20;
 const DAY_MS = 24 * 3_600_000;
 /** Evaluations for one institution in an hour. */
 export const IDENTITY_EVALUATIONS_PER_HOUR = 240;
-/** Room of the private rows of the ledger database. */
+/** Namespace of the private rows in the ledger database. */
 const ROW_NAMESPACE = 'identity-evaluations';
 
 /** Why an institution does not evaluate. Sent to the asking node as the code alone. */

@@ -45,7 +45,7 @@ export interface NodeServices {
    * @throws ServiceError `not-found`, as `log`
    */
   tags(patient: Uint8Array, tags: Uint8Array, options: { signal: AbortSignal }): Promise<Uint8Array>;
-  /** Whether somebody looks at the record of the patient for whom a device writes, see `Looks`. */
+  /** Whether anybody is viewing the record of the patient for whom a device writes; see `ViewerPresence`. */
   isWatched(device: Uint8Array, options: { signal: AbortSignal }): Promise<boolean>;
   /**
    * The newest lines of some lists of the directory, or those before a position, with what proves that none is left out.
@@ -106,7 +106,7 @@ export interface NodeServices {
     seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;
     open(context: Uint8Array, box: Uint8Array): Uint8Array;
   };
-  /** Has other institutions keep a shelf: `changed` is to be called after each change, `end` before it is closed. */
+  /** Backs up `source` to other institutions. Call `changed` after each change, and `end` before closing it. */
   safekeep(source: PeerBackupSource): { changed(): void; end(): void };
 }
 
@@ -119,7 +119,7 @@ export interface PeerBackupSource {
   read(page: number): Uint8Array;
   /** Takes over what others kept; what was written here after `revision` stays. */
   merge(page: number, revision: number, bytes: Uint8Array): void;
-  /** From now on changes count: before, a shelf that was lost could pass for a new one. */
+  /** Makes changes count from now on. Until then, a source that was lost could pass for a new one. */
   settle(): void;
 }
 

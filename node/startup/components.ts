@@ -1,3 +1,5 @@
+/** Creates the daemon's components and wires them together; node.ts starts and stops them. */
+
 import { join } from 'node:path';
 import { decodeRecordHeader, DOMAIN, equalBytes, signTagged, verifyTagged, type CID } from '#crypto';
 import { decodeBlock, quorum } from '#consensus';
@@ -64,7 +66,7 @@ import { ReplicaRepair } from '../replication/replica-repair.ts';
 import { Scrub } from '../replication/scrub.ts';
 import { BlockRetention } from '../retention/block-retention.ts';
 
-/** Requests of the others that are answered at a time. */
+/** Peer requests that are answered concurrently. */
 const REPAIR_CONCURRENT_MAX = 32;
 
 const PEER_BACKUP_CONCURRENT_MAX = 8;
@@ -395,7 +397,7 @@ function headOf(application: LedgerApplication): { height: number; timeMs: numbe
   return { height, timeMs: time, hash };
 }
 
-/** What a node makes of the committed blocks for those who ask: the logs of records, and the lists of people, which members sign for each other. */
+/** Creates the record log and the directory, both derived from committed blocks, and serves the directory protocol. */
 function openIndexes(
   context: NodeContext,
   { application, network, ...parts }: Pick<NodeComponents, 'application' | 'store' | 'network'>,
@@ -421,7 +423,7 @@ function openIndexes(
   return { recordLog, directory, directoryLists };
 }
 
-/** The ways of a transaction from where it is submitted to the block that takes it. */
+/** Creates the relay that brings submitted transactions to the proposer. */
 function openTransactionRelay(
   { clock, config, keys }: NodeContext,
   parts: Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'> & {
@@ -464,7 +466,7 @@ function openBatchLinger(
   return linger;
 }
 
-/** Makes the keeper of copies and lets the other members ask it. */
+/** Creates replica repair and serves its protocol to the other members. */
 function openReplicaRepair(
   { keys, clock, logger }: NodeContext,
   parts: {
@@ -522,7 +524,7 @@ function openReplicaRepair(
   return repair;
 }
 
-/** Makes what looks after the disk itself: records go back to the keeper of copies, the rest is fetched. */
+/** Creates the scrub. It passes damaged records to replica repair and refetches other blocks. */
 function openScrub(
   { clock, logger }: NodeContext,
   parts: {
@@ -546,7 +548,7 @@ function openScrub(
   });
 }
 
-/** Makes what has others keep this node's accounts, and lets them have theirs kept here. */
+/** Creates the peer backup of this node's accounts and serves its protocol to the other members. */
 function openPeerBackup(
   { backend, keys, clock, logger }: NodeContext,
   parts: { roster: PeerRoster; network: Network; store: ChainReaderStore; disk: DiskSpace },
@@ -575,7 +577,7 @@ function openPeerBackup(
   return peerBackup;
 }
 
-/** Makes what keeps the disk as the chain says. */
+/** Creates block retention, which keeps and deletes blocks as the ledger says. */
 function openRetention(
   parts: Pick<NodeComponents, 'application' | 'proxy' | 'attachments' | 'repair' | 'pendingUploads'> & {
     store: ChainReaderStore;

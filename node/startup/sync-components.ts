@@ -38,7 +38,7 @@ interface Init {
   readonly gate: ServingGate;
   readonly disk: DiskSpace;
   readonly driver: () => RestartableDriver;
-  /** Who goes through the chain, and waits for older blocks. */
+  /** Components that walk the chain and wait for backfilled blocks. */
   readonly walkers: () => readonly { wake(): void }[];
 }
 
@@ -50,7 +50,7 @@ export interface SyncComponents {
   readonly stateDiffSync: StateDiffSync;
 }
 
-/** Lets members that lack the ledger, or the end of it, have it from this node, and makes what takes it from them. */
+/** Creates both sides of catching up: serving snapshots, state differences and old blocks, and fetching them. */
 export function openSync(context: NodeContext, init: Init): SyncComponents {
   const { application, store, network, roster, gate, disk, driver, walkers } = init;
   const onBlocks = (): void => walkers().forEach((one) => one.wake());

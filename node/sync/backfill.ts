@@ -25,7 +25,7 @@ import { errorCode, type Logger } from '../runtime/logger.ts';
 export const BACKFILL_PROTOCOL = '/phr/past/1.0.0';
 export const BACKFILL_REQUEST_BYTES_MAX = 16;
 
-/** While blocks are missing: up to which height none is, and the height that the chain has leapt to. */
+/** Holds the progress while blocks are missing: the height up to which the chain is complete, and the snapshot's height. */
 const ROW_NAMESPACE = 'past-blocks';
 const KEY = utf8('progress');
 const RETRY_MS = 5_000;
@@ -35,7 +35,7 @@ interface Progress {
   readonly all: number;
 }
 
-/** The row by which a chain knows that blocks are missing once it has leapt from its head to a height. */
+/** The row that records which blocks a snapshot skipped: those between the heights `from` and `to`. */
 export const backfillStartRow = (store: Pick<LedgerStore, 'get'>, from: number, to: number): PrivateRow =>
   progressRow({ done: readBackfillProgress(store)?.done ?? from, all: to });
 
@@ -45,7 +45,7 @@ const progressRow = ({ done, all }: Progress): PrivateRow => [
   concatBytes(uint64(done), uint64(all)),
 ];
 
-/** Of the blocks before the one that a chain has leapt to, how many are there; undefined when it is whole. */
+/** Progress through the blocks before the snapshot; undefined when the chain is complete. */
 export function readBackfillProgress(store: Pick<LedgerStore, 'get'>): Progress | undefined {
   const row = store.get(ROW_NAMESPACE, KEY);
   if (row === undefined) return undefined;
@@ -87,8 +87,8 @@ export interface BackfillInit {
 }
 
 /**
- * Brings the blocks that this node's chain has leapt over, from the first on: who goes through the chain waits for
- * them. A quorum of the validators of its height has certified each.
+ * Fetches the blocks that an installed snapshot skipped, oldest first, because the indexes wait for them. Each is certified by
+ * a quorum of the validators of its height.
  */
 export class Backfill {
   readonly #init: BackfillInit;
@@ -102,7 +102,7 @@ export class Backfill {
     this.#init = init;
   }
 
-  /** Of the blocks before the one that the chain has leapt to, how many are here; undefined when all are. */
+  /** Progress through the blocks before the snapshot; undefined when the chain is complete. */
   get progress(): (Progress & { readonly part: 'blocks' }) | undefined {
     const past = readBackfillProgress(this.#init.store);
     return past && { part: 'blocks', ...past };
@@ -180,7 +180,7 @@ export class Backfill {
     onBlocks();
   }
 
-  /** Those that were leapt to, or came between two leaps, are not asked for. */
+  /** Blocks that are already stored, such as the head of a snapshot or those between two snapshots, are not fetched. */
   #here(from: number, to: number): StoredBlock[] {
     const blocks: StoredBlock[] = [];
     let bytes = 0;

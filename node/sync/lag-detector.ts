@@ -24,7 +24,7 @@ const COSTS = {
   /** No block is expected to take longer. */
   blockMsMax: 500,
   pieceMs: 40,
-  /** The agreement begins anew, and listens before it signs. */
+  /** Fixed cost of a snapshot: consensus restarts, and listens before it signs. */
   installMs: 5_000,
   /** So few are taken one by one whatever they hold: a busy network leaves a node that far behind now and then. */
   blocksMin: 64,
@@ -54,8 +54,8 @@ interface Listeners {
 }
 
 /**
- * Notices that this node is far behind, after a start or when a line is back, and has it take the state of the others where
- * that is quicker than the blocks that it missed. Until then, and whenever that fails, it takes them one by one.
+ * Notices that this node is far behind, after a start or an outage, and installs a snapshot if that is quicker than replaying
+ * the missed blocks. Until then, and whenever that fails, the node replays them one by one.
  */
 export class LagDetector {
   readonly #init: LagDetectorInit;
@@ -107,7 +107,7 @@ export class LagDetector {
     return waitMs;
   }
 
-  /** Takes the first offer that is worth it and true. @throws as `SnapshotSync.take` */
+  /** Installs the first valid snapshot that is quicker than the missed blocks. @throws as `SnapshotSync.install` */
   async installSnapshot(): Promise<boolean> {
     const { snapshotSync, whilePaused } = this.#init;
     const outcome = { isTaken: false };

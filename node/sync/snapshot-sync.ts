@@ -71,9 +71,9 @@ export interface SnapshotSyncInit {
 }
 
 /**
- * How a node without a ledger begins, and one that was away for long goes on (`Returning`): with the state after a newest block
- * that a quorum has certified, taken in pieces that the root in its header proves. It can vote at once; the blocks before come
- * afterwards (`Backfill`). Until that state is whole, the ledger that is here is not touched.
+ * Downloads and installs a snapshot: the state after a recent certified block, in pieces that the root in its header proves.
+ * A node without a ledger starts this way, and `LagDetector` uses it for one that is far behind. The node can vote at once, and
+ * `Backfill` fetches the skipped blocks later. The existing ledger is untouched until the snapshot is complete.
  */
 export class SnapshotSync {
   readonly #init: SnapshotSyncInit;
@@ -104,8 +104,9 @@ export class SnapshotSync {
   }
 
   /**
-   * Leaps to the offered state, while nothing else commits. False when it did not come, and the ledger is as it was.
-   * @throws StorageError, StartRefused when the leap itself failed: the node is to start anew
+   * Downloads and installs the offered snapshot; nothing else may commit meanwhile. False if the download failed, which leaves
+   * the ledger unchanged.
+   * @throws StorageError, StartRefused when the installation itself failed: the node must restart
    */
   async install(offer: SnapshotOffer): Promise<boolean> {
     const { application, store, logger } = this.#init;

@@ -19,7 +19,7 @@ test('keeps the last few heights, and gives back each value that makes room', ()
   ]);
 });
 
-test('takes no value for that of another height after a leap', () => {
+test('takes no value for that of another height after heights were skipped', () => {
   const kept = new HeightRingBuffer<string>(3);
   kept.put(1, 'old');
   kept.put(101, 'new');

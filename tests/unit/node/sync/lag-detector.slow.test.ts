@@ -96,7 +96,7 @@ describe('a member that was away for long', () => {
     await expectWhole(crashed);
   });
 
-  test('is whole after a kill at any moment, before the leap or after it', async () => {
+  test('is whole after a kill at any moment, before or after the snapshot is installed', async () => {
     const heights = new Set<number>();
     const killed = await restartsAfterEachCrashPoint(source, await absent(), ({ lagDetector }) =>
       lagDetector.installSnapshot(),
@@ -110,7 +110,7 @@ describe('a member that was away for long', () => {
     expect([...heights]).toEqual([LEFT_AT, source.application.height]);
   });
 
-  test('leaps again before it has the blocks of the first time', async () => {
+  test('installs a second snapshot before it has the blocks that the first skipped', async () => {
     const chain = await absent();
     await syncInto(chain).lagDetector.installSnapshot();
     await goOn(2);

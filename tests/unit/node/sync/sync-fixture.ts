@@ -107,7 +107,7 @@ export class SourceChain extends TestChain {
   };
 }
 
-/** The node started anew from its disk as it was at each pause of a run, after the leap, and between the two steps of that. */
+/** Restarts the node from its disk as it was at each pause of a run, after the installation, and between its two steps. */
 export async function restartsAfterEachCrashPoint(
   source: SourceChain,
   chain: TestChain,
