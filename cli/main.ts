@@ -39,6 +39,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
     port: config.api.port,
     name: config.name,
     behindProxy: config.api.behindProxy,
+    allowedOrigins: config.api.allowedOrigins ?? [],
     trustedNetworks: config.api.trustedNetworks ?? [],
     ...(config.api.tls && { tls: config.api.tls }),
     ...(config.api.publicOrigin === undefined ? {} : { publicOrigin: config.api.publicOrigin }),

@@ -96,6 +96,8 @@ export interface DashboardOptions {
   behindProxy?: boolean;
   /** IP addresses or CIDR ranges of the institution, which have a reserve of sign-ins by passphrase. */
   trustedNetworks?: readonly string[];
+  /** Exact origins of applications that may use the API from a browser, with bearer tokens. */
+  allowedOrigins?: readonly string[];
   /** A second listener, which speaks TLS itself. */
   tls?: TlsOptions;
   /** The `https://host` that the proxy or `tls` serves. */

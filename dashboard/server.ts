@@ -35,12 +35,14 @@ import {
 } from './options.ts';
 import { isCurrentSessionKey } from './security/authorize.ts';
 import { Challenges } from './security/challenges.ts';
+import { admitApplication, answerPreflight } from './security/cors.ts';
 import { securityHeaders, type ResponseKind } from './security/headers.ts';
 import {
   AllowedHosts,
   isCrossOriginRequest,
   isFromBrowser,
   isUnsafeMethod,
+  type ClientKind,
 } from './security/allowed-hosts.ts';
 import { KnownBrowsers } from './security/known-browsers.ts';
 import { PassphraseBudget } from './security/passphrase-budget.ts';
@@ -215,8 +217,13 @@ class RequestRouter {
     );
     app.use((ctx, next) => this.#answerErrors(ctx, next));
     app.use(async (ctx, next) => {
-      this.#refuseForeign(ctx);
-      const caller = this.#callerOf(ctx);
+      const client = this.#checkOrigin(ctx);
+      if (client === 'application') {
+        admitApplication(ctx);
+        // Not rate-limited: a preflight has no token, so it would count a signed-in user's requests against her address.
+        if (ctx.method === 'OPTIONS') return answerPreflight(ctx);
+      }
+      const caller = this.#callerOf(ctx, client);
       this.#exchangeOf(ctx.req).caller = caller;
       const account = accountKey(caller.actor);
       if (account === undefined) enforceRateLimit(this.#addresses, caller.address);
@@ -330,6 +337,7 @@ class RequestRouter {
     const caller: Caller = {
       request: this.#requests,
       actor: { kind: 'stranger' },
+      client: 'program',
       address: addressKey(ip),
       ip,
       token: undefined,
@@ -340,15 +348,17 @@ class RequestRouter {
     return exchange;
   }
 
-  /** Host first, before anything of the request is believed. */
-  #refuseForeign(ctx: Context): void {
+  /** Refuses foreign hosts and origins before anything else in the request is believed, and says who sent it. */
+  #checkOrigin(ctx: Context): ClientKind {
     const hosts = ctx.req.headersDistinct['host'] ?? [];
     const origin = hosts.length === 1 ? this.#hosts?.originOf(hosts[0]) : undefined;
     if (origin === undefined) throw new HttpError('host-refused');
     if (!(ctx.req.url ?? '').startsWith('/')) throw new ServiceError('malformed', { field: 'target' });
     const isPage = !ctx.path.startsWith(`${API_PREFIX}/`);
-    if (isCrossOriginRequest({ headers: ctx.headers, method: ctx.method, isPage, origin }))
-      throw new HttpError('origin-refused');
+    if (!isCrossOriginRequest({ headers: ctx.headers, method: ctx.method, isPage, origin }))
+      return isFromBrowser(ctx.headers) ? 'page' : 'program';
+    if (!isPage && this.#options.allowedOrigins?.includes(ctx.get('Origin')) === true) return 'application';
+    throw new HttpError('origin-refused');
   }
 
   /** Plain HTTP is spoken with this machine alone. */
@@ -356,14 +366,18 @@ class RequestRouter {
     return this.#hosts?.originOf(ctx.headers.host)?.startsWith('http:') === true;
   }
 
-  #callerOf(ctx: Context): Caller {
+  #callerOf(ctx: Context, client: ClientKind): Caller {
     const presented = readSessionToken(ctx.headers, { isPlain: this.#isPlain(ctx) });
     const session = presented === undefined ? undefined : 'ended';
-    const stranger: Caller = { ...this.#exchangeOf(ctx.req).caller, session, agent: ctx.get('User-Agent') };
+    const stranger: Caller = {
+      ...this.#exchangeOf(ctx.req).caller,
+      client,
+      session,
+      agent: ctx.get('User-Agent'),
+    };
     if (presented === undefined) return stranger;
     // A browser always says where a changing request comes from; a cookie without that is not believed.
-    if (presented.from === 'cookie' && isUnsafeMethod(ctx.method) && !isFromBrowser(ctx.headers))
-      return stranger;
+    if (presented.from === 'cookie' && isUnsafeMethod(ctx.method) && client !== 'page') return stranger;
     const live = this.#sessions.use(presented.token);
     if (live === undefined) return stranger;
     const account = this.#options.services.account(fromHex(live.account));

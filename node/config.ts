@@ -14,6 +14,7 @@ export const CONFIG_FILE_BYTES_MAX = 64 * 1024;
 export const LISTEN_ADDRESSES_MAX = 8;
 const PEERS_MAX = 64;
 const TRUSTED_NETWORKS_MAX = 256;
+const ALLOWED_ORIGINS_MAX = 64;
 
 const port = z.number().int().min(1).max(65_535);
 const path = z.string().min(1).max(4096);
@@ -23,6 +24,17 @@ const count = (min: number, max: number) => z.number().int().min(min).max(max);
 const listenAddress = z.string().refine((text) => parseListenAddress(text) !== undefined, {
   message: 'expected /ip4/<address>/tcp/<port> or /ip6/<address>/tcp/<port>',
 });
+
+/** An origin exactly as a browser sends it. Over plain HTTP, anybody on the path could replace the application's code. */
+const allowedOrigin = z
+  .string()
+  .max(256)
+  .refine(
+    (text) =>
+      URL.parse(text)?.origin === text &&
+      /^(https:\/\/[^*]+|http:\/\/(127(\.\d+){3}|\[::1\]|([a-z0-9-]+\.)?localhost)(:\d+)?)$/.test(text),
+    'expected an exact origin such as https://app.example, in lower case and without a wildcard, path, final slash or default port; http is allowed only on loopback, as in http://localhost:5173',
+  );
 
 const tlsSchema = z.strictObject({
   certificate: path.describe('PEM file of the certificate with its chain, for TLS without a proxy'),
@@ -54,6 +66,13 @@ const apiSchema = z.strictObject({
     })
     .optional()
     .describe('The `https://host` of the pages, by this proxy or by `tls`: the node answers under it too'),
+  allowedOrigins: z
+    .array(allowedOrigin)
+    .max(ALLOWED_ORIGINS_MAX)
+    .optional()
+    .describe(
+      'Exact origins of web applications that may use the API from a browser: https, or http on loopback',
+    ),
   trustedNetworks: z
     .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'expected an IP address or a CIDR range'))
     .max(TRUSTED_NETWORKS_MAX)

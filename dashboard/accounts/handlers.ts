@@ -152,12 +152,12 @@ function sessionHandlers({ services, sessions }: AccountHandlerDeps): Pick<Route
       const ended = sessions.endOthers(toHex(person), '');
       return replyEmpty('sessions-ended', { account: person, facts: { ended } });
     },
-    'DELETE /sessions/:session': ({ actor, parameters, token, fromBrowser }) => {
+    'DELETE /sessions/:session': ({ actor, parameters, token, client }) => {
       const session = toHex(idFrom(parameters['session'], 16, 'session'));
       const isCurrent = sessions.endById(toHex(sessionPersonId(actor)), session, token ?? '');
       return replyEmpty('sessions-ended', {
         facts: { session },
-        ...(isCurrent && fromBrowser ? { headers: SIGN_OUT_HEADERS } : {}),
+        ...(isCurrent && client === 'page' ? { headers: SIGN_OUT_HEADERS } : {}),
       });
     },
   };

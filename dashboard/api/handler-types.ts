@@ -1,5 +1,6 @@
 import { fromBase64Url } from '#crypto';
 import { ServiceError } from '#node/services';
+import type { ClientKind } from '../security/allowed-hosts.ts';
 import type { Requester } from '../security/authorize.ts';
 import type { SecurityEvent } from '../security/security-log.ts';
 import type { ApiRoute, RequestOf, RouteKey } from './schemas.ts';
@@ -15,8 +16,7 @@ export interface HandlerRequest<Body> {
   session: string | undefined;
   /** What the sender says that it is. */
   agent: string | undefined;
-  /** A browser keeps its session in a cookie that no script can read. */
-  fromBrowser: boolean;
+  client: ClientKind;
   ip: string | undefined;
   /** The `Host` header: one of the names under which this node answers. */
   host: string;

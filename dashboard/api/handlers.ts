@@ -116,7 +116,7 @@ function sessionHandlers({
       const { challenge, expiresAtMs } = challenges.issue(fromHex(body.person));
       return replyJson({ challenge: toBase64Url(challenge), expiresAtMs });
     },
-    'POST /session': ({ body, fromBrowser, agent, token: presented }) => {
+    'POST /session': ({ body, client, agent, token: presented }) => {
       const person = fromHex(body.person);
       const challenge = decodeBase64Field(body.challenge, 'challenge');
       const signature = decodeBase64Field(body.signature, 'signature', SIGNATURE_BYTES);
@@ -140,20 +140,21 @@ function sessionHandlers({
         bindingOf(account),
         tentative,
         summarizeUserAgent(agent),
-        !fromBrowser,
+        client === 'program',
       );
       if (opened === undefined) throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       // The session that it came with is over: nobody goes on with a token from before the sign-in.
       if (presented !== undefined) sessions.replace(presented, opened.token);
       const { id, ...session } = opened;
-      const facts = { session: id, by: fromBrowser ? 'browser' : 'program', state: account.state };
+      const facts = { session: id, by: client === 'page' ? 'browser' : client, state: account.state };
       const event = { name: 'signed-in', account: person, facts } as const;
-      if (!fromBrowser) return replyJson(session, { event });
+      if (client !== 'page') return replyJson(session, { event });
       // A script of the page never sees the token: the browser keeps it.
       const headers = { 'Set-Cookie': sessionCookie(session.token) };
       return replyJson({ ...session, token: '' }, { headers, event });
     },
-    'GET /session/wrapping-key': ({ actor, token }) => {
+    'GET /session/wrapping-key': ({ actor, token, client }) => {
+      if (client === 'application') throw new ServiceError('forbidden', { client });
       const key = token === undefined ? undefined : sessions.wrappingKeyOf(token);
       if (key === undefined || actor.kind !== 'account') throw new ServiceError('unauthorized');
       const { id, state } = actor.account;
@@ -161,11 +162,11 @@ function sessionHandlers({
       const known = state === 'active' ? { headers: { 'Set-Cookie': browsers.cookieFor(id) } } : {};
       return replyJson({ person: toHex(id), key: toBase64Url(key) }, known);
     },
-    'DELETE /session': ({ token, session = '', fromBrowser }) => {
+    'DELETE /session': ({ token, session = '', client }) => {
       if (token !== undefined) sessions.end(token);
       return replyEmpty('signed-out', {
         facts: { session },
-        ...(fromBrowser ? { headers: SIGN_OUT_HEADERS } : {}),
+        ...(client === 'page' ? { headers: SIGN_OUT_HEADERS } : {}),
       });
     },
   };

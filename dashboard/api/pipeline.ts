@@ -5,7 +5,7 @@ import { ServiceError, type NodeServices } from '#node/services';
 import type { SseHub } from '../server-sent-events.ts';
 import type { DashboardClock, DashboardLimits } from '../options.ts';
 import { authorize, type RequestedAction, type Requester } from '../security/authorize.ts';
-import { isFromBrowser } from '../security/allowed-hosts.ts';
+import type { ClientKind } from '../security/allowed-hosts.ts';
 import type { RateLimiter } from '../security/rate-limits.ts';
 import type { SecurityLog } from '../security/security-log.ts';
 import type { BodyReader } from './body-reader.ts';
@@ -17,6 +17,7 @@ export interface Caller {
   /** Counts up with the requests of this process: joins the lines that a log has of one. */
   request: number;
   actor: Requester;
+  client: ClientKind;
   /** The key under which limits count the address. */
   address: string;
   /** The whole IP address. */
@@ -77,7 +78,7 @@ export async function handleApiRequest(
         token: caller.token,
         session: typeof caller.session === 'object' ? caller.session.id : undefined,
         agent: caller.agent,
-        fromBrowser: isFromBrowser(ctx.headers),
+        client: caller.client,
         ip: caller.ip,
         host: ctx.get('Host').toLowerCase(),
         browserTag: () => parts.browserTagOf(ctx),

@@ -35,6 +35,12 @@ export class AllowedHosts {
   }
 }
 
+/**
+ * Who sent a request: one of the node's own pages, whose session is a cookie that no script can read; an application in a
+ * browser, on an origin in `api.allowedOrigins`; or a program outside a browser. The last two use bearer tokens.
+ */
+export type ClientKind = 'page' | 'application' | 'program';
+
 /** Methods that may change something. */
 export function isUnsafeMethod(method: string): boolean {
   return method !== 'GET' && method !== 'HEAD';

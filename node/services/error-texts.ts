@@ -154,7 +154,7 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
     message: 'Another page tried to use this node from your browser.',
     safe: UNCHANGED,
     action:
-      'Close that page. If it was a program of yours, let it send no Origin and no Sec-Fetch-Site header.',
+      'If you do not know that page, close it. If it is your application, ask the node’s operator to add its origin to api.allowedOrigins.',
   },
   'media-type-refused': {
     status: 415,

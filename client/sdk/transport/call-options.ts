@@ -1,5 +1,5 @@
 import type { Header } from '#consensus';
-import { ClientError } from '#node/api';
+import { ClientError, type ClientFacts } from '#node/api';
 
 /** Long enough for a committed block with one dead proposer, short enough that nobody stares at a blank screen. */
 export const CALL_TIMEOUT_MS = 30_000;
@@ -67,10 +67,15 @@ export function throwIfAborted(options: CallOptions): void {
   if (options.signal?.aborted) throw new ClientError('aborted');
 }
 
-/** What an aborted or failed fetch means for the caller. */
-export function toNetworkError(cause: unknown, options: CallOptions, signal: AbortSignal): ClientError {
+/** What an aborted or failed fetch means for the caller. `hint` becomes the facts of `unreachable`. */
+export function toNetworkError(
+  cause: unknown,
+  options: CallOptions,
+  signal: AbortSignal,
+  hint: ClientFacts,
+): ClientError {
   if (options.signal?.aborted) return new ClientError('aborted', {}, { cause });
   if (signal.aborted)
     return new ClientError('timed-out', { timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS }, { cause });
-  return new ClientError('unreachable', {}, { cause });
+  return new ClientError('unreachable', hint, { cause });
 }

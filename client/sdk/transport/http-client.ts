@@ -1,5 +1,5 @@
 import type * as z from 'zod/mini';
-import { API_PREFIX, ClientError, errorSchema, parseAnswer } from '#node/api';
+import { API_PREFIX, ClientError, errorSchema, parseAnswer, type ClientFacts } from '#node/api';
 import { deadline, toNetworkError, type CallOptions } from './call-options.ts';
 import { withRetry } from './retry.ts';
 
@@ -113,7 +113,10 @@ export class NodeHttpClient {
       body = request.body.bytes;
     }
     if (this.#token !== undefined && use !== 'no-session') headers['authorization'] = `Bearer ${this.#token}`;
-    const init = { method: request.method, headers, signal, redirect: 'error', cache: 'no-store' } as const;
+    const pageOrigin = foreignPageOrigin(this.#base);
+    // With `no-store`, Chromium repeats the preflight for every request. The node's answers forbid caching anyway.
+    const cache = pageOrigin === undefined ? 'no-store' : 'default';
+    const init = { method: request.method, headers, signal, redirect: 'error', cache } as const;
     try {
       const url = `${this.#base}${request.path}`;
       const whole = body === undefined ? init : { ...init, body: body as BodyInit };
@@ -126,7 +129,9 @@ export class NodeHttpClient {
       if (!response.ok) throw await toApiError(response);
       return await readBounded(response, bytesMax);
     } catch (error) {
-      throw error instanceof ClientError ? error : toNetworkError(error, options, signal);
+      throw error instanceof ClientError
+        ? error
+        : toNetworkError(error, options, signal, corsHint(pageOrigin));
     }
   }
 }
@@ -140,6 +145,18 @@ const isClosedConnection = (error: unknown): boolean =>
   error.cause instanceof Error &&
   'code' in error.cause &&
   (error.cause.code === 'UND_ERR_SOCKET' || error.cause.code === 'ECONNRESET');
+
+/** The origin of the web page that runs this code, unless there is none or the node itself serves it. */
+function foreignPageOrigin(base: string): string | undefined {
+  const origin = (globalThis as { location?: { origin?: string } }).location?.origin;
+  return base.startsWith('/') || base.startsWith(`${origin}/`) ? undefined : origin;
+}
+
+/** A browser hides from a page why a request to another origin failed, so the error has to name both likely causes. */
+function corsHint(origin: string | undefined): ClientFacts {
+  if (origin === undefined) return {};
+  return { what: `the node is offline, or its setting api.allowedOrigins does not list ${origin}`, origin };
+}
 
 const isRateLimited = (error: unknown): boolean =>
   error instanceof ClientError &&

@@ -97,6 +97,34 @@ describe('config', () => {
     expect(issuesOf(value).join('; ')).toMatch(issue);
   });
 
+  it('takes exact origins of applications', () => {
+    const allowedOrigins = [
+      'https://app.example',
+      'https://app.example:8443',
+      'http://localhost:5173',
+      'http://127.0.0.2:3000',
+      'http://[::1]',
+    ];
+    expect(issuesOf({ ...sound, api: { port: 7401, allowedOrigins } })).toEqual([]);
+  });
+
+  it.each([
+    '*',
+    'null',
+    'https://*.example',
+    'app.example',
+    'https://app.example/',
+    'https://App.example',
+    'https://app.example:443',
+    'http://app.example',
+    'http://localhost.example',
+    'http://127.0.0.1.example',
+  ])('refuses %s as an allowed origin', (origin) => {
+    expect(issuesOf({ ...sound, api: { port: 7401, allowedOrigins: [origin] } })).toEqual([
+      expect.stringMatching(/^api\.allowedOrigins\.0: expected an exact origin/),
+    ]);
+  });
+
   it('takes an open API behind a proxy, and a devnet on loopback', () => {
     expect(issuesOf({ ...sound, api: { port: 7401, host: '0.0.0.0', behindProxy: true } })).toEqual([]);
     const trusting = (...trustedNetworks: string[]) =>
@@ -190,8 +218,9 @@ describe('the environment', () => {
     vi.stubEnv('PHR_LISTEN', '/ip4/10.0.0.1/tcp/26400, /ip6/::1/tcp/26400');
     vi.stubEnv('PHR_MONITOR_PORT', '26402');
     vi.stubEnv('PHR_API_BEHIND_PROXY', 'true');
+    vi.stubEnv('PHR_API_ALLOWED_ORIGINS', 'https://a.example, https://b.example');
     expect(loadConfig(file)).toMatchObject({
-      api: { port: 26_401, behindProxy: true },
+      api: { port: 26_401, behindProxy: true, allowedOrigins: ['https://a.example', 'https://b.example'] },
       listen: ['/ip4/10.0.0.1/tcp/26400', '/ip6/::1/tcp/26400'],
       monitor: { host: '127.0.0.1', port: 26_402 },
     });
