@@ -345,7 +345,7 @@ describe('a service that takes its time', () => {
       FakeServices['statusWith']
     >;
     const reply = await served.ask({ path: '/api/v1/status/details' });
-    expect(reply.status).toBe(500);
+    expect(reply.status).toBe(200);
     expect(reply.bytes.toString()).not.toContain('secret');
   });
 });
