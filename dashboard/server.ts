@@ -150,7 +150,7 @@ class RequestRouter {
   #requests = 0;
   #hosts: AllowedHosts | undefined;
   #unsubscribe: (() => void) | undefined;
-  #kept: ReturnType<NodeServices['safekeep']> | undefined;
+  #kept: ReturnType<NodeServices['startPeerBackup']> | undefined;
   mailing: MailNotifier | undefined;
 
   constructor(options: DashboardOptions, limits: DashboardLimits) {
@@ -180,7 +180,7 @@ class RequestRouter {
     this.#formerWraps.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
     this.mailing = MailNotifier.open({ ...this.#options, options: mail, file: accountsFile, url });
-    this.#kept = services.safekeep(this.#wraps.pages);
+    this.#kept = services.startPeerBackup(this.#wraps.pages);
     this.#wraps.pages.onChange(() => this.#kept?.changed());
     const endSessions = throttle(this.#options.clock, END_PAUSE_MS, () => this.#endSessions());
     this.#unsubscribe = services.onEvent((event) => {

@@ -123,14 +123,14 @@ class RunningNode implements PhrNode {
     parts.application.onCommit(({ events }) => this.#consults.committed(events));
     this.services = createNodeServices({
       ...parts,
-      advice: this.#consults,
+      consults: this.#consults,
       nodeId: context.keys.id,
       chainId: context.chainId,
       submitTimeoutMs: context.config.limits.submitTimeoutMs,
       genesis: context.genesisBytes,
       identityKey: identityKeyStatement(context),
       signHost: (host) => signHostStatement(context, host),
-      ownBoxes: createSelfSealer(context),
+      selfSealer: createSelfSealer(context),
       backups: () => readBackupLog(context.config.dataDir),
       institutions: () =>
         parts.roster

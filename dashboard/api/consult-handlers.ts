@@ -7,23 +7,23 @@ type ConsultRoutes = 'GET /advice' | 'POST /advice' | 'POST /advice/read';
 
 /** Sealed notes under a grant. Who reads or writes is said by the session, never by the request. */
 export const consultHandlers = (
-  services: Pick<NodeServices, 'advice'>,
+  services: Pick<NodeServices, 'consults'>,
 ): Pick<RouteHandlers, ConsultRoutes> => ({
   'GET /advice': ({ actor }) =>
     replyJson({
-      threads: services.advice
+      threads: services.consults
         .threads(sessionPersonId(actor))
         .map((one) => ({ ...one, grant: toHex(one.grant), patient: toHex(one.patient) })),
     }),
   'POST /advice': async ({ actor, body, signal }) => {
     const boxes = { box: decodeBase64Field(body.box, 'box'), copy: decodeBase64Field(body.copy, 'copy') };
     const place = { writer: sessionPersonId(actor), grant: fromHex(body.grant), note: fromHex(body.note) };
-    await services.advice.send({ ...place, ...boxes }, { signal });
+    await services.consults.send({ ...place, ...boxes }, { signal });
     return { kind: 'none' };
   },
   'POST /advice/read': ({ actor, body }) =>
     replyJson({
-      notes: services.advice
+      notes: services.consults
         .read(sessionPersonId(actor), fromHex(body.grant))
         .map(({ note, isOwn, box }) => ({ note: toHex(note), isOwn, box: toBase64Url(box) })),
     }),

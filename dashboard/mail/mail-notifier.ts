@@ -73,7 +73,7 @@ export class MailNotifier {
   constructor(init: MailNotifierInit) {
     const { services, clock, file } = init;
     this.#init = init;
-    this.#book = new SubscriberStore(file, services.ownBoxes);
+    this.#book = new SubscriberStore(file, services.selfSealer);
     this.#check = new AddressVerification(clock);
     this.#newest = services.status().height;
     this.#height = this.#book.height ?? this.#newest;
@@ -157,7 +157,7 @@ export class MailNotifier {
   #take(from: number): void {
     const found: NotificationTarget[] = [];
     for (let height = from; height <= this.#height; height++)
-      found.push(...this.#init.services.concerns(height));
+      found.push(...this.#init.services.notificationTargets(height));
     for (const { kind, people } of found)
       if (kind === 'gone') for (const person of people) this.forget(person);
     const told = found.flatMap(({ kind, people, isForOffice = false }) =>

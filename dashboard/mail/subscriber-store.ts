@@ -44,10 +44,10 @@ const bitsOf = (topics: readonly MailTopic[]): number =>
 /** Who wants to be mailed, where, and of what; every change is on the disk when it returns. */
 export class SubscriberStore {
   readonly #database: DatabaseSync;
-  readonly #boxes: NodeServices['ownBoxes'];
+  readonly #boxes: NodeServices['selfSealer'];
 
   /** @param file of the accounts, or `:memory:` */
-  constructor(file: string, boxes: NodeServices['ownBoxes']) {
+  constructor(file: string, boxes: NodeServices['selfSealer']) {
     this.#database = open(file);
     this.#database.exec(SCHEMA);
     this.#boxes = boxes;

@@ -62,8 +62,8 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   pendingUploads: Pick<PendingUploads, 'stage'>;
   disk: Pick<DiskSpace, 'require'>;
   network: Network;
-  advice: NodeServices['advice'];
-  ownBoxes: NodeServices['ownBoxes'];
+  consults: NodeServices['consults'];
+  selfSealer: NodeServices['selfSealer'];
   peerBackup: { keep(source: PeerBackupSource): { changed(): void; end(): void } };
   status(): NodeStatus;
   /** False when so few validators are in reach that nothing can commit. */
@@ -118,7 +118,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     tags: (patient, tags, { signal }) => tagsIn(tagIndex, { patient, tags }, signal),
     directory: (question) => init.directory.read(question),
     ledgerBlock: (height) => store.blockAt(height),
-    concerns: (height) => {
+    notificationTargets: (height) => {
       const found = store.blockAt(height);
       if (found === undefined) return [];
       return notificationTargets(found.block, { nodeId: init.nodeId, get, decode: application.decode });
@@ -131,9 +131,9 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       if (role !== 'administrator' || !equalBytes(home, init.nodeId)) throw new ServiceError('forbidden');
       return init.backups();
     },
-    advice: init.advice,
-    ownBoxes: init.ownBoxes,
-    safekeep: (source) => init.peerBackup.keep(source),
+    consults: init.consults,
+    selfSealer: init.selfSealer,
+    startPeerBackup: (source) => init.peerBackup.keep(source),
     identityKey: () => init.identityKey,
     identities: (args, { signal }) => collectIdentities({ ...init, ...holders }, args, signal),
     hardenings: (args, { signal }) => collectHardenings({ ...init, ...holders }, args, signal),

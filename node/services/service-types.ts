@@ -54,7 +54,7 @@ export interface NodeServices {
   directory(question: DirectoryQuery): Promise<DirectoryResult>;
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /** Whom a committed block concerns; nobody when this node does not have it. */
-  concerns(height: number): NotificationTarget[];
+  notificationTargets(height: number): NotificationTarget[];
   /** Who an id is at the newest height: a person, or an enrolled device. */
   account(id: Uint8Array): LedgerAccount | undefined;
   /** The person to whom a recovery gave the keys of this hash (`personIdOf`). */
@@ -100,14 +100,14 @@ export interface NodeServices {
   /** What was backed up of this node. @throws ServiceError `forbidden` unless an administrator of its institution asks */
   backups(reader: { id: Uint8Array; role: string; home: Uint8Array }): RecordedBackup[];
   /** Sealed notes between the two people of a grant. */
-  readonly advice: Pick<ConsultRelay, 'threads' | 'read' | 'send'>;
+  readonly consults: Pick<ConsultRelay, 'threads' | 'read' | 'send'>;
   /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */
-  readonly ownBoxes: {
+  readonly selfSealer: {
     seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;
     open(context: Uint8Array, box: Uint8Array): Uint8Array;
   };
   /** Backs up `source` to other institutions. Call `changed` after each change, and `end` before closing it. */
-  safekeep(source: PeerBackupSource): { changed(): void; end(): void };
+  startPeerBackup(source: PeerBackupSource): { changed(): void; end(): void };
 }
 
 /**

@@ -237,7 +237,7 @@ export class FakeServices implements NodeServices {
   /** By height, as a test wants them. */
   readonly news = new Map<number, NotificationTarget[]>();
 
-  concerns(height: number): NotificationTarget[] {
+  notificationTargets(height: number): NotificationTarget[] {
     return this.news.get(height) ?? [];
   }
 
@@ -245,7 +245,7 @@ export class FakeServices implements NodeServices {
     this.#note('recoveredAccount', keys);
   }
 
-  readonly advice: NodeServices['advice'] = {
+  readonly consults: NodeServices['consults'] = {
     threads: (reader) => {
       this.#note('advice', reader);
       return [{ grant: reader, patient: reader, isIssuer: true, unread: 1 }];
@@ -258,13 +258,13 @@ export class FakeServices implements NodeServices {
   };
 
   /** In this fake a box is what it holds, turned round. */
-  readonly ownBoxes = {
+  readonly selfSealer = {
     seal: (_context: Uint8Array, plaintext: Uint8Array) => plaintext.toReversed(),
     open: (_context: Uint8Array, box: Uint8Array) => box.toReversed(),
   };
 
   /** Of no institution that is in reach: a test that wants some puts its own in this place. */
-  safekeep(): { changed(): void; end(): void } {
+  startPeerBackup(): { changed(): void; end(): void } {
     return { changed: () => undefined, end: () => undefined };
   }
 

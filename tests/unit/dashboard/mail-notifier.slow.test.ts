@@ -19,7 +19,7 @@ const ADDRESS = 'maria.keller@mail.example';
 const smtp = new SmtpServer();
 let folder: string;
 const services = Object.assign(new FakeServices(), {
-  ownBoxes: createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('node'))) }),
+  selfSealer: createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('node'))) }),
 });
 let smtpPort: number;
 let served: TestDashboard;
@@ -320,7 +320,7 @@ describe('an address goes', () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     const other = createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('new node'))) });
-    Object.assign(services, { ownBoxes: other });
+    Object.assign(services, { selfSealer: other });
     await start();
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });
     expect(isKept()).toBe(false);

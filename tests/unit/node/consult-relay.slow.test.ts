@@ -59,7 +59,7 @@ function at(node: number, { keys }: PhrClient): PhrClient {
   const wire: typeof fetch = async (input, init = {}) => {
     const path = new URL(input as string).pathname.slice(API_PREFIX.length);
     if (!path.startsWith('/advice')) return await network.fetchOf(node)(input, init);
-    const handler = consultHandlers({ advice: posts[node]! })[
+    const handler = consultHandlers({ consults: posts[node]! })[
       `${init.method} ${path}` as 'POST /advice/read'
     ];
     const body: unknown = typeof init.body === 'string' ? JSON.parse(init.body) : undefined;
