@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex, type CID } from '#crypto';
 import { BLOCK_PROTOCOL } from '../../node/network/block-exchange.ts';
-import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
+import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 describe('blocks over the net', () => {
   let mesh: Mesh;
@@ -122,7 +123,7 @@ describe('blocks over the net', () => {
     const getting = captureRejection(
       mesh.node(0).network.blocks.get(cid, { signal: giveUp.signal, holders: [mesh.node(3).id] }),
     );
-    await until(() => asked.includes(`3:${cid.toString()}`));
+    await untilTrue(() => asked.includes(`3:${cid.toString()}`));
     giveUp.abort();
     expect(await getting).toMatchObject({ code: 'aborted' });
     stuck = false;

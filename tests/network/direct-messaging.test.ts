@@ -1,6 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Mesh, nextTimerTurn, text, textOf, until } from './mesh.ts';
+import { Mesh, nextTimerTurn, text, textOf } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 const FRAMES_MAX = 50;
 const BYTES_MAX = 4 << 20;
@@ -36,7 +37,7 @@ describe('direct messages', () => {
   it('come from the member that sent them, in order', async () => {
     const { network, id } = mesh.node(0);
     for (let index = 0; index < 40; index += 1) network.direct.send(mesh.node(1).id, text(String(index)));
-    await until(() => heard.length === 40);
+    await untilTrue(() => heard.length === 40);
     expect(heard.map(({ bytes }) => textOf(bytes))).toEqual(
       Array.from({ length: 40 }, (_, index) => String(index)),
     );
@@ -46,7 +47,7 @@ describe('direct messages', () => {
   it('reach every other member when broadcast, also empty and large ones', async () => {
     mesh.node(1).network.direct.broadcast(new Uint8Array(0));
     mesh.node(1).network.direct.broadcast(new Uint8Array(1 << 20).fill(7));
-    await until(() => heard.length === 4);
+    await untilTrue(() => heard.length === 4);
     expect(heard.map(({ at }) => at).toSorted((a, b) => a - b)).toEqual([0, 0, 2, 2]);
     expect(heard.filter(({ bytes }) => bytes.byteLength === 1 << 20)).toHaveLength(2);
   });
@@ -54,7 +55,7 @@ describe('direct messages', () => {
   it('leave out whom a broadcast excepts', async () => {
     mesh.node(0).network.direct.broadcast(text('some'), [mesh.node(1).id]);
     mesh.node(0).network.direct.broadcast(text('all'));
-    await until(() => heard.length === 3);
+    await untilTrue(() => heard.length === 3);
     const texts = [1, 2].map((index) =>
       heard.filter(({ at }) => at === index).map(({ bytes }) => textOf(bytes)),
     );
@@ -85,9 +86,9 @@ describe('direct messages', () => {
     expect(dropped).toBeGreaterThan(300);
     expect(heard.filter(({ at }) => at === 1)).toHaveLength(1);
     mesh.node(2).network.direct.send(mesh.node(0).id, text('not held up'));
-    await until(() => heard.some(({ bytes, at }) => at === 0 && textOf(bytes) === 'not held up'));
+    await untilTrue(() => heard.some(({ bytes, at }) => at === 0 && textOf(bytes) === 'not held up'));
     gate.resolve();
-    await until(
+    await untilTrue(
       () => heard.filter(({ at }) => at === 1).length === 600 - network.direct.backlog(slow).dropped,
     );
     expect(heard.filter(({ at }) => at === 1).at(-1)?.bytes[0]).toBe(599 & 255);
@@ -95,7 +96,7 @@ describe('direct messages', () => {
 
   it('to a peer that is down wait within the same bounds and arrive when it is back, newest kept', async () => {
     await mesh.node(2).network.stop();
-    await until(() => mesh.node(0).network.connected().length === 1);
+    await untilTrue(() => mesh.node(0).network.connected().length === 1);
     const before = mesh.node(0).network.direct.backlog(mesh.node(2).id).dropped;
     for (let index = 0; index < FRAMES_MAX + 10; index += 1) {
       mesh.node(0).network.direct.send(mesh.node(2).id, text(`away ${index}`));
@@ -106,7 +107,7 @@ describe('direct messages', () => {
     await mesh.restart(2, (network) => {
       network.direct.onMessage((_from, bytes) => void back.push(textOf(bytes)));
     });
-    await until(() => back.length === FRAMES_MAX);
+    await untilTrue(() => back.length === FRAMES_MAX);
     expect(back[0]).toBe('away 10');
     expect(back.at(-1)).toBe(`away ${FRAMES_MAX + 9}`);
   });
@@ -117,8 +118,8 @@ describe('direct messages', () => {
     });
     mesh.node(0).network.direct.send(mesh.node(1).id, text('one'));
     mesh.node(0).network.direct.send(mesh.node(1).id, text('two'));
-    await until(() => heard.filter(({ at }) => at === 1).length === 2);
-    await until(() => mesh.node(1).log.some(({ event }) => event === 'direct-handler-failed'));
+    await untilTrue(() => heard.filter(({ at }) => at === 1).length === 2);
+    await untilTrue(() => mesh.node(1).log.some(({ event }) => event === 'direct-handler-failed'));
   });
 
   it('are not taken from a member whose frames are junk; its stream is dropped and its next messages are heard', async () => {
@@ -132,8 +133,8 @@ describe('direct messages', () => {
     );
     try {
       other.node(0).network.direct.send(other.node(1).id, new Uint8Array(4000));
-      await until(() => other.node(1).log.some(({ fields }) => fields['error'] === 'frame-too-large'));
-      await until(() => {
+      await untilTrue(() => other.node(1).log.some(({ fields }) => fields['error'] === 'frame-too-large'));
+      await untilTrue(() => {
         other.node(0).network.direct.send(other.node(1).id, text('good'));
         return heard.some(({ bytes }) => textOf(bytes) === 'good');
       });
@@ -154,20 +155,20 @@ describe('transactions for a proposer', () => {
     });
     try {
       const [{ network }, other] = [mesh.node(0), mesh.node(1)];
-      await until(() => network.forwarding.reaches(other.id));
+      await untilTrue(() => network.forwarding.reaches(other.id));
       for (let i = 0; i < 40; i += 1) network.forwarding.send(other.id, new Uint8Array(500_000));
-      await until(() => heard.length > 0);
+      await untilTrue(() => heard.length > 0);
       network.direct.send(other.id, text('vote'));
-      await until(() => heard.includes('vote'));
+      await untilTrue(() => heard.includes('vote'));
       expect(heard).toEqual(['transactions', 'vote']);
       expect(network.forwarding.backlog(other.id).bytes).toBeLessThanOrEqual(2 << 20);
       await other.network.stop();
-      await until(() => !network.forwarding.reaches(other.id));
+      await untilTrue(() => !network.forwarding.reaches(other.id));
       network.forwarding.send(other.id, text('waits'));
       // The same member with an earlier release.
       const earlier = await mesh.stranger({ seed: other.peerSeed });
       await earlier.dial(multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`));
-      await until(() => network.forwarding.backlog(other.id).frames === 0);
+      await untilTrue(() => network.forwarding.backlog(other.id).frames === 0);
       expect([network.connected(), network.forwarding.reaches(other.id)]).toEqual([[other.id], false]);
     } finally {
       await mesh.stop();

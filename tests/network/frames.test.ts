@@ -6,7 +6,8 @@ import { encodeFrames, FrameBuffer } from '../../node/network/frame-buffer.ts';
 import { FrameQueue } from '../../node/network/frame-queue.ts';
 import { FrameStream } from '../../node/network/frame-stream.ts';
 import { noiseCrypto } from '../../node/network/noise-cipher.ts';
-import { captureRejection, Mesh, text, until } from './mesh.ts';
+import { captureRejection, Mesh, text } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 const never = new AbortController().signal;
 const MIB = 1 << 20;
@@ -107,7 +108,7 @@ describe('frame stream between two hosts', () => {
     await right.handle('/frames/1.0.0', (stream) => void arrived.push(stream));
     dial = async () => {
       const near = await left.dialProtocol(right.getMultiaddrs(), '/frames/1.0.0');
-      await until(() => arrived.length > 0);
+      await untilTrue(() => arrived.length > 0);
       const far = arrived.shift();
       if (far === undefined) throw new Error('no stream');
       return { near, far };
@@ -147,7 +148,7 @@ describe('frame stream between two hosts', () => {
     })();
     // It stops by itself: count until nothing moves for 40 turns.
     let [still, before] = [0, -1];
-    await until(() => {
+    await untilTrue(() => {
       still = sent === before ? still + 1 : 0;
       before = sent;
       return sent > 0 && still >= 40;
@@ -170,7 +171,7 @@ describe('frame stream between two hosts', () => {
     near.send(new Uint8Array([0xff, 0xff, 0xff, 0xff, 1, 2, 3]));
     expect(await captureRejection(reader.read(never))).toMatchObject({ code: 'frame-too-large' });
     expect(await captureRejection(reader.read(never))).toMatchObject({ code: 'frame-too-large' });
-    await until(() => near.status !== 'open');
+    await untilTrue(() => near.status !== 'open');
   });
 
   it('tells an end between frames from one within a frame', async () => {
@@ -209,7 +210,7 @@ describe('frame stream between two hosts', () => {
     const giveUp = new AbortController();
     far.pause();
     const writing = captureRejection(sender.write(new Uint8Array(16 * MIB), giveUp.signal));
-    await until(() => near.writeBufferLength > 0);
+    await untilTrue(() => near.writeBufferLength > 0);
     giveUp.abort();
     expect(await writing).toMatchObject({ code: 'aborted' });
     reader.abort();

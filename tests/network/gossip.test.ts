@@ -1,7 +1,8 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { GossipVerdict } from '../../node/network/network.ts';
-import { captureRejection, Mesh, nextTimerTurn, text, textOf, TOPIC, until } from './mesh.ts';
+import { captureRejection, Mesh, nextTimerTurn, text, textOf, TOPIC } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 interface Seen {
   readonly at: number;
@@ -18,7 +19,7 @@ async function subscriptionsSpread(mesh: Mesh, seen: () => Seen[]): Promise<void
   const others = mesh.nodes.length - 1;
   for (const { network } of mesh.nodes) {
     let attempt = 0;
-    await until(async () => {
+    await untilTrue(async () => {
       attempt += 1;
       const value = `hello ${attempt} ${network.peerId}`.slice(0, 40);
       await network.gossip.publish(TOPIC, text(value));
@@ -53,7 +54,7 @@ describe('gossip among all', () => {
 
   it('reaches every member once and not its sender', async () => {
     await mesh.node(0).network.gossip.publish(TOPIC, text('news'));
-    await until(() => seen.length >= 3);
+    await untilTrue(() => seen.length >= 3);
     await quiet();
     expect(seen.map(({ at }) => at).toSorted((a, b) => a - b)).toEqual([1, 2, 3]);
   });
@@ -68,9 +69,9 @@ describe('gossip among all', () => {
       await nextTimerTurn();
     }
     await mesh.node(1).network.gossip.publish(TOPIC, text('after the stranger'));
-    await until(() => seen.filter(({ value }) => value === 'after the stranger').length === 3);
+    await untilTrue(() => seen.filter(({ value }) => value === 'after the stranger').length === 3);
     expect(seen.some(({ value }) => value.startsWith('stranger'))).toBe(false);
-    await until(() => stranger.getConnections().length === 0);
+    await untilTrue(() => stranger.getConnections().length === 0);
   });
 
   it('refuses topics that the net does not speak, a second judge, and what is too large', async () => {
@@ -91,7 +92,7 @@ describe('gossip among all', () => {
 
   it('carries a message of the largest size', async () => {
     await mesh.node(2).network.gossip.publish(TOPIC, new Uint8Array(1 << 20).fill(120));
-    await until(() => seen.filter(({ value }) => value.startsWith('xxxx')).length === 3);
+    await untilTrue(() => seen.filter(({ value }) => value.startsWith('xxxx')).length === 3);
   });
 });
 
@@ -123,7 +124,7 @@ describe('gossip along a line of three', () => {
 
   it('is forwarded when accepted, and names the neighbour that forwarded it', async () => {
     await mesh.node(0).network.gossip.publish(TOPIC, text('good'));
-    await until(() => seen.length === 2);
+    await untilTrue(() => seen.length === 2);
     expect(seen.map(({ at }) => at)).toEqual([1, 2]);
     expect(seen.map(({ from }) => from)).toEqual([mesh.node(0).id, mesh.node(1).id]);
   });
@@ -132,12 +133,12 @@ describe('gossip along a line of three', () => {
     for (let index = 0; index < 10; index += 1) {
       await mesh.node(0).network.gossip.publish(TOPIC, text(`${kind} ${index}`));
     }
-    await until(() => seen.filter(({ at, value }) => at === 1 && value.startsWith(kind)).length === 10);
+    await untilTrue(() => seen.filter(({ at, value }) => at === 1 && value.startsWith(kind)).length === 10);
     // Lost gossip is offered again at each heartbeat, so a good message that passes meanwhile is no proof: wait for
     // one heartbeat (1 s) too.
     for (let wait = 0; wait < 240; wait += 1) await nextTimerTurn();
     await mesh.node(0).network.gossip.publish(TOPIC, text(`good after ${kind}`));
-    await until(() => seen.some(({ at, value }) => at === 2 && value === `good after ${kind}`));
+    await untilTrue(() => seen.some(({ at, value }) => at === 2 && value === `good after ${kind}`));
     expect(seen.filter(({ at }) => at === 2).map(({ value }) => value)).toEqual([`good after ${kind}`]);
   });
 });

@@ -2,7 +2,8 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { BLOCK_PROTOCOL } from '../../node/network/block-exchange.ts';
 import { DIRECT_PROTOCOL } from '../../node/network/direct-channel.ts';
-import { captureRejection, Mesh, randomBlock, text, textOf, until } from './mesh.ts';
+import { captureRejection, Mesh, randomBlock, text, textOf } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 describe('members only', () => {
   let mesh: Mesh;
@@ -40,7 +41,7 @@ describe('members only', () => {
       expect(failure).toBeInstanceOf(Error);
       expect(failure).not.toMatchObject({ message: 'served' });
     }
-    await until(() => stranger.getConnections().length === 0);
+    await untilTrue(() => stranger.getConnections().length === 0);
     expect(network.connected()).toHaveLength(2);
     // Turned away at the handshake, not hung up on afterwards: the host never had it as a peer.
     expect(mesh.node(0).log.some(({ event }) => event === 'non-member-hung-up')).toBe(false);
@@ -60,26 +61,26 @@ describe('members only', () => {
 
   it('connects again to a node that was down, and tells of both', async () => {
     await mesh.node(2).network.stop();
-    await until(() => mesh.node(0).network.connected().length === 1);
-    await until(() => peers.includes('0:2:down'));
+    await untilTrue(() => mesh.node(0).network.connected().length === 1);
+    await untilTrue(() => peers.includes('0:2:down'));
     peers.length = 0;
     mesh.node(0).network.direct.send(mesh.node(2).id, text('while away'));
     await mesh.restart(2, (network) => {
       network.direct.onMessage((_from, bytes) => void heard.push(`2:${textOf(bytes)}`));
     });
-    await until(() => mesh.nodes.every(({ network }) => network.connected().length === 2));
-    await until(() => peers.includes('0:2:up'));
-    await until(() => heard.includes('2:while away'));
+    await untilTrue(() => mesh.nodes.every(({ network }) => network.connected().length === 2));
+    await untilTrue(() => peers.includes('0:2:up'));
+    await untilTrue(() => heard.includes('2:while away'));
   });
 
   it('hangs up on a member that is removed, hears nothing more of it and does not take it back', async () => {
     const removed = mesh.node(2);
     const remaining = mesh.node(0);
     mesh.node(2).network.direct.send(remaining.id, text('before'));
-    await until(() => heard.includes('0:before'));
+    await untilTrue(() => heard.includes('0:before'));
     const membersOfRemoved = mesh.members;
     mesh.removeMember(2);
-    await until(() => remaining.network.connected().length === 1);
+    await untilTrue(() => remaining.network.connected().length === 1);
     expect(remaining.log.some(({ event }) => event === 'non-member-hung-up')).toBe(true);
     // The removed node still believes in the old list and dials again and again.
     mesh.members = membersOfRemoved.filter(({ id }) => id !== removed.id);
@@ -98,7 +99,7 @@ describe('members only', () => {
         }),
     );
     expect(failure).toBeInstanceOf(Error);
-    await until(() => stranger.getConnections().length === 0);
+    await untilTrue(() => stranger.getConnections().length === 0);
     expect(heard).not.toContain('0:after');
     expect(remaining.network.connected()).toHaveLength(1);
   });

@@ -16,6 +16,7 @@ import { peerIdFromSeed } from '../../node/network/libp2p-host.ts';
 import type { Network, NetworkInit, NetworkMember } from '../../node/network/network.ts';
 import { openBlockstore, type DurableBlockstore } from '#storage';
 import type { Logger } from '../../node/runtime/logger.ts';
+import { untilTrue } from '../until.ts';
 
 export const TOPIC = 'phr/test';
 
@@ -57,7 +58,7 @@ export class Mesh {
   ): Promise<Mesh> {
     const mesh = new Mesh();
     await mesh.#startNodes(size, configure, prepare);
-    await until(() => mesh.nodes.every(({ network }) => network.connected().length === size - 1));
+    await untilTrue(() => mesh.nodes.every(({ network }) => network.connected().length === size - 1));
     return mesh;
   }
 
@@ -68,7 +69,9 @@ export class Mesh {
       mesh.members.filter((_, at) => Math.abs(at - index) <= 1);
     await mesh.#startNodes(size, (index) => ({ members: () => neighbours(index) }), prepare);
     const degree = (index: number): number => (index === 0 || index === size - 1 ? 1 : 2);
-    await until(() => mesh.nodes.every(({ network }, index) => network.connected().length === degree(index)));
+    await untilTrue(() =>
+      mesh.nodes.every(({ network }, index) => network.connected().length === degree(index)),
+    );
     return mesh;
   }
 
@@ -163,11 +166,6 @@ export class Mesh {
   #setAddresses(index: number, addresses: string[]): void {
     this.members = this.members.map((member, at) => (at === index ? { ...member, addresses } : member));
   }
-}
-
-/** Waits for a condition; the test's own time limit is the bound. */
-export async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await condition())) await nextTimerTurn();
 }
 
 /** One turn of the timers. */

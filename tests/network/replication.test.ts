@@ -25,7 +25,8 @@ import { REPLICA_PROTOCOL } from '../../node/replication/replica-messages.ts';
 import type { RecordHeaderParser } from '../../node/replication/record-dag.ts';
 import type { ReplicaReceipt } from '../../node/replication/receipt-collection.ts';
 import { placement } from '#storage';
-import { captureRejection, Mesh, randomBlock, text, until } from './mesh.ts';
+import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 const chainId = new Uint8Array(32).fill(1);
 const patient = new Uint8Array(32).fill(2);
@@ -210,7 +211,7 @@ describe('replication', () => {
     const headers = await upload(0, sealed(2));
     await mesh.node(2).network.stop();
     await mesh.node(3).network.stop();
-    await until(() => mesh.node(0).network.connected().length === 1);
+    await untilTrue(() => mesh.node(0).network.connected().length === 1);
     const receipts = await replications[0]!.collectReceipts({ patient, headers }, { signal });
     expect(signers(receipts)).toEqual([0, 1]);
     await mesh.node(1).network.stop();
@@ -358,7 +359,7 @@ describe('replication', () => {
       boxes.map(({ cid }) => cid),
       { signal },
     );
-    await until(async () => {
+    await untilTrue(async () => {
       for (const node of mesh.nodes)
         for (const { cid } of boxes) if (!(await node.blockstore.has(cid))) return false;
       return true;
@@ -370,7 +371,7 @@ describe('replication', () => {
     const box = randomBlock(1200);
     await mesh.node(0).network.blocks.put(box.cid, box.bytes);
     for (const index of [1, 2, 3]) await mesh.node(index).network.stop();
-    await until(() => mesh.node(0).network.connected().length === 0);
+    await untilTrue(() => mesh.node(0).network.connected().length === 0);
     expect(await captureRejection(replications[0]!.spread([box.cid], { signal }))).toMatchObject({
       code: 'not-enough-holders',
     });

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NetworkError } from '../../node/network/network-error.ts';
-import { captureRejection, Mesh, text, textOf, until } from './mesh.ts';
+import { captureRejection, Mesh, text, textOf } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 class Refused extends Error {
   readonly code: string;
@@ -128,10 +129,10 @@ describe('requests', () => {
   it('serves no peer more than half of the places and nobody more than all; the rest are told busy at once', async () => {
     gate = Promise.withResolvers<void>();
     const first = [1, 2].map(() => ask('/phr/slow/1.0.0', text('a')));
-    await until(() => working === 2);
+    await untilTrue(() => working === 2);
     expect(await captureRejection(ask('/phr/slow/1.0.0', text('b')))).toMatchObject({ code: 'busy' });
     const second = [1, 2].map(() => ask('/phr/slow/1.0.0', text('c'), {}, 2));
-    await until(() => working === 4);
+    await untilTrue(() => working === 4);
     expect(await captureRejection(ask('/phr/slow/1.0.0', text('d'), {}, 2))).toMatchObject({ code: 'busy' });
     gate.resolve();
     await Promise.all([...first, ...second]);
@@ -146,13 +147,13 @@ describe('requests', () => {
     const asked = [1, 2].map(() =>
       captureRejection(ask('/phr/slow/1.0.0', text('a'), { signal: giveUp.signal })),
     );
-    await until(() => working === 2);
+    await untilTrue(() => working === 2);
     giveUp.abort();
     for (const failure of await Promise.all(asked)) expect(failure).toMatchObject({ code: 'aborted' });
-    await until(() => aborted === 2);
+    await untilTrue(() => aborted === 2);
     expect(await captureRejection(ask('/phr/slow/1.0.0', text('b')))).toMatchObject({ code: 'busy' });
     gate.resolve();
-    await until(() => working === 0);
+    await untilTrue(() => working === 0);
     expect(await ask('/phr/slow/1.0.0', text('c'))).toEqual(text('c'));
   });
 
@@ -175,7 +176,7 @@ describe('requests', () => {
 
   it('says so when the peer is down', async () => {
     await mesh.node(2).network.stop();
-    await until(() => mesh.node(1).network.connected().length === 1);
+    await untilTrue(() => mesh.node(1).network.connected().length === 1);
     const failure = await captureRejection(
       mesh.node(1).network.request(mesh.node(2).id, '/phr/echo/1.0.0', text('x'), { bytesMax: 10 }),
     );

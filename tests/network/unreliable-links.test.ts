@@ -8,7 +8,8 @@ import type { Network, NetworkMember } from '../../node/network/network.ts';
 import type { NetworkLimits } from '../../node/network/network-limits.ts';
 import { openBlockstore } from '#storage';
 import { SimulatedLink, type LinkQuality } from './simulated-link.ts';
-import { nextTimerTurn, recordingLogger, text, textOf, until } from './mesh.ts';
+import { nextTimerTurn, recordingLogger, text, textOf } from './mesh.ts';
+import { untilTrue } from '../until.ts';
 
 const PROTOCOL = '/phr/test/1.0.0';
 let scratch = '';
@@ -62,7 +63,7 @@ async function pair(
     })),
   );
   for (const network of networks) network.membersChanged();
-  await until(() => networks.every((network) => network.connected().length === 1));
+  await untilTrue(() => networks.every((network) => network.connected().length === 1));
   return [one, two];
 }
 
@@ -73,7 +74,7 @@ it('a member is found by its other address when the first swallows everything, a
   let downs = 0;
   one.onPeer((_node, state) => void (downs += state === 'down' ? 1 : 0));
   for (const line of lines) line.cut();
-  await until(() => downs > 0 && one.connected().length === 1 && two.connected().length === 1);
+  await untilTrue(() => downs > 0 && one.connected().length === 1 && two.connected().length === 1);
 });
 
 it('over 256 kbit/s with delay and losses everything arrives, and votes do not wait for what is large', async () => {
@@ -86,7 +87,7 @@ it('over 256 kbit/s with delay and losses everything arrives, and votes do not w
     .request(idOf(1), PROTOCOL, new Uint8Array(size), { bytesMax: 8 })
     .finally(() => (isThere = true));
   for (let i = 0; i < 5; i += 1) one.direct.send(idOf(1), text(`vote ${i}`));
-  await until(() => heard.length === 5);
+  await untilTrue(() => heard.length === 5);
   expect(isThere).toBe(false);
   expect(heard).toEqual(Array.from({ length: 5 }, (_, i) => `vote ${i}`));
   expect(await large).toEqual(Uint8Array.of(size & 255));
@@ -97,12 +98,12 @@ it('a line that breaks while a large message is under way does not hold up the n
   const heard: number[] = [];
   two.direct.onMessage((_from, bytes) => void heard.push(bytes.length));
   one.direct.send(idOf(1), new Uint8Array(4 << 20));
-  await until(() => one.direct.backlog(idOf(1)).frames === 0);
+  await untilTrue(() => one.direct.backlog(idOf(1)).frames === 0);
   for (let i = 0; i < 20; i += 1) await nextTimerTurn();
   for (const line of lines) line.cut();
   const cutMs = performance.now();
   one.direct.send(idOf(1), text('next'));
-  await until(() => heard.includes(4));
+  await untilTrue(() => heard.includes(4));
   // A stream that is taken for alive is given up after 30 s.
   expect(performance.now() - cutMs).toBeLessThan(15_000);
   expect(heard).toEqual([4]);
@@ -119,7 +120,7 @@ it.for(['dialler', 'both'] as const)(
       network.onPeer((_node, state) => void (downs += state === 'down' ? 1 : 0));
     }
     const speakUntil = (isDone: () => boolean) =>
-      until(() => {
+      untilTrue(() => {
         for (const network of [one, two]) network.direct.broadcast(text('here'));
         return isDone();
       });

@@ -19,9 +19,9 @@ import {
   register,
   restartsAfterEachCrashPoint,
   SourceChain,
-  until,
   type ResponseTamperer,
 } from './sync-fixture.ts';
+import { untilTrue } from '../../../until.ts';
 
 const LEFT_AT = 4;
 const OWN = utf8('own');
@@ -62,7 +62,7 @@ function expectLevel({ application, store }: TestChain): void {
 async function expectWhole(chain: TestChain): Promise<void> {
   const { backfill } = syncInto(chain);
   backfill.start();
-  await until(() => backfill.isWhole);
+  await untilTrue(() => backfill.isWhole);
   expectLevel(chain);
   for (let at = 1; at <= source.application.height; at += 1)
     expect(chain.store.blockAt(at)).toEqual(source.store.blockAt(at));
@@ -129,7 +129,7 @@ describe('a member that was away for long', () => {
     await goOn(1);
     await follow(chain);
     if (what === 'has') backfill.start();
-    await until(() => backfill.isWhole);
+    await untilTrue(() => backfill.isWhole);
     const backup = scratchDirectory();
     await chain.store.allSynced();
     await copyLedger(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
@@ -163,7 +163,7 @@ describe('a member that was away for long', () => {
     const again = () => services.submit(transactions[LEFT_AT]!, { signal: new AbortController().signal });
     await expect(again()).rejects.toMatchObject({ code: 'unavailable' });
     backfill.start();
-    await until(() => backfill.isWhole);
+    await untilTrue(() => backfill.isWhole);
     expect(await again()).toMatchObject({ height: LEFT_AT + 2 });
     store.close();
   });
@@ -234,10 +234,10 @@ describe('a member that was away for long', () => {
       onSnapshotInstalled: () => events.push('installed'),
       onFailure: () => events.push('failed'),
     });
-    await until(() => looks > 3);
+    await untilTrue(() => looks > 3);
     expect(asked).toEqual([]);
     newest = source.application.height;
-    await until(() => events.length === 2);
+    await untilTrue(() => events.length === 2);
     await lagDetector.stop();
     expect([events, rests]).toEqual([
       ['state-not-taken', 'installed'],
@@ -272,7 +272,7 @@ describe('while it was away an institution joined, and left again', () => {
     expect(await lagDetector.installSnapshot()).toBe(true);
     expect(chain.application.changes()).toEqual(changed.application.changes());
     backfill.start();
-    await until(() => backfill.isWhole);
+    await untilTrue(() => backfill.isWhole);
     chain.restart(2);
     expect(chain.application.head()).toEqual(changed.application.head());
     chain.store.close();

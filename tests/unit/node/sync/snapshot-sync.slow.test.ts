@@ -9,9 +9,9 @@ import {
   register,
   restartsAfterEachCrashPoint,
   SourceChain,
-  until,
   type ResponseTamperer,
 } from './sync-fixture.ts';
+import { untilTrue } from '../../../until.ts';
 
 const BLOCKS = 12;
 const source = new SourceChain();
@@ -41,7 +41,7 @@ describe('a node without a ledger', () => {
     await register(source, 'since');
     await follow(chain);
     backfill.start();
-    await until(() => backfill.progress === undefined);
+    await untilTrue(() => backfill.progress === undefined);
     expect(woken()).toBeGreaterThan(0);
     for (let at = 1; at <= height + 1; at += 1)
       expect(chain.application.blockAt(at)).toEqual(source.application.blockAt(at));
@@ -147,7 +147,7 @@ describe('a node without a ledger', () => {
     });
     await snapshotSync.run();
     backfill.start();
-    await until(() => backfill.progress === undefined);
+    await untilTrue(() => backfill.progress === undefined);
     expect(lies).toHaveLength(1);
     for (let at = 1; at <= chain.application.height; at += 1)
       expect(chain.application.blockAt(at)).toEqual(source.application.blockAt(at));

@@ -36,10 +36,6 @@ export async function register(chain: TestChain, name: string): Promise<Uint8Arr
   return wire;
 }
 
-export async function until(isThere: () => boolean): Promise<void> {
-  while (!isThere()) await new Promise((resolve) => setTimeout(resolve, 5));
-}
-
 /** The ledger of the members that stayed. */
 export class SourceChain extends TestChain {
   /** What another node does with members that give what `tell` makes of the truth. */
