@@ -1,31 +1,38 @@
-import { parseArgs } from 'node:util';
-import { EXIT, UsageError, type CliIo, type Command, type ExitCode } from './command.ts';
+/** Runs a tree of commands with commander, for `phr` and for the devnet. */
+import { styleText } from 'node:util';
+import { Argument, Command as Commander, CommanderError, Option } from 'commander';
 import {
-  stripControlCharacters,
-  usageTokens,
-  wrapHelp,
-  wrapLine,
-  wrapUsage,
-  wrapWidth,
-} from './terminal/text.ts';
+  EXIT,
+  UsageError,
+  type CliIo,
+  type Command,
+  type ExitCode,
+  type OptionSpec,
+  type OptionValues,
+  type TextStyle,
+} from './command.ts';
+import { stripControlCharacters, wrapLine, wrapWidth } from './terminal/text.ts';
 
-/** A program of several verbs: `phr`, and the devnet. */
 export interface CommandLine {
-  program: string;
-  about: string;
-  /** What `--version` prints. */
-  version?: string;
-  commands: readonly Command[];
-  /** The sentences a thrown error deserves; the first line says what is wrong. */
-  describeError(error: unknown): string;
-  /** Exit code for a thrown error; 1 without it. */
-  exitCodeFor?(error: unknown): ExitCode;
+  readonly name: string;
+  readonly description: string;
+  readonly version?: string;
+  readonly commands: readonly Command[];
+  describeError(error: unknown): ErrorReport;
+}
+
+export interface ErrorReport {
+  readonly code: string;
+  readonly message: string;
+  /** What the error means and what to do about it. */
+  readonly advice?: string;
+  readonly exitCode: ExitCode;
 }
 
 /**
- * Runs one command line.
+ * Runs the command that `argv` names.
  *
- * @param argv the words after the program's name
+ * @param argv the arguments after the program's name
  * @returns the exit code; never throws
  */
 export async function runCommandLine(
@@ -33,129 +40,202 @@ export async function runCommandLine(
   argv: readonly string[],
   terminal: CliIo,
 ): Promise<ExitCode> {
-  const io = sanitizedIo(terminal);
-  const [verb, ...rest] = argv;
-  if (verb === undefined || isHelp(verb) || verb === 'help') {
-    return printHelp(line, verb === 'help' ? rest[0] : undefined, verb === undefined, io);
-  }
-  if (verb === '--version' && line.version !== undefined) {
-    io.out(`${line.version}\n`);
-    return EXIT.ok;
-  }
-  const command = line.commands.find((candidate) => candidate.name === verb);
-  if (command === undefined) {
-    io.err(`${line.program}: no command "${verb.slice(0, 64)}"; ${line.program} --help lists them\n`);
-    return EXIT.usage;
+  // Read before parsing, so that it also applies to errors of the parser.
+  const isJson = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : undefined).includes('--json');
+  const io = sanitizedIo(terminal, terminal.hasColors === true && !isJson);
+  let exitCode: ExitCode = EXIT.ok;
+  const program = buildProgram(line, async (command, parsed) => {
+    const values = optionValues(command, parsed, argv);
+    exitCode = (await command.run?.({ values, positionals: parsed.args, io })) ?? EXIT.ok;
+  });
+  let current = program;
+  for (const command of allCommands(program)) {
+    command.exitOverride().hook('preSubcommand', (_, subcommand) => void (current = subcommand));
+    command.configureOutput({
+      // Help is our own text, so its colours need not be stripped.
+      writeOut: (text) => terminal.out(text),
+      writeErr: (text) => (isJson ? undefined : io.err(text)),
+      outputError: () => undefined,
+      getOutHelpWidth: () => wrapWidth(io.outColumns),
+      getErrHelpWidth: () => wrapWidth(io.columns),
+      getOutHasColors: () => io.hasColors === true,
+      getErrHasColors: () => false,
+    });
   }
   try {
-    if (command.takesWordsAsTheyAre === true && !isHelp(rest[0]))
-      return await command.run({ values: {}, positionals: rest, io });
-    const { values, positionals } = parseCommand(command, rest);
-    if (values['help'] === true) {
-      io.out(formatHelp(line, command, io));
-      return EXIT.ok;
-    }
-    return await command.run({ values, positionals, io });
+    await program.parseAsync(argv, { from: 'user' });
+    return exitCode;
   } catch (error) {
-    return printError(line, command, error, io);
+    if (error instanceof CommanderError && error.exitCode === 0) return EXIT.ok;
+    const name = commandPath(current);
+    const report = commonErrorReport(error, name, io.signal) ?? line.describeError(error);
+    if (isJson) io.err(`${JSON.stringify({ error: report })}\n`);
+    else if (!isHelpShown(error)) printError(io, name, report);
+    return report.exitCode;
   }
 }
 
-/** Whatever a command says, and asks, steers no terminal. */
-function sanitizedIo(io: CliIo): CliIo {
-  const { ask } = io;
+type Action = (command: Command, parsed: Commander) => Promise<void>;
+
+/** The commander tree of a program. Without an action it only serves help, documents and completion. */
+export function buildProgram(line: CommandLine, action?: Action): Commander {
+  const program = new Commander(line.name)
+    .description(line.description)
+    .enablePositionalOptions()
+    .helpOption('-h, --help', 'show this help')
+    .configureHelp({
+      minWidthToWrap: 20,
+      subcommandTerm: (command) => command.name(),
+      styleTitle: (text) => paint('bold', text),
+      styleOptionTerm: (text) => paint('cyan', text),
+      styleArgumentTerm: (text) => paint('cyan', text),
+      styleSubcommandTerm: (text) => paint('cyan', text),
+    });
+  if (line.version !== undefined) program.version(line.version, '--version', 'show the version');
+  addCommands(program, line.commands, action);
+  return program;
+}
+
+/** A command and everything below it, in the order of the help. */
+export const allCommands = (command: Commander): Commander[] => [
+  command,
+  ...command.commands.flatMap(allCommands),
+];
+
+/** The words that call a command, such as `phr member vote`. */
+export const commandPath = (command: Commander): string =>
+  command.parent === null ? command.name() : `${commandPath(command.parent)} ${command.name()}`;
+
+function addCommands(parent: Commander, commands: readonly Command[], action: Action | undefined): void {
+  for (const command of commands) {
+    const { name, summary, description, group, subcommands } = command;
+    const added = parent
+      .command(name)
+      .summary(summary)
+      // Line breaks within a paragraph belong to the source file; commander wraps to the terminal.
+      .description(description?.trim().replaceAll(/(?<!\n)\n(?!\n)/g, ' ') ?? asSentence(summary))
+      .enablePositionalOptions(false);
+    if (group !== undefined) added.helpGroup(group);
+    for (const [syntax, spec] of specsOf(command.arguments)) {
+      const argument = new Argument(syntax, spec.description);
+      added.addArgument(spec.choices === undefined ? argument : argument.choices(spec.choices));
+    }
+    for (const [flags, spec] of specsOf(command.options)) added.addOption(visibleOption(flags, spec));
+    if (command.passThrough) added.helpOption(false).allowUnknownOption().passThroughOptions();
+    if (subcommands === undefined) added.action(() => action?.(command, added));
+    else {
+      addSubcommandOptions(added, subcommands);
+      addCommands(added, subcommands, action);
+    }
+  }
+  // The heading of the last group also takes the built-in help command.
+  parent.commandsGroup(commands.at(-1)?.group ?? 'Commands:');
+  parent.helpCommand('help [command]', 'show the help of a command').usage('<command> [options]');
+}
+
+/**
+ * Earlier releases took the options of all subcommands, before or after the subcommand's name. Commander does the same
+ * for options of the parent, so the parent has a hidden copy of each.
+ */
+function addSubcommandOptions(parent: Commander, subcommands: readonly Command[]): void {
+  for (const [flags, spec] of subcommands.flatMap(({ options }) => specsOf(options))) {
+    const option = createOption(flags, spec).hideHelp();
+    if (!parent.options.some(({ long }) => long === option.long)) parent.addOption(option);
+  }
+}
+
+function createOption(flags: string, { description, required, repeatable }: OptionSpec): Option {
+  const option = new Option(
+    flags,
+    `${description}${required ? ' (required)' : ''}${repeatable ? ' (repeatable)' : ''}`,
+  );
+  return repeatable
+    ? option.argParser((value, earlier: string[] | undefined) => [...(earlier ?? []), value])
+    : option;
+}
+
+function visibleOption(flags: string, spec: OptionSpec): Option {
+  const option = createOption(flags, spec);
+  if (spec.env !== undefined) option.env(spec.env);
+  if (spec.group !== undefined) option.helpGroup(spec.group);
+  // For help and completion only: the command checks the value when it narrows its type.
+  if (spec.choices !== undefined) option.argChoices = [...spec.choices];
+  return option;
+}
+
+const specsOf = (specs: Command['options'] = {}): [string, OptionSpec][] =>
+  Object.entries(specs).map(([key, spec]) => [key, typeof spec === 'string' ? { description: spec } : spec]);
+
+const asSentence = (summary: string): string => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`;
+
+/** The options of a run by their long names: those on the command line, then defaults from the environment. */
+function optionValues(command: Command, parsed: Commander, argv: readonly string[]): OptionValues {
+  const given: OptionValues = {};
+  for (const owner of [parsed.parent, parsed])
+    for (const option of owner?.options ?? [])
+      if (owner?.getOptionValueSource(option.attributeName()) === 'cli')
+        given[option.name()] = owner.getOptionValue(option.attributeName()) as OptionValues[string];
+  // Commander would take `--out --json` for a file named "--json".
+  for (const [name, value] of Object.entries(given))
+    if (
+      [value].flat().some((text) => typeof text === 'string' && text.startsWith('--') && argv.includes(text))
+    )
+      throw new UsageError(`--${name} needs a value`);
+  const values = { ...given };
+  for (const [flags, { env, required, replacedBy = [] }] of specsOf(command.options)) {
+    const option = new Option(flags);
+    const name = option.name();
+    const fallback: unknown = parsed.getOptionValue(option.attributeName());
+    if (typeof fallback === 'string' && fallback !== '' && !replacedBy.some((other) => other in given))
+      values[name] ??= fallback;
+    if (required && values[name] === undefined)
+      throw new UsageError(`--${name} is missing${env === undefined ? '' : `, and ${env} is not set`}`);
+  }
+  return values;
+}
+
+/** Commander answers a missing subcommand with the help, on standard error. */
+const isHelpShown = (error: unknown): boolean =>
+  error instanceof CommanderError && error.code === 'commander.help';
+
+/** Reports usage errors and interruptions, which are the same in every program. */
+function commonErrorReport(error: unknown, name: string, signal: AbortSignal): ErrorReport | undefined {
+  if (!(error instanceof Error)) return undefined;
+  if (signal.aborted && (error.name === 'AbortError' || ('code' in error && error.code === 'aborted')))
+    return { code: 'aborted', message: 'stopped, as you asked', exitCode: EXIT.interrupted };
+  if (!(error instanceof UsageError || error instanceof CommanderError)) return undefined;
+  const message = isHelpShown(error)
+    ? 'a command is missing'
+    : error.message.replace(/^error: /, '').replace('\n(Did you', ' (did you');
+  return { code: 'usage', message, advice: `Run "${name} --help" for usage.`, exitCode: EXIT.usage };
+}
+
+function printError(io: CliIo, name: string, { message, advice }: ErrorReport): void {
+  const lines = `${name}: ${message}${advice === undefined ? '' : `\n  ${advice}`}`.split('\n');
+  // Lines are wrapped only on a terminal, so that they stay whole in a log.
+  for (const text of lines)
+    io.err(`${io.columns === undefined ? text : wrapLine(text, wrapWidth(io.columns))}\n`);
+}
+
+const paint = (style: TextStyle, text: string): string => styleText(style, text, { validateStream: false });
+
+/** Strips control characters from everything that a command prints or asks; colours are added afterwards. */
+function sanitizedIo(io: CliIo, hasColors: boolean): CliIo {
+  const { ask, askSecret } = io;
   return {
-    out: (text) => io.out(stripControlCharacters(text)),
+    out: (text, style) => {
+      const plain = stripControlCharacters(text);
+      io.out(hasColors && style !== undefined ? paint(style, plain) : plain);
+    },
     err: (text) => io.err(stripControlCharacters(text)),
     get columns() {
       return io.columns;
     },
+    outColumns: io.outColumns,
+    hasColors,
     ask: ask && ((question) => ask(stripControlCharacters(question))),
+    askSecret: askSecret && ((question) => askSecret(stripControlCharacters(question))),
     cwd: io.cwd,
     signal: io.signal,
   };
-}
-
-function printError(line: CommandLine, command: Command, error: unknown, io: CliIo): ExitCode {
-  const name = `${line.program} ${command.name}`;
-  const say = (text: string): void => {
-    // Whoever reads a log has its lines whole.
-    const { columns } = io;
-    const lines = text.split('\n');
-    const folded = columns === undefined ? lines : lines.map((one) => wrapLine(one, wrapWidth(columns)));
-    io.err(`${folded.join('\n')}\n`);
-  };
-  if (io.signal.aborted && isAbort(error)) {
-    say(`${name}: stopped, as you asked`);
-    return EXIT.interrupted;
-  }
-  if (error instanceof UsageError) {
-    say(`${name}: ${error.message}`);
-    io.err(`${wrapUsage(name, command.usage, wrapWidth(io.columns))}\n`);
-    return EXIT.usage;
-  }
-  say(`${name}: ${line.describeError(error)}`);
-  return line.exitCodeFor?.(error) ?? EXIT.error;
-}
-
-const isAbort = (error: unknown): boolean =>
-  error instanceof Error && (error.name === 'AbortError' || ('code' in error && error.code === 'aborted'));
-
-function parseCommand(command: Command, words: readonly string[]) {
-  let parsed: ReturnType<typeof parseArgs>;
-  try {
-    parsed = parseArgs({
-      args: [...words],
-      options: { ...command.options, help: { type: 'boolean', short: 'h' } },
-      allowPositionals: true,
-      strict: true,
-    });
-  } catch (cause) {
-    throw new UsageError(
-      cause instanceof Error ? (cause.message.split('. ')[0] ?? 'unknown option') : 'unknown option',
-    );
-  }
-  const { min, max } = command.positionals;
-  const given = parsed.positionals.length;
-  if (parsed.values['help'] !== true && (given < min || given > max)) {
-    throw new UsageError(
-      given < min
-        ? `${missingArgumentName(command.usage, given)} is missing`
-        : `unexpected word "${(parsed.positionals[max] ?? '').slice(0, 64)}"`,
-    );
-  }
-  return parsed;
-}
-
-const isHelp = (word: string | undefined): boolean => word === '--help' || word === '-h';
-
-/** What the usage calls the word that is not there. */
-function missingArgumentName(usage: string, given: number): string {
-  const words = usageTokens(usage).filter((word) => word.startsWith('<'));
-  return words[given] ?? `another ${words.at(-1) ?? 'word'}`;
-}
-
-function printHelp(line: CommandLine, verb: string | undefined, missing: boolean, io: CliIo): ExitCode {
-  if (verb !== undefined) {
-    const command = line.commands.find((candidate) => candidate.name === verb);
-    if (command === undefined) {
-      io.err(`${line.program}: no command "${verb.slice(0, 64)}"\n`);
-      return EXIT.usage;
-    }
-    io.out(formatHelp(line, command, io));
-    return EXIT.ok;
-  }
-  const width = Math.max(...line.commands.map((command) => command.name.length));
-  const rows = line.commands.map((command) => `  ${command.name.padEnd(width)}  ${command.summary}`);
-  const list = wrapHelp(rows.join('\n'), wrapWidth(io.columns));
-  const text = `${wrapHelp(line.about, wrapWidth(io.columns))}\n\nusage: ${line.program} <command> [options]\n\n${list}\n\n${line.program} <command> --help says more.\n`;
-  if (missing) io.err(text);
-  else io.out(text);
-  return missing ? EXIT.usage : EXIT.ok;
-}
-
-function formatHelp(line: CommandLine, command: Command, { columns }: CliIo): string {
-  const width = wrapWidth(columns);
-  const usage = wrapUsage(`${line.program} ${command.name}`, command.usage, width);
-  return `${usage}\n\n${wrapHelp(command.help.replace(/^\n+|\s+$/g, ''), width)}\n`;
 }

@@ -1,43 +1,72 @@
-import type { parseArgs, ParseArgsConfig } from 'node:util';
-
 /** What `phr` answers to the shell. */
 export const EXIT = { ok: 0, error: 1, usage: 2, degraded: 3, unavailable: 4, interrupted: 130 } as const;
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
-/** The world of one run, injected so that tests own it. */
+export type TextStyle = 'bold' | 'cyan' | 'green' | 'red' | 'yellow';
+
+/** The surroundings of one run, injected so that tests can supply their own. */
 export interface CliIo {
-  /** Writes text to standard output as it is. */
-  out(text: string): void;
-  /** Writes text to standard error as it is. */
+  /** Writes to standard output. The style applies only where colours are on. */
+  out(text: string, style?: TextStyle): void;
+  /** Writes to standard error. */
   err(text: string): void;
-  /** Width of the terminal that standard error goes to; undefined when it goes to none. */
+  /** Width of standard error; undefined unless it is a terminal. */
   readonly columns?: number | undefined;
-  /** Puts a question to a person and waits for her line; left out where nobody sits at a terminal. */
+  /** Width of standard output; undefined unless it is a terminal. */
+  readonly outColumns?: number | undefined;
+  /** Whether standard output takes colours. */
+  readonly hasColors?: boolean;
+  /** Prompts for a line; undefined without a terminal. */
   readonly ask?: ((question: string) => Promise<string>) | undefined;
-  /** Relative paths count from here. */
+  /** Like `ask`, but hides what is typed. */
+  readonly askSecret?: ((question: string) => Promise<string>) | undefined;
+  /** The base of relative paths. */
   cwd: string;
-  /** Aborted when the operator wants the command to end (SIGINT, SIGTERM). */
+  /** Aborted on SIGINT or SIGTERM. */
   signal: AbortSignal;
 }
 
-type OptionSpecs = NonNullable<ParseArgsConfig['options']>;
-export type OptionValues = ReturnType<typeof parseArgs>['values'];
-
-/** One verb of a command line: its words, its options, and what it does. */
 export interface Command {
-  name: string;
-  /** One line of the overview. */
-  summary: string;
-  /** What follows the verb, e.g. `--config <file> [--json]`. */
-  usage: string;
-  /** Full help, plain text. */
-  help: string;
-  options: OptionSpecs;
-  positionals: { min: number; max: number };
-  /** Another program reads its words: they arrive as positionals. */
-  takesWordsAsTheyAre?: true;
-  run(args: CommandArgs): Promise<ExitCode> | ExitCode;
+  readonly name: string;
+  /** Its line in the list of commands. */
+  readonly summary: string;
+  /** Paragraphs for its own help; defaults to the summary. */
+  readonly description?: string;
+  /** The heading under which it is listed. */
+  readonly group?: string;
+  /** Keyed by commander's syntax: `<file>`, `[node]`, `<files...>`. A string is the description. */
+  readonly arguments?: Readonly<Record<string, string | Pick<OptionSpec, 'description' | 'choices'>>>;
+  /** Keyed by commander's syntax: `--json`, `--out <file>`. A string is the description. */
+  readonly options?: Readonly<Record<string, string | OptionSpec>>;
+  /** Hands all its arguments on unparsed, as positionals. */
+  readonly passThrough?: true;
+  /** A command has either subcommands or `run`. */
+  readonly subcommands?: readonly Command[];
+  readonly run?: (args: CommandArgs) => Promise<ExitCode> | ExitCode;
 }
+
+export interface OptionSpec {
+  readonly description: string;
+  readonly required?: true;
+  readonly repeatable?: true;
+  readonly choices?: readonly string[];
+  /** The heading under which it is listed. */
+  readonly group?: string;
+  /** The environment variable that holds its default. */
+  readonly env?: string;
+  /** Options that switch that default off when they are on the command line. */
+  readonly replacedBy?: readonly string[];
+}
+
+export const required = (description: string): OptionSpec => ({ description, required: true });
+
+export const JSON_OPTION = { '--json': 'print the result, or the error, as JSON' };
+export const CONFIG_OPTION = {
+  '--config <file>': { ...required("the node's configuration"), env: 'PHR_CONFIG' },
+};
+
+/** Option values by long name, without the dashes. */
+export type OptionValues = Record<string, string | boolean | string[] | undefined>;
 
 export interface CommandArgs {
   values: OptionValues;
@@ -45,7 +74,7 @@ export interface CommandArgs {
   io: CliIo;
 }
 
-/** The words on the command line do not fit the command: exit code 2. */
+/** Wrong arguments or options: exit code 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly code = 'usage';
@@ -86,5 +115,5 @@ export function flagOption(values: OptionValues, name: string): boolean {
 /** Every text of an option that may be given several times. */
 export function textListOption(values: OptionValues, name: string): string[] {
   const value = values[name];
-  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+  return Array.isArray(value) ? value : [];
 }

@@ -10,11 +10,20 @@ import {
   type Unlock,
   type Vault,
 } from '#client/sdk';
-import { numberOption, requiredOption, textOption, UsageError, type CommandArgs } from './command.ts';
+import {
+  numberOption,
+  requiredOption,
+  textOption,
+  UsageError,
+  type CommandArgs,
+  type ExitCode,
+  type OptionSpec,
+} from './command.ts';
 import { readGenesisFile } from './membership/genesis-file.ts';
-import { readPassphrase } from './files/passphrase-file.ts';
+import { obtainPassphrase } from './passphrase.ts';
 import { fetchNodeStatus } from './fetch-status.ts';
 import { readSmallFile, readSmallTextFile } from './files/small-file.ts';
+import { loadNativeBackend } from './native-backend.ts';
 
 const KEY_FILE_BYTES_MAX = 32 * 1024 * 1024;
 const STATUS_TIMEOUT_MS = 10_000;
@@ -22,38 +31,55 @@ const STATUS_TIMEOUT_MS = 10_000;
 /** Each alone says who a command acts for. */
 const CREDENTIAL_OPTIONS = ['account', 'recovery-code-file', 'keystore', 'vault'] as const;
 
+export const SIGN_IN_GROUP = 'Sign-in options:';
+export const NODE_OPTION = {
+  description: "your institution's node, such as http://127.0.0.1:7401; other machines need https://",
+  env: 'PHR_NODE_URL',
+};
+export const GENESIS_OPTION = {
+  description: "the network's genesis file, from a source that you trust",
+  env: 'PHR_GENESIS',
+};
+export const PASSPHRASE_FILE_OPTION = {
+  description: 'file whose first line is the passphrase; without it, a terminal prompts for it',
+  env: 'PHR_PASSPHRASE_FILE',
+};
+export const MEMBERS_OPTION = {
+  description:
+    'fingerprint of the current members, from someone you trust; needed after a change of members in a network older than 30 days. "trust-node" accepts the certified changes that the node shows',
+};
+
+const credentialOption = (description: string, env: string): OptionSpec => ({
+  description,
+  env,
+  group: SIGN_IN_GROUP,
+  replacedBy: CREDENTIAL_OPTIONS,
+});
+
 /** Options of every command that acts as a person. */
 export const PERSON_OPTIONS = {
-  node: { type: 'string' },
-  genesis: { type: 'string' },
-  account: { type: 'string' },
-  'recovery-code-file': { type: 'string' },
-  keystore: { type: 'string' },
-  vault: { type: 'string' },
-  'passphrase-file': { type: 'string' },
-  members: { type: 'string' },
-} as const;
-/** How long the commands that have much to do wait for a node that is away or busy. */
-export const RETRY_OPTIONS = { patience: { type: 'string' } } as const;
+  '--node <url>': { ...NODE_OPTION, group: SIGN_IN_GROUP },
+  '--genesis <file>': { ...GENESIS_OPTION, group: SIGN_IN_GROUP },
+  '--account <name>': credentialOption('sign in with your account name, as in the browser', 'PHR_ACCOUNT'),
+  '--keystore <file>': credentialOption('sign in with a keystore from "phr keys"', 'PHR_KEYSTORE'),
+  '--vault <file>': credentialOption(
+    'sign in with a vault, which also remembers the grants that you gave',
+    'PHR_VAULT',
+  ),
+  '--recovery-code-file <file>': {
+    description: 'sign in with the recovery code in the first line of this file; needs no passphrase',
+    group: SIGN_IN_GROUP,
+  },
+  '--passphrase-file <file>': { ...PASSPHRASE_FILE_OPTION, group: SIGN_IN_GROUP },
+  '--members <fingerprint>': { ...MEMBERS_OPTION, group: SIGN_IN_GROUP },
+};
+
 const RETRY_MINUTES = 30;
-export const RETRY_HELP = `
-  --patience <minutes>       how long to wait for a node that is away or busy; default ${RETRY_MINUTES}, 0 not at all`;
+export const RETRY_OPTION = {
+  '--patience <minutes>': `how long to wait for a node that is down or busy; 0 does not wait (default: ${RETRY_MINUTES})`,
+};
 export const retryTimeoutOption = (values: CommandArgs['values']): number =>
   (numberOption(values, 'patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * 60_000;
-export const PERSON_USAGE =
-  '--node <url> --genesis <file> (--account <name> | --keystore <file> | --vault <file>) --passphrase-file <file>';
-export const PERSON_HELP = `
-  --node <url>               origin of your institution's node, e.g. http://127.0.0.1:7401; https:// on
-                             any other machine
-  --genesis <file>           the network's genesis, from a source that you trust: answers are proven against it
-  --account <name>           your account name, as you sign in with it in the browser
-  --keystore <file>          in place of it, your key as "phr keys" made it
-  --vault <file>             or your vault: it also remembers the grants that you gave
-  --passphrase-file <file>   first line is the passphrase of the account, the keystore or the vault
-  --recovery-code-file <file>  in place of all four: first line is your recovery code
-  --members <fingerprint>    fingerprint of the current members, from somebody you trust; needed once an
-                             institution has joined or left a network that is more than 30 days old.
-                             "--members trust-node" accepts the certified changes that the node shows`;
 
 /**
  * The person's client at her own node. Keys stay in this process; the node must be one of the genesis, or proven to
@@ -68,15 +94,14 @@ export async function connectPerson(
   // What is wrong with it is said before a key is read and a node asked.
   retryTimeoutOption(values);
   const genesis = readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis')));
-  const wayIn = readCredential({ values, io });
-  const { createNativeBackend } = await import('#crypto/native');
-  const backend = await createNativeBackend();
-  const opened = await wayIn(backend);
+  const unlock = await readCredential({ values, io });
+  const backend = await loadNativeBackend();
+  const opened = await unlock(backend);
   await fetchNodeIdAt(node, io.signal);
   const members = textOption(values, 'members');
   try {
-    const open = (way: UnlockedCredential): Promise<PhrClient> =>
-      connect({ node, genesis, backend, members, reportStore, ...way }, { signal: io.signal });
+    const open = (credential: UnlockedCredential): Promise<PhrClient> =>
+      connect({ node, genesis, backend, members, reportStore, ...credential }, { signal: io.signal });
     const client = await open(opened);
     // A keystore holds only the root. After a change of keys that no longer gives the id, which the node knows.
     const isRenamed = textOption(values, 'keystore') !== undefined && (await isUnknown(client, io.signal));
@@ -97,6 +122,12 @@ export async function connectPerson(
   }
 }
 
+/** Makes a command of an action that needs the person's client. */
+export const asPerson =
+  (action: (client: PhrClient, args: CommandArgs) => Promise<ExitCode>) =>
+  async (args: CommandArgs): Promise<ExitCode> =>
+    await action(await connectPerson(args), args);
+
 /** Signs in. Any other failure is left to the command, which may wait for the node. */
 const isUnknown = (client: PhrClient, signal: AbortSignal): Promise<boolean> =>
   client.signIn({ signal }).then(
@@ -107,45 +138,38 @@ const isUnknown = (client: PhrClient, signal: AbortSignal): Promise<boolean> =>
 type UnlockedCredential = { unlock: Unlock } | { keys: PersonKeys; vault?: Vault };
 
 /** Reads what the options name before anything is asked of the network. @throws UsageError */
-function readCredential({
+async function readCredential({
   values,
   io,
-}: Pick<CommandArgs, 'values' | 'io'>): (backend: Backend) => Promise<UnlockedCredential> {
-  const ways = CREDENTIAL_OPTIONS.filter((name) => textOption(values, name) !== undefined);
-  const [way] = ways;
-  if (way === undefined || ways.length > 1)
-    throw new UsageError(`one of ${CREDENTIAL_OPTIONS.map((name) => `--${name}`).join(', ')} is needed`);
-  const file = (name: string): string => resolve(io.cwd, requiredOption(values, name));
-  if (way === 'recovery-code-file') {
-    const code = readSmallTextFile(file(way)).split(/\r?\n/)[0] ?? '';
+}: Pick<CommandArgs, 'values' | 'io'>): Promise<(backend: Backend) => Promise<UnlockedCredential>> {
+  const [option, ...others] = CREDENTIAL_OPTIONS.filter((name) => textOption(values, name) !== undefined);
+  if (option === undefined || others.length > 0)
+    throw new UsageError(
+      `exactly one of ${CREDENTIAL_OPTIONS.map((name) => `--${name}`).join(', ')} is needed`,
+    );
+  const name = requiredOption(values, option);
+  if (option === 'recovery-code-file') {
+    const code = readSmallTextFile(resolve(io.cwd, name)).split(/\r?\n/)[0] ?? '';
     return () => Promise.resolve({ unlock: { kind: 'recovery-code', code } });
   }
-  const passphrase = readPassphrase(file('passphrase-file'));
-  if (way === 'account') {
-    const name = requiredOption(values, way);
+  const passphrase = await obtainPassphrase({ values, io }, { label: `Passphrase for ${name}` });
+  if (option === 'account')
     return () => Promise.resolve({ unlock: { kind: 'passphrase', name, passphrase } });
-  }
-  const bytes = readSmallFile(file(way), KEY_FILE_BYTES_MAX, '--keystore or --vault');
-  return async (backend) =>
-    await withPassphraseErrorHint(`--${way}`, async () =>
-      way === 'vault'
+  const bytes = readSmallFile(resolve(io.cwd, name), KEY_FILE_BYTES_MAX, '--keystore or --vault');
+  const source =
+    textOption(values, 'passphrase-file') === undefined ? 'that you typed' : 'in --passphrase-file';
+  return async (backend) => {
+    try {
+      return option === 'vault'
         ? await openVault(backend, { sealed: parseVault(bytes), passphrase })
-        : { keys: derivePersonKeys(backend, await unwrapRoot({ wrapped: bytes, passphrase })) },
-    );
-}
-
-/**
- * Says which file did not open.
- * @throws CryptoError `open-failed`
- */
-export async function withPassphraseErrorHint<T>(option: string, open: () => Promise<T>): Promise<T> {
-  try {
-    return await open();
-  } catch (cause) {
-    if (!(cause instanceof CryptoError) || cause.code !== 'open-failed') throw cause;
-    const message = `${option} does not open with the passphrase in --passphrase-file`;
-    throw new CryptoError('open-failed', message, { cause });
-  }
+        : { keys: derivePersonKeys(backend, await unwrapRoot({ wrapped: bytes, passphrase })) };
+    } catch (cause) {
+      if (!(cause instanceof CryptoError) || cause.code !== 'open-failed') throw cause;
+      throw new CryptoError('open-failed', `--${option} does not open with the passphrase ${source}`, {
+        cause,
+      });
+    }
+  };
 }
 
 /**

@@ -6,6 +6,15 @@ import { textOption, UsageError, type OptionValues } from './command.ts';
 /** How far back `--to` alone reaches: as far as one range can. */
 const YEARS_BACK = 99;
 
+export const PATIENT_OPTION = { '--patient <id>': 'the patient (default: you)' };
+/** Options that choose whose records to open, and from which months. */
+export const SELECTION_OPTIONS = {
+  ...PATIENT_OPTION,
+  '--grant <id>': 'use the records that this grant shares with you',
+  '--from <YYYY-MM>': 'first month; records without a month are always included (default: all)',
+  '--to <YYYY-MM>': 'last month',
+};
+
 /** 32 bytes that an option names as hex. @throws UsageError */
 export function idOption(values: OptionValues, name: string): Uint8Array | undefined {
   const text = textOption(values, name);

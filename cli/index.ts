@@ -1,9 +1,8 @@
 export {
   EXIT,
   flagOption,
+  JSON_OPTION,
   numberOption,
-  requiredOption,
-  textListOption,
   textOption,
   UsageError,
   type CliIo,
@@ -12,13 +11,13 @@ export {
   type ExitCode,
   type OptionValues,
 } from './command.ts';
-export { runCommandLine, type CommandLine } from './command-line.ts';
+export { allCommands, buildProgram, commandPath, runCommandLine, type CommandLine } from './command-line.ts';
 export { fetchNodeStatus, type StatusFailure, type StatusResult } from './fetch-status.ts';
 export { describeNetworkCondition, exitCodeForStatus } from './commands/status.ts';
 export { ERROR_GROUPS } from './errors/guide.ts';
-export { PERSON_HELP, PERSON_USAGE, RETRY_HELP } from './connect.ts';
+export { SIGN_IN_GROUP } from './connect.ts';
 export { describeError, phrCommandLine, runCli } from './program.ts';
-export { wrapWidth } from './terminal/text.ts';
+export { createProcessIo } from './terminal/process-io.ts';
 export {
   readNodeStartInputs,
   type NodeStartInputs,

@@ -1,10 +1,9 @@
 #!/usr/bin/env node
 import process from 'node:process';
-import { createInterface } from 'node:readline/promises';
-import { runCli, type StartNode } from './index.ts';
+import { createProcessIo, runCli, type StartNode } from './index.ts';
 import { dataLayout } from '#node/config';
 
-/** The composition root: the one place that knows every room. Loaded by `phr start` alone. */
+/** The composition root: the one place that knows every package. Loaded by `phr start` alone. */
 const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
   const [native, dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] =
     await Promise.all([
@@ -65,36 +64,10 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
   };
 };
 
-// `phr status | head`: whoever reads has had enough.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error;
-  process.exit(0);
-});
-
 const ended = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
-async function ask(question: string): Promise<string> {
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  // The terminal turns Ctrl-C into a key while a line is typed.
-  lines.once('SIGINT', () => ended.abort());
-  try {
-    return await lines.question(question, { signal: ended.signal });
-  } finally {
-    lines.close();
-  }
-}
-const io = {
-  out: (text: string) => void process.stdout.write(text),
-  err: (text: string) => void process.stderr.write(text),
-  get columns() {
-    return process.stderr.isTTY ? process.stderr.columns : undefined;
-  },
-  ask: process.stdin.isTTY && process.stderr.isTTY ? ask : undefined,
-  cwd: process.cwd(),
-  signal: ended.signal,
-};
 async function main(): Promise<void> {
-  process.exitCode = await runCli(process.argv.slice(2), io, startNode);
+  process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
   // A pipe takes 64 KiB at a time, and what is left would end with the process.
   await Promise.all(
     [process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done))),

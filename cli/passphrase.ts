@@ -1,16 +1,56 @@
-import { UsageError } from '../command.ts';
-import { readSmallFile } from './small-file.ts';
+import { resolve } from 'node:path';
+import { textOption, UsageError, type CliIo, type CommandArgs } from './command.ts';
+import { readSmallFile } from './files/small-file.ts';
 
 const PASSPHRASE_FILE_BYTES_MAX = 1024;
 export const PASSPHRASE_CHARACTERS_MIN = 12;
+const NEW_PASSPHRASE_ATTEMPTS_MAX = 3;
+const TOO_SHORT = `a passphrase has at least ${PASSPHRASE_CHARACTERS_MIN} characters`;
+
+interface PassphraseRequest {
+  /** What the prompt calls it, such as "Passphrase for anna". */
+  readonly label: string;
+  /** The option that names its file. */
+  readonly option?: string;
+  /** A new passphrase is typed twice. */
+  readonly isNew?: boolean;
+}
+
+/** The passphrase from the file that the option names, or else from a hidden prompt. @throws UsageError */
+export async function obtainPassphrase(
+  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
+  { label, option = 'passphrase-file', isNew = false }: PassphraseRequest,
+): Promise<string> {
+  const file = textOption(values, option);
+  if (file !== undefined) return readPassphraseFile(resolve(io.cwd, file), option);
+  const { askSecret } = io;
+  if (askSecret === undefined)
+    throw new UsageError(`--${option} is missing, and there is no terminal to ask for the passphrase`);
+  return isNew ? await askTwice(askSecret, io, label) : normalized(await askSecret(`${label}: `));
+}
 
 /** The first line of a file. @throws UsageError */
-export function readPassphrase(file: string): string {
-  const bytes = readSmallFile(file, PASSPHRASE_FILE_BYTES_MAX, '--passphrase-file');
-  const text = new TextDecoder().decode(bytes);
-  const passphrase = (text.split(/\r?\n/)[0] ?? '').normalize('NFKC');
-  if (passphrase.length < PASSPHRASE_CHARACTERS_MIN) {
-    throw new UsageError(`a passphrase has at least ${PASSPHRASE_CHARACTERS_MIN} characters`);
+export function readPassphraseFile(file: string, option = 'passphrase-file'): string {
+  const text = new TextDecoder().decode(readSmallFile(file, PASSPHRASE_FILE_BYTES_MAX, `--${option}`));
+  return normalized(text.split(/\r?\n/)[0] ?? '');
+}
+
+async function askTwice(
+  ask: (question: string) => Promise<string>,
+  io: CliIo,
+  label: string,
+): Promise<string> {
+  for (let attempt = 0; attempt < NEW_PASSPHRASE_ATTEMPTS_MAX; attempt += 1) {
+    const passphrase = (await ask(`${label}: `)).normalize('NFKC');
+    if (passphrase.length < PASSPHRASE_CHARACTERS_MIN) io.err(`  ${TOO_SHORT}\n`);
+    else if ((await ask('Repeat it: ')).normalize('NFKC') === passphrase) return passphrase;
+    else io.err('  the passphrases do not match\n');
   }
+  throw new UsageError(`no passphrase was set after ${NEW_PASSPHRASE_ATTEMPTS_MAX} attempts`);
+}
+
+function normalized(text: string): string {
+  const passphrase = text.normalize('NFKC');
+  if (passphrase.length < PASSPHRASE_CHARACTERS_MIN) throw new UsageError(TOO_SHORT);
   return passphrase;
 }

@@ -3,9 +3,10 @@ import { nodeVersion } from '#node/version.ts';
 import { auditCommand } from './commands/audit/command.ts';
 import { backupCommand } from './commands/backup/command.ts';
 import { checkCommand } from './commands/check/command.ts';
-import { runCommandLine, type CommandLine } from './command-line.ts';
-import { EXIT, type CliIo, type ExitCode } from './command.ts';
+import { buildProgram, runCommandLine, type CommandLine, type ErrorReport } from './command-line.ts';
+import { EXIT, type CliIo, type Command, type ExitCode } from './command.ts';
 import { compactCommand } from './commands/compact.ts';
+import { completionCommand } from './commands/completion.ts';
 import { configCommand } from './commands/config.ts';
 import { dashboardCommand } from './commands/dashboard.ts';
 import { devnetCommand } from './commands/devnet.ts';
@@ -42,42 +43,47 @@ export function runCli(argv: readonly string[], io: CliIo, startNode: StartNode)
 }
 
 export function phrCommandLine(startNode: StartNode): CommandLine {
-  return {
-    program: 'phr',
-    about: 'phr: one institution’s node of PHR Mesh.',
+  const line: CommandLine = {
+    name: 'phr',
+    description: 'Runs a PHR Mesh node and works with encrypted patient records.',
     version: nodeVersion,
     commands: [
-      setupCommand,
-      keysCommand,
-      replaceKeysCommand,
-      initCommand,
-      genesisCommand,
-      memberCommand,
-      moveCommand,
-      dashboardCommand,
-      startCommand(startNode),
-      statusCommand,
-      checkCommand,
-      configCommand,
-      doctorCommand,
-      backupCommand,
-      compactCommand,
-      auditCommand,
-      emergencyCommand,
-      importCommand,
-      exportCommand,
-      uploadCommand,
-      openCommand,
-      gatewayCommand,
-      fhirCommand,
-      readCommand,
-      explainCommand,
-      devnetCommand,
+      ...inGroup('Set up a node:', setupCommand, initCommand, genesisCommand),
+      ...inGroup(
+        'Run a node:',
+        startCommand(startNode),
+        statusCommand,
+        doctorCommand,
+        configCommand,
+        checkCommand,
+        backupCommand,
+        compactCommand,
+      ),
+      ...inGroup('Govern the network:', memberCommand, dashboardCommand),
+      ...inGroup(
+        'Manage accounts and access:',
+        keysCommand,
+        replaceKeysCommand,
+        moveCommand,
+        emergencyCommand,
+        auditCommand,
+      ),
+      ...inGroup('Work with records:', importCommand, exportCommand, uploadCommand, openCommand, readCommand),
+      ...inGroup('Connect other systems:', gatewayCommand, fhirCommand),
+      ...inGroup(
+        'Learn and get help:',
+        devnetCommand,
+        explainCommand,
+        completionCommand(() => buildProgram(line)),
+      ),
     ],
     describeError,
-    exitCodeFor,
   };
+  return line;
 }
+
+const inGroup = (group: string, ...commands: Command[]): Command[] =>
+  commands.map((command) => ({ ...command, group }));
 
 /** The node is away or busy, or alone. */
 const TRANSIENT_ERROR_CODES: ReadonlySet<string> = new Set([
@@ -89,19 +95,20 @@ const TRANSIENT_ERROR_CODES: ReadonlySet<string> = new Set([
 ]);
 
 /** Code, what it means and what to do. Messages of unknown errors are shown: they come from this machine. */
-export function describeError(error: unknown): string {
-  if (!(error instanceof Error)) return 'an unknown failure';
+export function describeError(error: unknown): ErrorReport {
+  const exitCode = exitCodeFor(error);
+  if (!(error instanceof Error)) return { code: 'failed', message: 'an unknown failure', exitCode };
   // What the ledger refused says more than that a node did.
   const refusal = ledgerRefusalOf(error);
   const api = error instanceof ClientError ? error.api : undefined;
   const said: unknown = refusal ?? api?.code ?? ('code' in error ? error.code : undefined);
   // Every command signs in by itself, and again when a session ended: what is refused is the key.
-  const code = said === 'unauthorized' ? 'person-key-unknown' : said;
-  const explanation = typeof code === 'string' ? explainErrorCode(code) : undefined;
-  if (explanation === undefined) return error.message;
+  const code = said === 'unauthorized' ? 'person-key-unknown' : typeof said === 'string' ? said : 'failed';
+  const explanation = explainErrorCode(code);
+  if (explanation === undefined) return { code, message: error.message, exitCode };
   const message = `${error.message}${refusal === undefined ? formatErrorFacts(error) : ` (${refusal})`}`;
   const safe = api === undefined || refusal !== undefined ? '' : ` ${explanation.safe}`;
-  return `${message}\n  ${explanation.meaning}${safe} ${explanation.action}`;
+  return { code, message, advice: `${explanation.meaning}${safe} ${explanation.action}`, exitCode };
 }
 
 /** What passes by itself is another code: a script can try again. */

@@ -4,8 +4,10 @@ import process from 'node:process';
 import { DATABASE_FILE, DiskSpace, lockDirectory } from '#storage';
 import { dataLayout, loadConfig } from '#node/config';
 import {
+  CONFIG_OPTION,
   EXIT,
   flagOption,
+  JSON_OPTION,
   requiredOption,
   UsageError,
   type Command,
@@ -20,18 +22,14 @@ const LEFTOVER_FILES = /^(?:before-restore-\d+|accounts-damaged-\d+|restore-[0-9
 
 export const compactCommand: Command = {
   name: 'compact',
-  summary: 'give back the disk space that a stopped node does not use any more',
-  usage: '--config <file> [--json]',
-  help: `
-The files of the ledger use the room of what was erased or removed again, but never become smaller. This writes each of
-them anew beside itself, so the larger one must fit on the disk once more. It may be stopped or killed at any moment:
-nothing is lost, and the same command goes on unless the node has run since. The node must be stopped, and no backup
-under way. What lies aside in the data directory is named, and left alone.
+  summary: "reclaim a stopped node's unused disk space",
+  description: `
+Ledger files reuse the space of deleted data but never shrink. This command rewrites each file, so the disk needs room for
+a second copy of the largest one. The node must be stopped, and no backup may be running. Leftover files in the data
+directory are listed but not deleted.
 
-  --config <file>   the node's configuration
-  --json            the sizes in bytes as one line of JSON`,
-  options: { config: { type: 'string' }, json: { type: 'boolean' } },
-  positionals: { min: 0, max: 0 },
+It is safe to interrupt: run the same command again to resume, unless the node has run in between.`,
+  options: { ...CONFIG_OPTION, ...JSON_OPTION },
   run: compact,
 };
 
@@ -47,12 +45,10 @@ async function compact({ values, io }: CommandArgs): Promise<ExitCode> {
   try {
     const needed = Math.max(...Object.values(ledgerSizes(ledger))) - partialCopyBytes(ledger);
     const free = await new DiskSpace(ledger).freeBytes();
-    if (free < needed) {
-      io.err(
-        `Nothing was changed: this may take ${formatMegabytes(needed)} for a while, and the disk has ${formatMegabytes(free)}. Make room first.\n`,
+    if (free < needed)
+      throw new Error(
+        `Nothing was changed: this may take ${formatMegabytes(needed)} for a while, and the disk has ${formatMegabytes(free)}. Make room first.`,
       );
-      return EXIT.error;
-    }
     const parts = await withProgress(io, isJson, (work) => compactLedger(ledger, work)).catch(
       (error: unknown) => {
         io.err('Not finished, and nothing is lost: start the node, or go on with the same command.\n');

@@ -3,10 +3,12 @@ import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { fromHex, toHex } from '#crypto';
+import { ClientError } from '#client/sdk';
 import { pagesManifest } from '#node/version.ts';
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   requiredOption,
   textOption,
   UsageError,
@@ -14,7 +16,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { connectPerson, parseNodeOrigin, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
+import { connectPerson, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
 
 const MANIFEST_BYTES_MAX = 1024 * 1024;
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
@@ -99,10 +101,7 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
   const origin = parseNodeOrigin(requiredOption(values, 'node'));
   const manifest = readManifest(args);
   const differences = await findDifferences(origin, manifest, io.signal);
-  if (differences === undefined) {
-    io.err(`${origin} does not answer\n`);
-    return EXIT.unavailable;
-  }
+  if (differences === undefined) throw new ClientError('unreachable', { node: origin });
   const declared = await declaredRelease(args);
   const isDeclared = declared === undefined ? undefined : declared === manifest.hash;
   const isSame = differences.length === 0;
@@ -135,29 +134,33 @@ async function declare(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-const SUBCOMMANDS: Readonly<Record<string, (args: CommandArgs) => Promise<ExitCode>>> = { verify, declare };
+const OPTIONS = {
+  '--manifest <file>': 'the file list that "npm run build" writes (default: that of this installation)',
+  ...JSON_OPTION,
+  ...PERSON_OPTIONS,
+};
 
 export const dashboardCommand: Command = {
   name: 'dashboard',
-  summary: 'compare the pages that a node serves with a release, and declare the release on the ledger',
-  usage: `<${Object.keys(SUBCOMMANDS).join(' | ')}> --node <url> [--manifest <file>] [options]`,
-  help: `
-A page runs the code that a node serves. Two builds of the same sources are the same to the byte, so whoever builds the
-release can tell whether a node serves that and nothing else. The node cannot know who asks, but it could serve this
-command the true files and somebody else others: ask from several places, and from the network of who doubts it.
+  summary: 'check and declare the release of the pages that a node serves',
+  subcommands: [
+    {
+      name: 'verify',
+      summary: 'compare the pages that a node serves with a release',
+      description: `
+Fetches every file of the release from --node and compares it. Builds are reproducible, so anyone who builds the release
+can check a node. With --keystore or --vault, also compares the release that the node's institution declared on the ledger.
 
-  verify   fetches every file of the release from the node and compares; with a key it also compares what the node's
-           institution declared on the ledger
-  declare  as an administrator: writes the hash of the release on the ledger. ${PERSON_USAGE}
-
-  --manifest <file>          the list that "npm run build" makes; default the one of this checkout
-  --json                     the answer as one line of JSON${PERSON_HELP}`,
-  options: { ...PERSON_OPTIONS, manifest: { type: 'string' }, json: { type: 'boolean' } },
-  positionals: { min: 1, max: 1 },
-  async run(args) {
-    const [verb = ''] = args.positionals;
-    const step = Object.hasOwn(SUBCOMMANDS, verb) ? SUBCOMMANDS[verb] : undefined;
-    if (step === undefined) throw new UsageError(`no step "${verb.slice(0, 32)}"`);
-    return await step(args);
-  },
+A dishonest node could serve different files to different clients. Run this from several places, including the network of
+the person who has doubts.`,
+      options: OPTIONS,
+      run: verify,
+    },
+    {
+      name: 'declare',
+      summary: 'record the hash of the release on the ledger (administrators)',
+      options: OPTIONS,
+      run: declare,
+    },
+  ],
 };

@@ -7,20 +7,9 @@ const isExitCode = (code: number | null): code is ExitCode => code !== null && E
 
 export const devnetCommand: Command = {
   name: 'devnet',
-  summary: 'try it out: a whole network on this machine, and a demo that plays its story',
-  usage: '<demo | up | accounts | down | ...> [options]',
-  help: `
-Starts four institutions as processes of this machine, with keys that anybody can compute: nothing real goes in.
-
-  demo       play the whole story, check every step, and clean up; about a minute
-  up         start the network and leave it running; --scenario clinic fills it with people
-  accounts   who is there: name, role, passphrase, address of the pages
-  down       end it
-
-"phr devnet up --help" and the like say more; "phr devnet help" lists the other commands.`,
-  options: {},
-  positionals: { min: 0, max: 0 },
-  takesWordsAsTheyAre: true,
+  summary: 'run a development network or a demo on this machine',
+  arguments: { '[arguments...]': 'a devnet command and its options; "phr devnet --help" lists them' },
+  passThrough: true,
   run: ({ positionals, io }) =>
     new Promise((resolve, reject) => {
       const args = ['--disable-warning=ExperimentalWarning', devnetProgram, ...positionals];

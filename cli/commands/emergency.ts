@@ -6,7 +6,9 @@ import { mapConcurrently, type PhrClient, type SummaryStatus } from '#client/sdk
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   numberOption,
+  required,
   requiredOption,
   textListOption,
   textOption,
@@ -15,7 +17,8 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
+import { asPerson, PERSON_OPTIONS } from '../connect.ts';
+import { PATIENT_OPTION } from '../filter-options.ts';
 
 const MINUTE_MS = 60_000;
 const MINUTES_DEFAULT = 120;
@@ -172,65 +175,81 @@ function wordOf<W extends string>(values: Args['values'], name: string, words: r
   return found;
 }
 
-const SUBCOMMANDS: Readonly<Record<string, Subcommand>> = {
-  list,
-  ask,
-  countersign,
-  open,
-  end,
-  review,
-  renew,
-};
+/** The subcommands, for a client that is already connected. */
+export const EMERGENCY_ACTIONS = { list, ask, countersign, open, end, review, renew };
 
-/** One step with a client that is there already. @throws UsageError for a step that there is not */
-export async function runEmergencySubcommand(client: PhrClient, verb: string, args: Args): Promise<ExitCode> {
-  return await findSubcommand(verb)(client, args);
-}
-
-function findSubcommand(verb: string): Subcommand {
-  const step = Object.hasOwn(SUBCOMMANDS, verb) ? SUBCOMMANDS[verb] : undefined;
-  if (step === undefined) throw new UsageError(`no step "${verb.slice(0, 32)}"`);
-  return step;
-}
+const COMMON_OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
+const EMERGENCY_OPTION = { '--emergency <id>': required('the id that "phr emergency list" shows') };
 
 export const emergencyCommand: Command = {
   name: 'emergency',
   summary: 'request, approve, use and review emergency access',
-  usage: `<${Object.keys(SUBCOMMANDS).join(' | ')}> ${PERSON_USAGE} [options]`,
-  help: `
-A patient who opted in has shared the key of an emergency summary among the institutions. A doctor asks, an administrator
-of the same institution countersigns within an hour, and until it ends enough institutions together open the summary.
-The patient is told of every step.
-
-  list         emergencies that concern you, why the doctor asked, and what you are to do: know, countersign or review
-               (proven complete); [--limit <n>] looks at the newest so many only
-  ask          by a doctor: --patient <id> --reason <${EMERGENCY_REASONS.join(' | ')}> --text <why; the patient, their doctors and reviewers can read it>
-               [--minutes <n>] for how long (default ${MINUTES_DEFAULT}, at most ${MINUTES_MAX})
-  countersign  by an administrator of the doctor's institution: --emergency <id>
-  open         by the doctor: --emergency <id> --out <new directory> [--keyword <word>]...; writes the records in the clear,
-               for you alone to read, and the receipts of the openings; warns when the summary may be out of date
-  end          --emergency <id>
-  review       once it is over, by the patient or another institution than the doctor's: --emergency <id> --verdict <${EMERGENCY_VERDICTS.join(' | ')}>
-  renew        by the patient or her doctor, afterwards: new keys now, rather than at the next write [--patient <id>]
-
-  --json                     the answer as one line of JSON${PERSON_HELP}`,
-  options: {
-    ...PERSON_OPTIONS,
-    patient: { type: 'string' },
-    emergency: { type: 'string' },
-    reason: { type: 'string' },
-    text: { type: 'string' },
-    minutes: { type: 'string' },
-    limit: { type: 'string' },
-    verdict: { type: 'string' },
-    keyword: { type: 'string', multiple: true },
-    out: { type: 'string' },
-    json: { type: 'boolean' },
-  },
-  positionals: { min: 1, max: 1 },
-  async run({ values, positionals, io }) {
-    const [verb = ''] = positionals;
-    const step = findSubcommand(verb);
-    return await step(await connectPerson({ values, io }), { values, io });
-  },
+  description: `
+A patient who opts in shares the key of an emergency summary among the institutions. A doctor requests access, and an
+administrator of the same institution countersigns within an hour. The doctor can then open the summary until the
+emergency ends. The patient is told of every step.`,
+  subcommands: [
+    {
+      name: 'list',
+      summary: 'list the emergencies that concern you, and what you need to do',
+      options: { '--limit <n>': 'look only at the newest n emergencies', ...COMMON_OPTIONS },
+      run: asPerson(list),
+    },
+    {
+      name: 'ask',
+      summary: 'request emergency access (doctors)',
+      options: {
+        '--patient <id>': required('the patient'),
+        '--reason <reason>': { ...required('the kind of emergency'), choices: EMERGENCY_REASONS },
+        '--text <text>': required(
+          'why you need access; the patient, their doctors and reviewers can read it',
+        ),
+        '--minutes <n>': `how long access lasts, at most ${MINUTES_MAX} (default: ${MINUTES_DEFAULT})`,
+        ...COMMON_OPTIONS,
+      },
+      run: asPerson(ask),
+    },
+    {
+      name: 'countersign',
+      summary: "approve a request (administrators of the doctor's institution)",
+      options: { ...EMERGENCY_OPTION, ...COMMON_OPTIONS },
+      run: asPerson(countersign),
+    },
+    {
+      name: 'open',
+      summary: 'decrypt the emergency records (the requesting doctor)',
+      description: `
+Writes the decrypted emergency records, readable only by you, and the receipts for opening them. Warns if the summary may
+be out of date.`,
+      options: {
+        ...EMERGENCY_OPTION,
+        '--out <directory>': required('a new directory for the records'),
+        '--keyword <word>': { description: 'open only records with this keyword', repeatable: true },
+        ...COMMON_OPTIONS,
+      },
+      run: asPerson(open),
+    },
+    {
+      name: 'end',
+      summary: 'end an emergency',
+      options: { ...EMERGENCY_OPTION, ...COMMON_OPTIONS },
+      run: asPerson(end),
+    },
+    {
+      name: 'review',
+      summary: 'review an ended emergency (the patient or another institution)',
+      options: {
+        ...EMERGENCY_OPTION,
+        '--verdict <verdict>': { ...required('your verdict'), choices: EMERGENCY_VERDICTS },
+        ...COMMON_OPTIONS,
+      },
+      run: asPerson(review),
+    },
+    {
+      name: 'renew',
+      summary: 'change the keys now instead of at the next write (patient or doctor)',
+      options: { ...PATIENT_OPTION, ...COMMON_OPTIONS },
+      run: asPerson(renew),
+    },
+  ],
 };

@@ -1,18 +1,12 @@
-import { EXIT, flagOption, type Command } from '../command.ts';
+import { EXIT, flagOption, JSON_OPTION, type Command } from '../command.ts';
 import { EXPLAINED_ERROR_CODES, explainErrorCode } from '../errors/guide.ts';
 
 export const explainCommand: Command = {
   name: 'explain',
-  summary: 'say what a code means, what is safe, and what to do',
-  usage: '<code> [--json]',
-  help: `
-Every refusal and failure has a code. This says what it means, what is safe in spite of it, and what you can do.
-Without a network and without a node.
-
-  --json   the explanation as one line of JSON
-  list     in place of a code: all codes`,
-  options: { json: { type: 'boolean' } },
-  positionals: { min: 1, max: 1 },
+  summary: 'explain an error code',
+  description: 'Says what an error code means, what is still safe, and what you can do. Works offline.',
+  arguments: { '<code>': 'an error code, or "list" to print all codes' },
+  options: JSON_OPTION,
   run({ values, positionals, io }) {
     const [code = ''] = positionals;
     const json = flagOption(values, 'json');
@@ -21,10 +15,8 @@ Without a network and without a node.
       return EXIT.ok;
     }
     const explanation = explainErrorCode(code);
-    if (explanation === undefined) {
-      io.err(`no code "${code.slice(0, 64)}"; "phr explain list" names all\n`);
-      return EXIT.error;
-    }
+    if (explanation === undefined)
+      throw new Error(`unknown code "${code.slice(0, 64)}"; "phr explain list" prints all codes`);
     io.out(
       json
         ? `${JSON.stringify({ code, ...explanation })}\n`

@@ -14,18 +14,18 @@ import {
 } from '../command.ts';
 import { connectPerson, fetchNodeIdAt, parseNodeOrigin } from '../connect.ts';
 import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
+import { loadNativeBackend } from '../native-backend.ts';
 
-const MONTHS_DEFAULT = 12;
+export const MONTHS_DEFAULT = 12;
 const MONTHS_MAX = 120;
 const READINGS = ['vital-signs'];
 
 /** Makes a one-time code for a gateway. */
 export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
-  const { createNativeBackend } = await import('#crypto/native');
   const client = await connectPerson(args);
   const nodeUrl = parseNodeOrigin(requiredOption(args.values, 'node'));
   const nodeId = await fetchNodeIdAt(nodeUrl, args.io.signal);
-  const code = inviteDevice(await createNativeBackend(), {
+  const code = inviteDevice(await loadNativeBackend(), {
     patient: client.keys.id,
     chainId: client.chainId,
     nodeId: fromHex(nodeId),
@@ -41,13 +41,12 @@ export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
 /** Enrols the gateway that answered, seals kits to it, and destroys the code. */
 export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const { createNativeBackend } = await import('#crypto/native');
   const client = await connectPerson(args);
   const codeFile = resolve(io.cwd, requiredOption(values, 'code'));
   const code = readEnrolmentCode(readSmallTextFile(codeFile));
   const answer = readSmallTextFile(resolve(io.cwd, requiredOption(values, 'answer')));
   const nowMs = Date.now();
-  const device = readDeviceAnswer(await createNativeBackend(), { code, answer, nowMs });
+  const device = readDeviceAnswer(await loadNativeBackend(), { code, answer, nowMs });
   const count = numberOption(values, 'months', { min: 1, max: MONTHS_MAX }) ?? MONTHS_DEFAULT;
   const categories = categoriesOf(values);
   // What has no date, such as who a laboratory is, comes with the records of a system and never with readings.

@@ -1,8 +1,9 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   EXIT,
   numberOption,
+  required,
   requiredOption,
   textOption,
   UsageError,
@@ -10,28 +11,27 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { admitGateway, inviteGateway } from './gateway-invite.ts';
-import { readPassphrase } from '../files/passphrase-file.ts';
-import { PERSON_OPTIONS } from '../connect.ts';
+import { admitGateway, inviteGateway, MONTHS_DEFAULT } from './gateway-invite.ts';
+import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
+import { obtainPassphrase } from '../passphrase.ts';
+import { MEMBERS_OPTION, PASSPHRASE_FILE_OPTION, PERSON_OPTIONS } from '../connect.ts';
+import { loadNativeBackend } from '../native-backend.ts';
 
 const PORT_DEFAULT = 7_480;
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
-interface GatewayPaths {
-  readonly directory: string;
-  readonly passphrase: string;
+/** The gateway's directory and the passphrase of its keys. */
+async function gatewayStore(
+  args: CommandArgs,
+  isNew = false,
+): Promise<{ directory: string; passphrase: string }> {
+  const directory = resolve(args.io.cwd, requiredOption(args.values, 'data'));
+  const label = isNew ? 'New passphrase for the gateway' : 'Passphrase of the gateway';
+  return { directory, passphrase: await obtainPassphrase(args, { label, isNew }) };
 }
 
-function gatewayPaths({ values, io }: CommandArgs): GatewayPaths {
-  const directory = resolve(io.cwd, requiredOption(values, 'data'));
-  return {
-    directory,
-    passphrase: readPassphrase(resolve(io.cwd, requiredOption(values, 'passphrase-file'))),
-  };
-}
-
-/** Loaded when it is used: no other command pays for an MQTT client. */
-const load = async () => await Promise.all([import('#client/gateway'), import('#crypto/native')]);
+/** Loaded on demand, so that other commands do not load an MQTT client. */
+const loadGateway = () => import('#client/gateway');
 
 /** The name of an enrolment; undefined when none was given. */
 function enrolmentOption({ values }: CommandArgs): string | undefined {
@@ -43,15 +43,14 @@ function enrolmentOption({ values }: CommandArgs): string | undefined {
 
 async function enrol(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const [
-    [{ enrolGateway, DEFAULT_ENROLMENT }, { createNativeBackend }],
-    { readSmallTextFile, writeNewPrivateFile },
-  ] = await Promise.all([load(), import('../files/small-file.ts')]);
+  const { enrolGateway, DEFAULT_ENROLMENT, listEnrolments } = await loadGateway();
+  const directory = resolve(io.cwd, requiredOption(values, 'data'));
+  const isFirst = !existsSync(directory) || listEnrolments(directory).length === 0;
   const name = enrolmentOption(args);
   const answer = await enrolGateway({
-    ...gatewayPaths(args),
+    ...(await gatewayStore(args, isFirst)),
     ...(name === undefined ? {} : { name }),
-    backend: await createNativeBackend(),
+    backend: await loadNativeBackend(),
     code: readSmallTextFile(resolve(io.cwd, requiredOption(values, 'code'))),
     nowMs: Date.now(),
   });
@@ -63,7 +62,7 @@ async function enrol(args: CommandArgs): Promise<ExitCode> {
 }
 
 async function list({ values, io }: CommandArgs): Promise<ExitCode> {
-  const [{ listEnrolments }] = await load();
+  const { listEnrolments } = await loadGateway();
   const directory = resolve(io.cwd, requiredOption(values, 'data'));
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new UsageError('--data names no folder of a gateway');
@@ -79,13 +78,13 @@ async function list({ values, io }: CommandArgs): Promise<ExitCode> {
 
 async function run(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const [{ Gateway, openEnrolments, openGatewayEnrolment }, { createNativeBackend }] = await load();
+  const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
   const segmentSeconds = numberOption(values, 'segment-seconds', { min: 1, max: 3_600 });
   const quietMinutes = numberOption(values, 'quiet-minutes', { min: 1, max: 1_440 });
   const mqttUrl = textOption(values, 'mqtt');
   const port = numberOption(values, 'port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
-  const place = { ...gatewayPaths(args), members: textOption(values, 'members') };
-  const backend = await createNativeBackend();
+  const place = { ...(await gatewayStore(args)), members: textOption(values, 'members') };
+  const backend = await loadNativeBackend();
   const { homes, leftOut } = await openEnrolments({ ...place, backend });
   const say = (event: string, facts: object): void => io.err(`${JSON.stringify({ event, ...facts })}\n`);
   for (const { name, error } of leftOut) say('left-out', { enrolment: name, ...failureLogFields(error) });
@@ -122,13 +121,12 @@ function failureLogFields(error: unknown): { code: string; message: string } {
 
 /** The secrets of an enrolment's sources, as often as they were withdrawn. */
 async function openSecrets(args: CommandArgs) {
-  const [{ sourceAddress, openGatewayEnrolment, SourceEpochs, SourceSecrets }, { createNativeBackend }] =
-    await load();
+  const { sourceAddress, openGatewayEnrolment, SourceEpochs, SourceSecrets } = await loadGateway();
   const name = enrolmentOption(args);
   const home = await openGatewayEnrolment({
-    ...gatewayPaths(args),
+    ...(await gatewayStore(args)),
     ...(name === undefined ? {} : { name }),
-    backend: await createNativeBackend(),
+    backend: await loadNativeBackend(),
   });
   const epochs = new SourceEpochs(home.directory, home.keys.root);
   const secrets = new SourceSecrets(home.keys.root, (source) => epochs.epochOf(source));
@@ -143,7 +141,7 @@ function sourceName({ values }: CommandArgs): string {
 
 async function source(args: CommandArgs): Promise<ExitCode> {
   const name = sourceName(args);
-  const [{ readingsTopic, authenticateMqttMessage }] = await load();
+  const { readingsTopic, authenticateMqttMessage } = await loadGateway();
   const { secrets, address } = await openSecrets(args);
   const [secret, topic] = [secrets.secretOf(name), readingsTopic(address(name))];
   // Without a reading: what a device's code is checked against writes nothing when somebody sends it.
@@ -174,7 +172,7 @@ async function withdraw(args: CommandArgs): Promise<ExitCode> {
 }
 
 async function withdrawWhole({ values, io }: CommandArgs, enrolment: string): Promise<ExitCode> {
-  const [{ withdrawEnrolment }] = await load();
+  const { withdrawEnrolment } = await loadGateway();
   const isGivenUp = values['give-up'] === true;
   const directory = resolve(io.cwd, requiredOption(values, 'data'));
   const result = withdrawEnrolment(directory, enrolment, isGivenUp ? 'give-up' : 'send-first');
@@ -199,7 +197,7 @@ const countOf = (readings: number): string =>
 
 async function simulate(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
-  const { runGatewayLoad } = await import('#client/gateway');
+  const { runGatewayLoad } = await loadGateway();
   const { secrets, address } = await openSecrets(args);
   const port = numberOption(values, 'port', { min: 1, max: 65_535 }) ?? PORT_DEFAULT;
   const report = await runGatewayLoad({
@@ -217,80 +215,108 @@ async function simulate(args: CommandArgs): Promise<ExitCode> {
   return report.accepted === report.sent ? EXIT.ok : EXIT.degraded;
 }
 
-const SUBCOMMANDS: Readonly<Record<string, (args: CommandArgs) => Promise<ExitCode>>> = {
-  invite: inviteGateway,
-  enrol,
-  admit: admitGateway,
-  list,
-  run,
-  source,
-  withdraw,
-  simulate,
+const DATA_OPTION = { '--data <directory>': required("the gateway's directory") };
+const STORE_OPTIONS = { ...DATA_OPTION, '--passphrase-file <file>': PASSPHRASE_FILE_OPTION };
+const ENROLMENT_OPTION = {
+  '--enrolment <name>':
+    'which patient of a gateway that serves several, such as bed-12; the unnamed enrolment is called "default"',
 };
+const PORT_OPTION = { '--port <n>': `the gateway's HTTP port on 127.0.0.1 (default: ${PORT_DEFAULT})` };
 
 export const gatewayCommand: Command = {
   name: 'gateway',
-  summary: 'run a device gateway for one patient or a ward: readings in, encrypted records out',
-  usage: '<step> [options]',
-  help: `
-A gateway takes readings of wearables, encrypts them in segments and writes them into its own lanes. It holds writer kits
-alone: it can open and search nothing. Enrolment takes three steps and two texts:
+  summary: 'run a gateway that encrypts and stores device readings',
+  description: `
+A gateway receives readings from wearables, encrypts them and adds them to a patient's record. It can write, but it cannot
+read or search. To enrol it, the patient runs "invite", the gateway's operator runs "enrol", and the patient runs "admit".
+A running gateway picks up new and withdrawn enrolments within seconds.`,
+  subcommands: [
+    {
+      name: 'invite',
+      summary: 'step 1, as the patient: create a one-time code',
+      options: { '--code <file>': required('where to write the code'), ...PERSON_OPTIONS },
+      run: inviteGateway,
+    },
+    {
+      name: 'enrol',
+      summary: 'step 2, at the gateway: answer the code',
+      options: {
+        ...STORE_OPTIONS,
+        '--code <file>': required('the code from "invite"'),
+        '--answer <file>': required('where to write the answer'),
+        ...ENROLMENT_OPTION,
+      },
+      run: enrol,
+    },
+    {
+      name: 'admit',
+      summary: 'step 3, as the patient: accept the answer',
+      options: {
+        '--code <file>': required('the code from "invite"; deleted afterwards'),
+        '--answer <file>': required('the answer from "enrol"'),
+        '--months <n>': `how many months ahead the gateway may write (default: ${MONTHS_DEFAULT})`,
+        '--categories <names>':
+          'what it may write, separated by commas, such as laboratory (default: vital-signs)',
+        ...PERSON_OPTIONS,
+      },
+      run: admitGateway,
+    },
+    {
+      name: 'run',
+      summary: 'run the gateway',
+      description: `
+Receives readings until Ctrl-C, and logs JSON lines. Unusual values are stored at once; others are batched.
 
-  invite    at the patient: --node <url> --genesis <file> (--account <name> | --keystore <file> | --vault <file>)
-            --passphrase-file <file>, or --recovery-code-file <file> in place of both, and --code <new file>
-  enrol     at the gateway: --data <directory> --passphrase-file <file> --code <file> --answer <new file>
-            [--enrolment <name>]: a name such as bed-12 for each patient of a gateway that serves several
-  admit     at the patient: as invite, with --code <file> --answer <file> [--months <n>]; the code is used up
-            [--categories <name>,...]: what it may write, such as laboratory; vital-signs unless given
-
-  run       --data <directory> --passphrase-file <file> [--port <n>] [--mqtt <url>]
-            [--segment-seconds <n>]: readings of a segment while somebody looks at the patient; 120 unless given
-            [--quiet-minutes <n>]: while nobody does; 360 unless given. An unusual value goes out at once
-            [--members <fingerprint> | --members trust-node]: confirms the current members if the log says
-            members-unconfirmed; the gateway remembers them
-            http: POST /v1/readings on 127.0.0.1:${PORT_DEFAULT}, with phr-source and authorization: Bearer <secret>
-            mqtt: (mqtts, or a broker on this machine) QoS 1 on phr/<source>/readings, as <code>.<message>
-            docs/DEVICES.md describes both, with an example to check a device's code against
-  list      --data <directory>: who is enrolled here
-  source    --data <directory> --passphrase-file <file> [--enrolment <name>] --name <source>: its address, secret,
-            topic and an MQTT message without readings as an example, as one line of JSON; in an enrolment with a name the address is <name>/<source>
-  withdraw  as source: its secret, lost with a device, is refused from the next message on
-  withdraw  --data <directory> --enrolment <name> [--give-up]: a whole enrolment (the one without a name is called
-            default). What was taken is sent first, then its keys are destroyed; with --give-up they are destroyed at
-            once, and readings that were not sent are lost, and counted
-  simulate  as run, with [--enrolment <name>] [--wearables <n>] [--hz <n>] [--seconds <n>] [--seed <n>]: seeded
-            wearables in real time
-
-A gateway that runs takes up a new enrolment, and ends a withdrawn one, within seconds: see the lines of JSON that it
-writes. Over MQTT the answer of the gateway is on phr/<source>/answers: a device keeps its readings until it is there.`,
-  options: {
-    ...PERSON_OPTIONS,
-    'give-up': { type: 'boolean' },
-    ...Object.fromEntries(
-      [
-        'code',
-        'answer',
-        'months',
-        'categories',
-        'data',
-        'port',
-        'mqtt',
-        'segment-seconds',
-        'quiet-minutes',
-        'name',
-        'enrolment',
-        'wearables',
-        'hz',
-        'seconds',
-        'seed',
-      ].map((name) => [name, { type: 'string' as const }]),
-    ),
-  },
-  positionals: { min: 1, max: 1 },
-  async run(args) {
-    const [verb = ''] = args.positionals;
-    const step = Object.hasOwn(SUBCOMMANDS, verb) ? SUBCOMMANDS[verb] : undefined;
-    if (step === undefined) throw new UsageError(`no step "${verb.slice(0, 32)}"`);
-    return await step(args);
-  },
+Over HTTP, devices POST to /v1/readings with the headers "phr-source" and "authorization: Bearer <secret>". Over MQTT, they
+publish <code>.<message> on phr/<source>/readings with QoS 1, and keep their readings until the gateway answers on
+phr/<source>/answers. docs/DEVICES.md describes both.`,
+      options: {
+        ...STORE_OPTIONS,
+        ...PORT_OPTION,
+        '--mqtt <url>': 'an MQTT broker: mqtts://, or one on this machine',
+        '--segment-seconds <n>': 'length of a batch while someone is viewing the patient (default: 120)',
+        '--quiet-minutes <n>': 'length of a batch while nobody is (default: 360)',
+        '--members <fingerprint>': MEMBERS_OPTION,
+      },
+      run,
+    },
+    { name: 'list', summary: 'list the enrolments', options: DATA_OPTION, run: list },
+    {
+      name: 'source',
+      summary: "print a device's address, secret and MQTT topic",
+      description: `
+Prints a source's address, secret, MQTT topic and an example message without readings, as one line of JSON. In a named
+enrolment, the address is <enrolment>/<source>.`,
+      options: { ...STORE_OPTIONS, '--name <source>': required('name of the device'), ...ENROLMENT_OPTION },
+      run: source,
+    },
+    {
+      name: 'withdraw',
+      summary: "revoke a device's secret, or end an enrolment",
+      description: `
+With --name, revokes the secret of that source from its next message on. With only --enrolment, ends the enrolment: the
+gateway sends the readings that it has, then destroys the keys. Ending an enrolment needs no passphrase.`,
+      options: {
+        ...STORE_OPTIONS,
+        '--name <source>': 'name of the device',
+        ...ENROLMENT_OPTION,
+        '--give-up': 'destroy the keys at once; unsent readings are lost',
+      },
+      run: withdraw,
+    },
+    {
+      name: 'simulate',
+      summary: 'send simulated readings to a running gateway',
+      options: {
+        ...STORE_OPTIONS,
+        ...PORT_OPTION,
+        ...ENROLMENT_OPTION,
+        '--wearables <n>': 'number of devices (default: 1)',
+        '--hz <n>': 'readings per second (default: 1)',
+        '--seconds <n>': 'how long to run (default: 60)',
+        '--seed <n>': 'seed for the values (default: 1)',
+      },
+      run: simulate,
+    },
+  ],
 };

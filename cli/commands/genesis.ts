@@ -9,7 +9,16 @@ import {
   verifyGenesis,
   type Genesis,
 } from '#consensus/ledger';
-import { EXIT, flagOption, numberOption, requiredOption, UsageError, type Command } from '../command.ts';
+import {
+  EXIT,
+  flagOption,
+  JSON_OPTION,
+  numberOption,
+  required,
+  requiredOption,
+  UsageError,
+  type Command,
+} from '../command.ts';
 import { isDevnetName } from '../membership/genesis-file.ts';
 import {
   EntryError,
@@ -27,32 +36,26 @@ const INSTITUTIONS_MAX = 64;
 
 export const genesisCommand: Command = {
   name: 'genesis',
-  summary: "assemble the institutions' entries to the genesis file of a network",
-  usage: '--network <name> --time <ISO time> --out <file> [--threshold <t>] <entry.json>...',
-  help: `
-Everybody who runs this on the same entries, network name and time gets the same bytes, whatever the order of the
-entries: compare the chain id. The file is not secret. Every node's configuration names it as genesisFile.
-
-  --network <name>    name of the network
-  --time <ISO time>   time of the genesis, e.g. 2026-11-22T12:00:00Z
-  --out <file>        where the genesis is written; not overwritten
-  --threshold <t>     least number of proxies a grant may ask for (default: the quorum)
-  --json              name, chain id and institutions as one line of JSON`,
+  summary: "found a network from the institutions' entries",
+  description: `
+Builds the genesis file of a new network. The same entries, network name and time always give the same file, whatever the
+order of the entries, so each institution can run this and compare the chain id. The file is not secret. Each node's
+configuration names it as genesisFile.`,
+  arguments: { '<entries...>': `the institution.json of each founder; at least ${INSTITUTIONS_MIN}` },
   options: {
-    network: { type: 'string' },
-    time: { type: 'string' },
-    out: { type: 'string' },
-    threshold: { type: 'string' },
-    json: { type: 'boolean' },
+    '--network <name>': required('name of the network'),
+    '--time <time>': required('time of the genesis, such as 2026-11-22T12:00:00Z'),
+    '--out <file>': required('where to write the genesis; never overwritten'),
+    '--threshold <t>': 'minimum number of proxies that a grant may require (default: the quorum)',
+    ...JSON_OPTION,
   },
-  positionals: { min: INSTITUTIONS_MIN, max: INSTITUTIONS_MAX },
   run({ values, positionals, io }) {
+    if (positionals.length < INSTITUTIONS_MIN || positionals.length > INSTITUTIONS_MAX)
+      throw new UsageError(
+        `a network needs the entries of ${INSTITUTIONS_MIN} to ${INSTITUTIONS_MAX} institutions, not ${positionals.length}`,
+      );
     const outFile = resolve(io.cwd, requiredOption(values, 'out'));
-    if (existsSync(outFile)) {
-      io.err(`phr genesis: ${outFile} is there already, and is not overwritten\n`);
-      return EXIT.error;
-    }
-    requiredOption(values, 'time');
+    if (existsSync(outFile)) throw new Error(`${outFile} is there already, and is not overwritten`);
     const timeMs = timeOption(values, 'time') ?? 0;
     if (timeMs < 0) throw new UsageError('--time takes a time after 1970');
     const entries = positionals.map((file) => readJsonFile(resolve(io.cwd, file), institutionEntrySchema));

@@ -7,12 +7,16 @@ import { parseConfig, parseListenAddress, type ConfigInput } from '#node/config'
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   numberOption,
+  required,
   requiredOption,
   textListOption,
   textOption,
   UsageError,
   type Command,
+  type CommandArgs,
+  type ExitCode,
   type OptionValues,
 } from '../command.ts';
 import {
@@ -29,98 +33,91 @@ const ROOT_BYTES = 32;
 
 export const initCommand: Command = {
   name: 'init',
-  summary: 'make the key and configuration of a new node, and its public entry for the genesis',
-  usage:
-    '--name <name> --dir <directory> [--listen <address>]... [--announce <address>]... [--administrator <file>]... [--json]',
-  help: `
-Makes <directory>/node.key (mode 0600, never overwritten) and <directory>/config.json, and writes the institution's
-public entry to <directory>/institution.json. Give that file to whoever assembles the genesis ("phr genesis"), and
-check the fingerprint over a separate channel, for example by telephone.
-
-  --name <name>            short name, a DNS label
-  --dir <directory>        where the files go; made when absent
-  --listen <address>       where peers are listened for (default /ip4/0.0.0.0/tcp/${PEER_PORT_DEFAULT})
-  --announce <address>     where other institutions reach the node (default: what --listen says)
-  --api-port <port>        HTTP API and dashboard on loopback (default ${API_PORT_DEFAULT})
-  --monitor-port <port>    health and Prometheus metrics on loopback (default: the one after the API's; 0: none)
-  --public-origin <origin> https://host of the pages, when a TLS proxy serves them, or the node with:
-  --certificate <file>     PEM file of the certificate with its chain
-  --certificate-key <file> PEM file of its key
-  --administrator <file>   public keys of a first administrator, as "phr keys" writes them; two or more are needed
-                           to approve doctors
-  --devnet                 a development network: loopback only
-  --json                   the entry as one line of JSON`,
+  summary: "create a new node's key, configuration and public entry",
+  description: `
+Writes node.key (mode 0600, never overwritten), config.json and institution.json into the directory. Send institution.json
+to whoever runs "phr genesis", and confirm its fingerprint over a separate channel, such as the telephone.`,
   options: {
-    name: { type: 'string' },
-    dir: { type: 'string' },
-    listen: { type: 'string', multiple: true },
-    announce: { type: 'string', multiple: true },
-    'api-port': { type: 'string' },
-    'monitor-port': { type: 'string' },
-    'public-origin': { type: 'string' },
-    certificate: { type: 'string' },
-    'certificate-key': { type: 'string' },
-    administrator: { type: 'string', multiple: true },
-    devnet: { type: 'boolean' },
-    json: { type: 'boolean' },
+    '--name <name>': required('short name of the institution; a DNS label'),
+    '--dir <directory>': required('where to write the files; created if needed'),
+    '--listen <address>': {
+      description: `where to listen for other nodes; by default /ip4/0.0.0.0/tcp/${PEER_PORT_DEFAULT}`,
+      repeatable: true,
+    },
+    '--announce <address>': {
+      description: 'where other nodes reach this one; by default the same as --listen',
+      repeatable: true,
+    },
+    '--api-port <port>': `loopback port of the API and dashboard (default: ${API_PORT_DEFAULT})`,
+    '--monitor-port <port>':
+      'loopback port for health checks and metrics; 0 turns it off (default: the API port + 1)',
+    '--public-origin <origin>':
+      'https:// address of the dashboard, served by a TLS proxy or with --certificate',
+    '--certificate <file>': 'PEM certificate chain, if the node serves TLS itself',
+    '--certificate-key <file>': "the certificate's PEM key",
+    '--administrator <file>': {
+      description: 'public keys of an administrator, from "phr keys"; approving doctors takes two',
+      repeatable: true,
+    },
+    '--devnet': 'create a development node, on loopback only',
+    ...JSON_OPTION,
   },
-  positionals: { min: 0, max: 0 },
-  async run({ values, io }) {
-    const directory = resolve(io.cwd, requiredOption(values, 'dir'));
-    const devnet = flagOption(values, 'devnet');
-    const listen = orDefault(textListOption(values, 'listen'), [
-      `/ip4/${devnet ? '127.0.0.1' : '0.0.0.0'}/tcp/${PEER_PORT_DEFAULT}`,
-    ]);
-    const addresses = orDefault(textListOption(values, 'announce'), listen);
-    if (addresses.some((address) => /^0\.0\.0\.0$|^::$/.test(parseListenAddress(address)?.host ?? ''))) {
-      throw new UsageError(
-        '--announce is missing: others cannot reach a node under the address it listens on',
-      );
-    }
-    const apiPort = numberOption(values, 'api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT;
-    const monitorPort = numberOption(values, 'monitor-port', { min: 0, max: 65_535 }) ?? apiPort + 1;
-    const input: ConfigInput = {
-      name: requiredOption(values, 'name'),
-      listen,
-      api: { port: apiPort, ...tlsOptions(values, io.cwd) },
-      ...(monitorPort === 0 ? {} : { monitor: { port: monitorPort } }),
-      ...(devnet ? { devnet } : {}),
-    };
-    parseConfig(input, directory);
-    const administrators = textListOption(values, 'administrator').map((file) =>
-      readJsonFile(resolve(io.cwd, file), publicKeysTextSchema),
-    );
-    const configFile = join(directory, 'config.json');
-    if (existsSync(configFile)) throw new UsageError(`${configFile} is there already`);
-
-    const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
-    const root = new Uint8Array(randomBytes(ROOT_BYTES));
-    const keys = deriveNodeKeys(nobleBackend, root);
-    const peerId = await peerIdFromSeed(keys.peerSeed);
-    const entry = createInstitutionEntry({
-      name: input.name,
-      devnet,
-      keys,
-      peerId,
-      addresses,
-      administrators,
-    });
-
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    createNodeKeyFile(join(directory, 'node.key'), { root, devnet });
-    writeFileSync(configFile, `${JSON.stringify(input, undefined, 2)}\n`, { flag: 'wx' });
-    writeFileSync(join(directory, 'institution.json'), `${JSON.stringify(entry, undefined, 2)}\n`);
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify(entry)}\n`);
-    else {
-      io.out(
-        `${join(directory, 'node.key')}          the node's key: back it up, show it to nobody\n` +
-          `${configFile}       expects genesis.cbor beside it\n` +
-          `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${entryFingerprint(entry)}\n`,
-      );
-    }
-    return EXIT.ok;
-  },
+  run: initNode,
 };
+
+export async function initNode({ values, io }: Pick<CommandArgs, 'values' | 'io'>): Promise<ExitCode> {
+  const directory = resolve(io.cwd, requiredOption(values, 'dir'));
+  const devnet = flagOption(values, 'devnet');
+  const listen = orDefault(textListOption(values, 'listen'), [
+    `/ip4/${devnet ? '127.0.0.1' : '0.0.0.0'}/tcp/${PEER_PORT_DEFAULT}`,
+  ]);
+  const addresses = orDefault(textListOption(values, 'announce'), listen);
+  if (addresses.some((address) => /^0\.0\.0\.0$|^::$/.test(parseListenAddress(address)?.host ?? ''))) {
+    throw new UsageError('--announce is missing: others cannot reach a node under the address it listens on');
+  }
+  const apiPort = numberOption(values, 'api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT;
+  const monitorPort = numberOption(values, 'monitor-port', { min: 0, max: 65_535 }) ?? apiPort + 1;
+  const input: ConfigInput = {
+    name: requiredOption(values, 'name'),
+    listen,
+    api: { port: apiPort, ...tlsOptions(values, io.cwd) },
+    ...(monitorPort === 0 ? {} : { monitor: { port: monitorPort } }),
+    ...(devnet ? { devnet } : {}),
+  };
+  parseConfig(input, directory);
+  const administrators = textListOption(values, 'administrator').map((file) =>
+    readJsonFile(resolve(io.cwd, file), publicKeysTextSchema),
+  );
+  const configFile = join(directory, 'config.json');
+  if (existsSync(configFile)) throw new UsageError(`${configFile} is there already`);
+
+  const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
+  const root = new Uint8Array(randomBytes(ROOT_BYTES));
+  const keys = deriveNodeKeys(nobleBackend, root);
+  const peerId = await peerIdFromSeed(keys.peerSeed);
+  const entry = createInstitutionEntry({
+    name: input.name,
+    devnet,
+    keys,
+    peerId,
+    addresses,
+    administrators,
+  });
+
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  createNodeKeyFile(join(directory, 'node.key'), { root, devnet });
+  writeFileSync(configFile, `${JSON.stringify(input, undefined, 2)}\n`, { flag: 'wx' });
+  writeFileSync(join(directory, 'institution.json'), `${JSON.stringify(entry, undefined, 2)}\n`);
+  if (flagOption(values, 'json')) io.out(`${JSON.stringify(entry)}\n`);
+  else {
+    io.out(
+      `${join(directory, 'node.key')}          the node's key: back it up, show it to nobody\n` +
+        `${configFile}       expects genesis.cbor beside it\n` +
+        `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${entryFingerprint(entry)}\n`,
+    );
+  }
+  return EXIT.ok;
+}
 
 /** Who speaks TLS for the pages, where they have a public name. */
 function tlsOptions(values: OptionValues, cwd: string): Partial<ConfigInput['api']> {

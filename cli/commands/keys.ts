@@ -9,58 +9,68 @@ import {
   toHex,
   wrapRoot,
 } from '#crypto';
-import { EXIT, flagOption, requiredOption, textOption, UsageError, type Command } from '../command.ts';
+import {
+  EXIT,
+  flagOption,
+  JSON_OPTION,
+  required,
+  requiredOption,
+  textOption,
+  UsageError,
+  type Command,
+  type CommandArgs,
+} from '../command.ts';
 import { publicKeysToText } from '../membership/institution-entry.ts';
-import { PASSPHRASE_CHARACTERS_MIN, readPassphrase } from '../files/passphrase-file.ts';
+import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
 import { readSmallTextFile } from '../files/small-file.ts';
 
 const ROOT_BYTES = 32;
 
 export const keysCommand: Command = {
   name: 'keys',
-  summary: 'make the keys of a person on this device, wrapped by a passphrase',
-  usage: '--passphrase-file <file> --out <keystore> --public <file> [--recovery-code-file <file>] [--json]',
-  help: `
-Draws a new root key, writes it wrapped by the passphrase (Argon2id), and writes the public keys to a file that
-"phr init --administrator" and a registration take. Prints the recovery code once: write it on paper. With the
-recovery code of an account that there is, the keystore holds that account's keys, and the code goes on opening it. To take
-over an account with a code that somebody gave you, use "phr replace-keys" instead.
+  summary: "create a person's keys, protected by a passphrase",
+  description: `
+Creates a root key, encrypts it with a passphrase (Argon2id), and writes the public keys to a file for "phr init" or a
+registration. The recovery code is printed once: write it on paper.
 
-  --passphrase-file <file>   first line is the passphrase, at least ${PASSPHRASE_CHARACTERS_MIN} characters
-  --out <keystore>           where the wrapped key goes; not overwritten
-  --public <file>            where the public keys go
-  --recovery-code-file <file>  first line is the recovery code of an account, in place of new keys
-  --json                     person id and recovery code as one line of JSON`,
+With --recovery-code-file, the keystore holds the keys of that existing account, and the code still opens the account. To
+take over an account with a code that someone gave you, use "phr replace-keys" instead.`,
   options: {
-    'passphrase-file': { type: 'string' },
-    out: { type: 'string' },
-    public: { type: 'string' },
-    'recovery-code-file': { type: 'string' },
-    json: { type: 'boolean' },
+    '--out <keystore>': required('where to write the encrypted key; never overwritten'),
+    '--public <file>': required('where to write the public keys'),
+    '--passphrase-file <file>': `file whose first line is the new passphrase, of at least ${PASSPHRASE_CHARACTERS_MIN} characters; without it, a terminal prompts for it`,
+    '--recovery-code-file <file>': "file whose first line is an existing account's recovery code",
+    ...JSON_OPTION,
   },
-  positionals: { min: 0, max: 0 },
-  async run({ values, io }) {
-    const passphrase = readPassphrase(resolve(io.cwd, requiredOption(values, 'passphrase-file')));
-    const keystoreFile = resolve(io.cwd, requiredOption(values, 'out'));
-    const publicFile = resolve(io.cwd, requiredOption(values, 'public'));
-    const codeFile = textOption(values, 'recovery-code-file');
-    // Before the passphrase costs its seconds.
-    if (existsSync(keystoreFile))
+  async run(args) {
+    // Checked first, so that nobody types a passphrase in vain.
+    if (existsSync(resolve(args.io.cwd, requiredOption(args.values, 'out'))))
       throw new UsageError('--out names a file that is there already: choose another name');
-    const root =
-      codeFile === undefined
-        ? new Uint8Array(randomBytes(ROOT_BYTES))
-        : rootFromRecoveryCode(readSmallTextFile(resolve(io.cwd, codeFile)).split(/\r?\n/)[0] ?? '');
-    const keys = derivePersonKeys(nobleBackend, root);
-    writeFileSync(keystoreFile, await wrapRoot({ root, passphrase }), { flag: 'wx', mode: 0o600 });
-    writeFileSync(publicFile, `${JSON.stringify(publicKeysToText(keys.publicKeys), undefined, 2)}\n`);
-    const person = toHex(keys.id);
-    const recoveryCode = recoveryCodeOf(root);
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify({ person, recoveryCode })}\n`);
-    else io.out(`person         ${person}\nrecovery code  ${recoveryCode}\n`);
-    if (codeFile !== undefined)
-      io.err('This code still opens the account. If anybody else has seen it, run "phr replace-keys".\n');
-    root.fill(0);
+    await createKeys(args, await obtainPassphrase(args, { label: 'New passphrase', isNew: true }));
     return EXIT.ok;
   },
 };
+
+/** Writes the keystore and the public keys that the options name, and prints the recovery code. */
+export async function createKeys(
+  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
+  passphrase: string,
+): Promise<void> {
+  const keystoreFile = resolve(io.cwd, requiredOption(values, 'out'));
+  const publicFile = resolve(io.cwd, requiredOption(values, 'public'));
+  const codeFile = textOption(values, 'recovery-code-file');
+  const root =
+    codeFile === undefined
+      ? new Uint8Array(randomBytes(ROOT_BYTES))
+      : rootFromRecoveryCode(readSmallTextFile(resolve(io.cwd, codeFile)).split(/\r?\n/)[0] ?? '');
+  const keys = derivePersonKeys(nobleBackend, root);
+  writeFileSync(keystoreFile, await wrapRoot({ root, passphrase }), { flag: 'wx', mode: 0o600 });
+  writeFileSync(publicFile, `${JSON.stringify(publicKeysToText(keys.publicKeys), undefined, 2)}\n`);
+  const person = toHex(keys.id);
+  const recoveryCode = recoveryCodeOf(root);
+  if (flagOption(values, 'json')) io.out(`${JSON.stringify({ person, recoveryCode })}\n`);
+  else io.out(`person         ${person}\nrecovery code  ${recoveryCode}\n`);
+  if (codeFile !== undefined)
+    io.err('This code still opens the account. If anybody else has seen it, run "phr replace-keys".\n');
+  root.fill(0);
+}

@@ -20,7 +20,9 @@ import {
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   numberOption,
+  required,
   requiredOption,
   UsageError,
   type Command,
@@ -30,9 +32,8 @@ import {
 import { readGenesisFile } from '../membership/genesis-file.ts';
 import { entryFingerprint, institutionEntrySchema, readJsonFile } from '../membership/institution-entry.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
-import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
+import { connectPerson, GENESIS_OPTION, PERSON_OPTIONS } from '../connect.ts';
 import { rulesRows } from './status.ts';
-import { runSubcommand, subcommandNames, type Subcommands } from '../subcommands.ts';
 
 /** A change is stated for so many blocks ahead unless the proposer says otherwise. */
 const ACTIVATION_DELAY_BLOCKS = 16;
@@ -95,7 +96,7 @@ async function remove({ values, io }: CommandArgs): Promise<ExitCode> {
   const [member] = found;
   if (member === undefined || found.length > 1)
     throw new UsageError(`--institution names ${found.length} members: give the node id`);
-  if (!(await checkRemovalImpact(client, member.id, { values, io }))) return EXIT.error;
+  await checkRemovalImpact(client, member.id, { values, io });
   const fromHeight = await heightOf(client, values, io.signal);
   const body = { institution: member.id, fromHeight };
   const { hash } = await client.consortium.remove(body, { signal: io.signal });
@@ -103,25 +104,25 @@ async function remove({ values, io }: CommandArgs): Promise<ExitCode> {
 }
 
 /**
- * Counts what a departure would cost people, and says it. The ledger itself refuses the deciding voice only once rules of
+ * Counts what a departure would cost people, and says it. The ledger itself refuses the deciding vote only once rules of
  * version 2 are in force.
  */
 async function checkRemovalImpact(
   client: PhrClient,
   institution: Uint8Array,
   { values, io }: Pick<CommandArgs, 'values' | 'io'>,
-): Promise<boolean> {
+): Promise<void> {
   const { waiting, needingAll } = await client.consortium.departure(institution, { signal: io.signal });
   if (needingAll > 0)
     io.err(
       `${pluralize(needingAll)} made so that every institution is needed, and ends when any of them leaves: ` +
         'who made it has to make it again.\n',
     );
-  if (waiting === 0) return true;
+  if (waiting === 0) return;
   const what = `${pluralize(waiting)} still on the way to the present members and would be lost if this one left now.`;
-  if (flagOption(values, 'anyway')) io.err(`${what}\n`);
-  else io.err(`${what} Nothing was sent. Try again in some minutes, or give --anyway.\n`);
-  return flagOption(values, 'anyway');
+  if (!flagOption(values, 'anyway'))
+    throw new Error(`${what} Nothing was sent. Try again in some minutes, or give --anyway.`);
+  io.err(`${what}\n`);
 }
 
 const pluralize = (n: number): string => (n === 1 ? '1 grant or deposit is' : `${n} grants and deposits are`);
@@ -133,9 +134,7 @@ async function vote({ values, io }: CommandArgs): Promise<ExitCode> {
   const wanted = (await client.consortium.proposals({ signal: io.signal })).find(
     ({ id, kind }) => kind === 'remove' && toHex(id) === text,
   );
-  const isSpared =
-    wanted === undefined || (await checkRemovalImpact(client, wanted.institution, { values, io }));
-  if (!isSpared) return EXIT.error;
+  if (wanted !== undefined) await checkRemovalImpact(client, wanted.institution, { values, io });
   const { proposal, rulesProposal } = await client.consortium.vote(fromHex(text), { signal: io.signal });
   if (rulesProposal !== undefined) {
     if (flagOption(values, 'json')) io.out(`${JSON.stringify(rulesProposalJson(rulesProposal))}\n`);
@@ -252,50 +251,80 @@ function rulesText({ proposals, status }: RulesView): string {
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-const SUBCOMMANDS: Subcommands = {
-  list,
-  apply,
-  admit,
-  remove,
-  adopt: proposeRulesUpgrade,
-  vote,
+const COMMON_OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
+const PROPOSAL_OPTIONS = {
+  '--from-height <n>': `first height of the change, postponed if the vote ends later (default: ${ACTIVATION_DELAY_BLOCKS} blocks ahead)`,
+  ...COMMON_OPTIONS,
+};
+const ANYWAY_OPTION = {
+  '--anyway': 'proceed even if the removal would lose grants or deposits that are still being re-shared',
 };
 
 export const memberCommand: Command = {
   name: 'member',
-  summary: 'see who belongs to the network, apply to it, and decide who joins and leaves',
-  usage: `<${subcommandNames(SUBCOMMANDS)}> ${PERSON_USAGE} [options]`,
-  help: `
-Two administrators each of more than two thirds of the institutions decide who joins and leaves, one change at a time.
-docs/GENESIS.md says who does what, and what each one checks. When a change is in force, the nodes share the grants
-again among the present members by themselves: a lost member is replaced by admitting another and removing it.
-
-  list    who belongs, the fingerprint to compare aloud, what is proposed [--peers | --json]; --peers prints what
-          a newcomer's configuration names as "peers"
-  apply   at the newcomer, without a node: --dir <directory of "phr init"> --genesis <file> --out <file>
-  admit   propose that it joins: --application <file> --fingerprint <16 digits, as the newcomer reads them aloud>
-  remove  propose that a member leaves: --institution <name or node id>; not while shares of people's grants and deposits
-          are still on their way and would be lost with it, unless you say --anyway
-  adopt   propose that the ledger goes on by newer rules: [--rules <version>], the newest that this program knows
-          unless you name one; "list" shows whose node is not ready for it
-  vote    agree: --proposal <id>
-
-  --from-height <n>          first height of the change (default ${ACTIVATION_DELAY_BLOCKS} ahead); later when the decision comes too late
-  --json                     the answer as one line of JSON${PERSON_HELP}`,
-  options: {
-    ...PERSON_OPTIONS,
-    dir: { type: 'string' },
-    out: { type: 'string' },
-    application: { type: 'string' },
-    fingerprint: { type: 'string' },
-    institution: { type: 'string' },
-    rules: { type: 'string' },
-    proposal: { type: 'string' },
-    'from-height': { type: 'string' },
-    peers: { type: 'boolean' },
-    anyway: { type: 'boolean' },
-    json: { type: 'boolean' },
-  },
-  positionals: { min: 1, max: 1 },
-  run: (args) => runSubcommand(SUBCOMMANDS, args),
+  summary: 'list the members, apply to join, and vote on changes',
+  description: `
+A change of members needs the votes of two administrators from each of more than two thirds of the institutions. One
+change is decided at a time, and the nodes then re-share the grants automatically. To replace a lost member, admit
+another and remove the lost one. docs/GENESIS.md describes the procedure.`,
+  subcommands: [
+    {
+      name: 'list',
+      summary: 'list the members, their fingerprint and the proposals',
+      options: { '--peers': `print the "peers" setting for a new member's configuration`, ...COMMON_OPTIONS },
+      run: list,
+    },
+    {
+      name: 'apply',
+      summary: 'write an application to join; needs no running node',
+      options: {
+        '--dir <directory>': required('the directory that "phr init" created'),
+        '--genesis <file>': { ...GENESIS_OPTION, required: true },
+        '--out <file>': required('where to write the application'),
+        ...JSON_OPTION,
+      },
+      run: apply,
+    },
+    {
+      name: 'admit',
+      summary: 'propose that an applicant joins',
+      options: {
+        '--application <file>': required('the file from "phr member apply"'),
+        '--fingerprint <digits>': required('the 16 digits that the applicant reads out to you'),
+        ...PROPOSAL_OPTIONS,
+      },
+      run: admit,
+    },
+    {
+      name: 'remove',
+      summary: 'propose that a member leaves',
+      options: {
+        '--institution <name>': required('name or node id of the member'),
+        ...ANYWAY_OPTION,
+        ...PROPOSAL_OPTIONS,
+      },
+      run: remove,
+    },
+    {
+      name: 'adopt',
+      summary: 'propose a newer version of the ledger rules',
+      description:
+        'Proposes a newer version of the ledger rules. "phr member list" shows which nodes are not ready for it.',
+      options: {
+        '--rules <version>': 'the version (default: the newest that this program knows)',
+        ...PROPOSAL_OPTIONS,
+      },
+      run: proposeRulesUpgrade,
+    },
+    {
+      name: 'vote',
+      summary: 'vote for a proposal',
+      options: {
+        '--proposal <id>': required('the id that "phr member list" shows'),
+        ...ANYWAY_OPTION,
+        ...COMMON_OPTIONS,
+      },
+      run: vote,
+    },
+  ],
 };

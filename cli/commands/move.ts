@@ -3,6 +3,8 @@ import type { PhrClient } from '#client/sdk';
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
+  required,
   requiredOption,
   textOption,
   UsageError,
@@ -10,8 +12,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
-import { runSubcommand, subcommandNames, type Subcommands } from '../subcommands.ts';
+import { asPerson, PERSON_OPTIONS } from '../connect.ts';
 
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 
@@ -88,42 +89,48 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
   return printResult(args, { height, person: text, matches }, `she belongs here from block ${height} on`);
 };
 
-const withConnectedPerson =
-  (step: MoveSubcommand) =>
-  async (args: CommandArgs): Promise<ExitCode> =>
-    await step(await connectPerson(args), args);
-
-const SUBCOMMANDS: Subcommands = {
-  ask: withConnectedPerson(runMoveRequest),
-  list: withConnectedPerson(runMoveList),
-  receive: withConnectedPerson(runMoveReceive),
-};
-
 export const moveCommand: Command = {
   name: 'move',
   summary: 'move a patient to another institution',
-  usage: `<${subcommandNames(SUBCOMMANDS)}> ${PERSON_USAGE} [options]`,
-  help: `
-A patient keeps keys, records, grants and doctors. What changes is whose administrators approve, assign and recover
-for them. The present home has three days to object by suspending them; one that belongs no more has no say.
-
-  ask      by the patient: --home <name or node id>; the present home takes the request back
-  list     by an administrator: who asks this institution
-  receive  by an administrator, after a look at a document: --person <id>
-           [--family <name> --given <name> --birth-date <YYYY-MM-DD>]: looked for at all institutions first, and found
-           again by them afterwards; --yes when a registration of the same identity is no reason to stop
-
-  --json                     the answer as one line of JSON${PERSON_HELP}`,
-  options: {
-    ...PERSON_OPTIONS,
-    home: { type: 'string' },
-    person: { type: 'string' },
-    family: { type: 'string' },
-    given: { type: 'string' },
-    'birth-date': { type: 'string' },
-    yes: { type: 'boolean' },
-    json: { type: 'boolean' },
-  },
-  positionals: { min: 1, max: 1 },
-  run: (args) => runSubcommand(SUBCOMMANDS, args),
+  description: `
+A patient who moves keeps their keys, records, grants and doctors. The new institution's administrators take over
+approvals, assignments and recovery. The current institution has three days to object by suspending the patient, unless
+it has left the network.`,
+  subcommands: [
+    {
+      name: 'ask',
+      summary: 'request a move (patients)',
+      options: {
+        '--home <name>': required(
+          'name or node id of the new institution; name your current one to cancel the request',
+        ),
+        ...JSON_OPTION,
+        ...PERSON_OPTIONS,
+      },
+      run: asPerson(runMoveRequest),
+    },
+    {
+      name: 'list',
+      summary: 'list the requests to move to your institution (administrators)',
+      options: { ...JSON_OPTION, ...PERSON_OPTIONS },
+      run: asPerson(runMoveList),
+    },
+    {
+      name: 'receive',
+      summary: 'accept a patient after checking their identity (administrators)',
+      description: `
+Accepts a patient whose identity document you have seen. With --family, --given and --birth-date, first searches all
+institutions for the same identity, and records it so that later searches find the patient.`,
+      options: {
+        '--person <id>': required('the patient'),
+        '--family <name>': 'family name',
+        '--given <names>': 'given names',
+        '--birth-date <YYYY-MM-DD>': 'date of birth',
+        '--yes': 'proceed even if the same identity is already registered',
+        ...JSON_OPTION,
+        ...PERSON_OPTIONS,
+      },
+      run: asPerson(runMoveReceive),
+    },
+  ],
 };

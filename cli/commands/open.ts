@@ -11,6 +11,7 @@ import { CATEGORIES } from '#client/clinical';
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   requiredOption,
   textOption,
   UsageError,
@@ -19,37 +20,26 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { writeFileAtomically } from './export/run.ts';
-import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
+import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
-import { gapWarning, idOption, monthRangeOption } from '../filter-options.ts';
+import { gapWarning, idOption, monthRangeOption, SELECTION_OPTIONS } from '../filter-options.ts';
 import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
 const RETRY_TIMEOUT_MS = 5 * 60_000;
 
 export const openCommand: Command = {
   name: 'open',
-  summary: 'list uploaded files, or open one and write it to the disk',
-  usage: `${PERSON_USAGE} [--patient <id> | --grant <id>] [--from <YYYY-MM>] [--to <YYYY-MM>] [--json] [--out <file> <file id>]`,
-  help: `
-Without a file id it lists the files of the record. With one it opens the file part by part: each part is verified
-before its bytes are written, and a file that turns out false or incomplete is removed again. What is written is in the
-clear: keep it as you would keep the paper.
-${PERSON_HELP}
-  --out <file>               where it goes; not overwritten
-  --patient <id>             whose record; default: you
-  --grant <id>               what was shared with you by this grant
-  --from, --to <YYYY-MM>     months to look in, and what has no month; default all
-  --json                     lines of JSON`,
+  summary: 'list uploaded files, or download and decrypt one',
+  description: `
+Without a file id, lists the files in the record. With one, downloads that file and verifies each part before writing it.
+A file that fails verification is deleted again. The output is not encrypted, so protect it as you would a paper record.`,
+  arguments: { '[file-id]': 'the id that the list shows' },
   options: {
+    '--out <file>': 'where to write the file; never overwritten',
+    ...SELECTION_OPTIONS,
+    ...JSON_OPTION,
     ...PERSON_OPTIONS,
-    out: { type: 'string' },
-    patient: { type: 'string' },
-    grant: { type: 'string' },
-    from: { type: 'string' },
-    to: { type: 'string' },
-    json: { type: 'boolean' },
   },
-  positionals: { min: 0, max: 1 },
   run: openFile,
 };
 

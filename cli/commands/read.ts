@@ -17,6 +17,7 @@ import {
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   textOption,
   UsageError,
   type CliIo,
@@ -44,21 +45,18 @@ const NAMES = Object.keys(VIEWS);
 
 export const readCommand: Command = {
   name: 'read',
-  summary: 'show what people will read of a FHIR file',
-  usage: `[--as ${NAMES.join('|')}] [--now <time>] [--json] <file> ...`,
-  help: `
-Prints what patients and doctors will read of FHIR R4 resources, as pages and summaries show them: to look at an export
-before it is uploaded. Without a network, a node or keys; nothing leaves this machine.
+  summary: 'preview how a FHIR file will be displayed',
+  description: `
+Prints FHIR R4 resources as patients and doctors will see them, so that you can check a file before importing it. Works
+offline and needs no keys.
 
-A file has a Bundle or one resource, as JSON or XML, or a resource on each line (NDJSON); it may be packed with gzip.
-
-  --as <view>    ${NAMES.join(', ')}; several separated by commas; default: all
-  --now <time>   read it as of this time, e.g. 2026-12-18T12:00:00Z: for ages and what is over; default: now
-  --json         one line of JSON for each file: its name, and the lines of every view
-
-Exit codes: 0 all was read, 1 something could not be read, 2 the words on the command line do not fit.`,
-  options: { as: { type: 'string' }, now: { type: 'string' }, json: { type: 'boolean' } },
-  positionals: { min: 1, max: 10_000 },
+Exit codes: 0 everything was read, 1 something could not be read, 2 wrong usage.`,
+  arguments: { '<files...>': 'a Bundle or one resource as JSON or XML, or NDJSON; may be gzipped' },
+  options: {
+    '--as <views>': `views to print, separated by commas: ${NAMES.join(', ')} (default: all)`,
+    '--now <time>': 'the time used for ages and expiry, such as 2026-12-18T12:00:00Z (default: now)',
+    ...JSON_OPTION,
+  },
   run: readFiles,
 };
 

@@ -12,14 +12,16 @@ import {
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
+  required,
   requiredOption,
   textOption,
   UsageError,
   type Command,
   type CommandArgs,
 } from '../command.ts';
-import { PASSPHRASE_CHARACTERS_MIN, readPassphrase } from '../files/passphrase-file.ts';
-import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
+import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
+import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 
 /** By `facts.what` of the errors with which a replacement is refused before anything changes. */
@@ -33,36 +35,33 @@ const REFUSALS: Readonly<Record<string, string>> = {
 
 export const replaceKeysCommand: Command = {
   name: 'replace-keys',
-  summary: 'give your account new keys, or take over an account that a hospital made for you',
-  usage: `${PERSON_USAGE} --code-out <file> --new-passphrase-file <file> [--new-account <name>] [--out <keystore>] [--json]`,
-  help: `
+  summary: 'replace your keys, or take over an account made for you',
+  description: `
 Gives your account a new root key and recovery code. The old code, passphrases, passkeys, keystores and vaults stop
 working. Your records and those of your patients stay readable. Shares that you received must be given again, and a
 recovery deposit is withdrawn. A patient then sees who has access to the record.
 
-If the command is interrupted, run it again with the same options to resume it.
-${PERSON_HELP}
-  --code-out <file>          where the new recovery code goes, before anything changes; print it, then delete the file
-  --new-passphrase-file <file>  first line is the new passphrase, at least ${PASSPHRASE_CHARACTERS_MIN} characters
-  --new-account <name>       account name for the new passphrase; default: --account
-  --out <keystore>           also, or instead, write a keystore under the new passphrase
-  --json                     the result as one line of JSON`,
+If the command is interrupted, run it again with the same options to resume it.`,
   options: {
+    '--code-out <file>': required(
+      'where to write the new recovery code before anything changes; print it, then delete the file',
+    ),
+    '--new-passphrase-file <file>': `file whose first line is the new passphrase, of at least ${PASSPHRASE_CHARACTERS_MIN} characters; without it, a terminal prompts for it`,
+    '--new-account <name>': 'account name for the new passphrase (default: --account)',
+    '--out <keystore>': 'write a keystore under the new passphrase, as well as or instead of an account name',
+    ...JSON_OPTION,
     ...PERSON_OPTIONS,
-    'code-out': { type: 'string' },
-    'new-passphrase-file': { type: 'string' },
-    'new-account': { type: 'string' },
-    out: { type: 'string' },
-    json: { type: 'boolean' },
   },
-  positionals: { min: 0, max: 0 },
   async run({ values, io }) {
     const codeFile = resolve(io.cwd, requiredOption(values, 'code-out'));
-    const passphrase = readPassphrase(resolve(io.cwd, requiredOption(values, 'new-passphrase-file')));
     const name = textOption(values, 'new-account') ?? textOption(values, 'account');
     const keystore = textOption(values, 'out');
     if (name === undefined && keystore === undefined)
       throw new UsageError('--new-account or --out is needed');
+    const passphrase = await obtainPassphrase(
+      { values, io },
+      { label: 'New passphrase', option: 'new-passphrase-file', isNew: true },
+    );
     const isResumed = existsSync(codeFile);
     const client = isResumed
       ? await reconnect({ values, io }, codeFile)

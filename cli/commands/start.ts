@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
-import { EXIT, requiredOption, type Command } from '../command.ts';
+import { CONFIG_OPTION, EXIT, requiredOption, type Command } from '../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
 
@@ -29,15 +29,11 @@ export const STOP_TIMEOUT_MS = 2_500;
 export function startCommand(startNode: StartNode): Command {
   return {
     name: 'start',
-    summary: 'run the node until it is told to stop',
-    usage: '--config <file>',
-    help: `
-Runs the node in the foreground and writes one JSON object a line to standard output. SIGINT or SIGTERM stops it.
-A genesis or key of a development network is refused unless the configuration says devnet: true, and the reverse.
-
-  --config <file>   the node's configuration`,
-    options: { config: { type: 'string' } },
-    positionals: { min: 0, max: 0 },
+    summary: 'run the node in the foreground',
+    description: `
+Runs the node until SIGINT or SIGTERM, and logs JSON lines to standard output. A development network's genesis or key is
+accepted only if the configuration says devnet: true, and a real one only if it does not.`,
+    options: CONFIG_OPTION,
     async run({ values, io }) {
       const parts = readNodeStartInputs(resolve(io.cwd, requiredOption(values, 'config')));
       const node = await startNode(parts);

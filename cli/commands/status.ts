@@ -1,27 +1,40 @@
 import { resolve } from 'node:path';
 import { loadConfig } from '#node/config';
-import { EXIT, flagOption, numberOption, requiredOption, type Command, type ExitCode } from '../command.ts';
+import {
+  CONFIG_OPTION,
+  EXIT,
+  flagOption,
+  JSON_OPTION,
+  numberOption,
+  requiredOption,
+  type Command,
+  type ExitCode,
+  type TextStyle,
+} from '../command.ts';
 import { describeCertificateExpiry } from './doctor/certificate.ts';
 import { DATA_LOSS_MESSAGES } from './check/data-loss-messages.ts';
 import { fetchNodeStatus, localApiUrl } from '../fetch-status.ts';
 import type { CopyStatus, NodeStatus } from '#client/sdk';
+import { printRow } from '../terminal/text.ts';
 
 const TIMEOUT_MS_DEFAULT = 5_000;
+const CONDITION_STYLES = { working: 'green', syncing: 'yellow', stopped: 'red' } as const;
+
+type Row = [label: string, text: string, style?: TextStyle];
 
 export const statusCommand: Command = {
   name: 'status',
   summary: 'show the status of the node and the network',
-  usage: '--config <file> [--timeout <ms>] [--json]',
-  help: `
-Asks the node's HTTP API. Exit codes: 0 the network agrees, 3 degraded (no quorum in reach, or the node
-catches up; nothing is lost; or ALARM: two certified blocks of one height, or records that no institution
-has any more), 4 the node does not answer.
+  description: `
+Asks the running node for its status.
 
-  --config <file>   the node's configuration
-  --timeout <ms>    how long to wait for the answer (default ${TIMEOUT_MS_DEFAULT})
-  --json            the API's answer as one line of JSON`,
-  options: { config: { type: 'string' }, timeout: { type: 'string' }, json: { type: 'boolean' } },
-  positionals: { min: 0, max: 0 },
+Exit codes: 0 the network is working; 3 it is degraded (no quorum, the node is catching up, two certified blocks have the
+same height, or records are lost); 4 the node does not answer.`,
+  options: {
+    ...CONFIG_OPTION,
+    '--timeout <ms>': `how long to wait for the answer (default: ${TIMEOUT_MS_DEFAULT})`,
+    ...JSON_OPTION,
+  },
   async run({ values, io }) {
     const timeoutMs = numberOption(values, 'timeout', { min: 1, max: 600_000 }) ?? TIMEOUT_MS_DEFAULT;
     const config = loadConfig(resolve(io.cwd, requiredOption(values, 'config')));
@@ -32,23 +45,27 @@ has any more), 4 the node does not answer.
       else io.err(`${config.name} does not answer on port ${config.api.port} (${answer.reason})\n`);
       return EXIT.unavailable;
     }
-    io.out(flagOption(values, 'json') ? `${JSON.stringify(answer.status)}\n` : statusText(answer.status));
+    if (flagOption(values, 'json')) io.out(`${JSON.stringify(answer.status)}\n`);
+    else
+      for (const [label, text, style] of statusRows(answer.status))
+        printRow(io, `${label.padEnd(12)} `, text, style);
     return exitCodeForStatus(answer.status);
   },
 };
 
 /** What people have to know of the ledger's rules: the versions, what is to come, who can not go along. */
-export function rulesRows(status: NodeStatus): [string, string][] {
+export function rulesRows(status: NodeStatus): Row[] {
   const { rules } = status;
   if (rules === undefined) return [];
   const next =
     rules.next === null ? '' : `; version ${rules.next.version} from height ${rules.next.fromHeight}`;
-  const rows: [string, string][] = [['rules', `version ${rules.inForce}${next}`]];
+  const rows: Row[] = [['rules', `version ${rules.inForce}${next}`]];
   if (rules.inForce > rules.known)
     rows.push([
       'UPDATE',
       `this node's program knows rules up to version ${rules.known}, so it stopped voting. Nothing is lost, and what ` +
         'is here can be read. Install the newest release and start the node again.',
+      'red',
     ]);
   const { coming } = rules;
   if (coming === null) return rows;
@@ -61,11 +78,13 @@ export function rulesRows(status: NodeStatus): [string, string][] {
 }
 
 /** Of the certificate for TLS, where the node serves one itself. */
-function certificateRows({ certificateExpiresAtMs }: NodeStatus): [string, string][] {
+function certificateRows({ certificateExpiresAtMs }: NodeStatus): Row[] {
   if (certificateExpiresAtMs === undefined) return [];
   const { isGood, text, mend } = describeCertificateExpiry(certificateExpiresAtMs);
   return [
-    isGood ? ['certificate', text] : ['CERTIFICATE', `${text}: browsers refuse the pages then. ${mend}`],
+    isGood
+      ? ['certificate', text]
+      : ['CERTIFICATE', `${text}: browsers refuse the pages then. ${mend}`, 'red'],
   ];
 }
 
@@ -95,46 +114,41 @@ export function describeNetworkCondition(status: NodeStatus): string {
   }
 }
 
-function statusText(status: NodeStatus): string {
-  const rows: [string, string][] = [
+function statusRows(status: NodeStatus): Row[] {
+  const { fork, copies } = status;
+  const alarm = (label: string, text: string): Row[] => [[label, text, 'red']];
+  return [
     ['node', `${status.name} ${status.node.slice(0, 16)}`],
     [
       'network',
       `${status.network} ${status.chainId.slice(0, 16)}${status.devnet ? ' (development network)' : ''}`,
     ],
-    ['condition', describeNetworkCondition(status)],
-    ...(status.fork
-      ? [
-          ['ALARM', `two certified blocks at height ${status.fork.height}: agreement is broken`] as [
-            string,
-            string,
-          ],
-        ]
-      : []),
+    ['condition', describeNetworkCondition(status), CONDITION_STYLES[status.condition]],
+    ...(fork ? alarm('ALARM', `two certified blocks at height ${fork.height}: agreement is broken`) : []),
     ['height', `${status.height} (round ${status.round}, ${status.phase})`],
     ['block', status.hash],
     ['state root', status.stateRoot],
     ['waiting', `${status.mempool} transactions`],
-    ['copies', status.copies === undefined ? 'not counted yet' : replicationText(status.copies)],
-    ...(status.copies?.lost
-      ? [
-          [
-            'LOST',
-            `${status.copies.lost} records: every institution was asked and none has them. Put back a backup of one that did`,
-          ] as [string, string],
-        ]
+    ['copies', copies === undefined ? 'not counted yet' : replicationText(copies)],
+    ...(copies?.lost
+      ? alarm(
+          'LOST',
+          `${copies.lost} records: every institution was asked and none has them. Put back a backup of one that did`,
+        )
       : []),
-    ...(status.lost ?? []).map((part): [string, string] => ['MISSING', DATA_LOSS_MESSAGES[part]]),
+    ...(status.lost ?? []).flatMap((part) => alarm('MISSING', DATA_LOSS_MESSAGES[part])),
     ...certificateRows(status),
     ...rulesRows(status),
-    ...status.validators.map((validator): [string, string] => [
-      `  ${validator.name}`,
-      validator.self
-        ? 'this node'
-        : `${validator.connected ? 'connected' : 'away'}, height ${validator.height ?? 'not known'}`,
-    ]),
+    ...status.validators.map(({ name, self, connected, height }): Row =>
+      self
+        ? [`  ${name}`, 'this node']
+        : [
+            `  ${name}`,
+            `${connected ? 'connected' : 'away'}, height ${height ?? 'not known'}`,
+            connected ? 'green' : 'red',
+          ],
+    ),
   ];
-  return `${rows.map(([label, text]) => `${label.padEnd(12)} ${text}`).join('\n')}\n`;
 }
 
 function syncText({ part, done, all }: NonNullable<NodeStatus['joining']>): string {

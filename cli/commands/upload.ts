@@ -18,53 +18,36 @@ import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '../file
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   textOption,
   UsageError,
   type Command,
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import {
-  connectPerson,
-  PERSON_HELP,
-  PERSON_OPTIONS,
-  PERSON_USAGE,
-  RETRY_HELP,
-  RETRY_OPTIONS,
-  retryTimeoutOption,
-} from '../connect.ts';
+import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
-import { idOption, timeOption } from '../filter-options.ts';
+import { idOption, PATIENT_OPTION, timeOption } from '../filter-options.ts';
 import { peakMemoryBytes } from '../terminal/peak-memory.ts';
-
-const FILES_MAX = 64;
 
 export const uploadCommand: Command = {
   name: 'upload',
   summary: 'encrypt and upload files of any kind, up to 2 GiB each',
-  usage: `${PERSON_USAGE} [--patient <id>] [--title <text>] [--type <media type>] [--date <date>] [--label <study>] [--patience <minutes>] [--json] <file> ...`,
-  help: `
-Encrypts each file on this machine in parts of 15 MiB, stores them at the node and at other institutions, and puts a
-DocumentReference into the record. While the node is away it waits. After Ctrl-C or a crash give the same command
-again: it checks what is already stored and resumes from there; nothing is kept on this machine for that.
-${PERSON_HELP}
-  --patient <id>             whose record; default: you
-  --title <text>             what a list shows; default: the name of the file
-  --type <media type>        default: by the file's extension, else application/octet-stream
-  --date <date>              when it was made, year first: 2026-11-22 or 2026-11-22T10:00:00Z; default: when the file was changed last
-  --label <study>            share with this study too; several separated by commas${RETRY_HELP}
-  --json                     one line of JSON for each file`,
+  description: `
+Encrypts each file on this machine in parts of 15 MiB, stores the parts at your node and at other institutions, and adds a
+DocumentReference to the record. If the upload is interrupted, run the same command again to resume it.`,
+  arguments: { '<files...>': 'the files to upload' },
   options: {
+    ...PATIENT_OPTION,
+    '--title <text>': 'title shown in lists (default: the file name)',
+    '--type <media-type>': 'media type (default: from the file extension, or application/octet-stream)',
+    '--date <date>':
+      'creation date, such as 2026-11-22 or 2026-11-22T10:00:00Z (default: when the file last changed)',
+    '--label <studies>': 'also share with these studies, separated by commas',
+    ...RETRY_OPTION,
+    ...JSON_OPTION,
     ...PERSON_OPTIONS,
-    ...RETRY_OPTIONS,
-    patient: { type: 'string' },
-    title: { type: 'string' },
-    type: { type: 'string' },
-    date: { type: 'string' },
-    label: { type: 'string' },
-    json: { type: 'boolean' },
   },
-  positionals: { min: 1, max: FILES_MAX },
   run: uploadFiles,
 };
 

@@ -1,38 +1,40 @@
-import { PERSON_HELP, PERSON_USAGE, phrCommandLine, RETRY_HELP } from '#cli';
+import { Help, type Command } from 'commander';
+import { allCommands, buildProgram, commandPath, phrCommandLine, SIGN_IN_GROUP } from '#cli';
+import { DEVNET_COMMAND_LINE } from '../devnet/commands/index.ts';
 
-/** What most commands say of an option that they all have. */
-const JSON_HELP = /^ +--json +(?:the|its|one) .*(?:as|of) (?:one line of )?JSON.*$/m;
+const WIDTH = 110;
 
-/** What every command says of this option that has it. */
-const CONFIG_HELP = /^ +--config <file> +the node's configuration$/m;
-
-/** Options that can be left out: they are listed below. */
-const OPTIONAL = / \[--[^\]]*\](?:\.{3})?/g;
-
-/** The help of every command of `phr`, with what many of them share said once. */
+/** The help of every command of `phr`. The sign-in options are listed once. */
 export function commandReference(): string {
-  const { commands } = phrCommandLine(() => Promise.reject(new Error('no node is started here')));
-  const shared = `## Who you are\n\nCommands with \`<person>\` in their usage act for a person and take these options; those that have much to do also take the last one.\n\n${blockOf(`${PERSON_HELP}${RETRY_HELP}`)}`;
+  const phr = buildProgram(phrCommandLine(() => Promise.reject(new Error('no node is started here'))));
+  const devnet = buildProgram({ ...DEVNET_COMMAND_LINE, name: 'phr devnet' });
+  const commands = phr.commands.map((command) => (command.name() === 'devnet' ? devnet : command));
+  const signIn = phr.commands.find((command) => command.name() === 'export');
+  const signInHelp = signIn === undefined ? '' : helpOf(signIn, true);
   return [
-    shared,
-    ...commands.map(({ name, usage, help }) => {
-      const words = `phr ${name} ${usage.replace(PERSON_USAGE, '<person>')}`.replaceAll(OPTIONAL, '');
-      const said = [PERSON_HELP, RETRY_HELP, JSON_HELP, CONFIG_HELP];
-      const text = said.reduce<string>(
-        (rest, one) => rest.replace(one, ''),
-        help.replace(PERSON_USAGE, '<person>'),
-      );
-      return `## phr ${name}\n\n${blockOf(`${words}\n\n${text.trim()}`)}`;
-    }),
+    `## Overview\n\n${codeBlock(helpOf(phr, true))}`,
+    `## Sign-in options\n\nCommands that act for a person take these options.\n\n${codeBlock(signInHelp.slice(signInHelp.indexOf(SIGN_IN_GROUP)).split('\n\n')[0] ?? '')}`,
+    ...commands.flatMap((top) =>
+      allCommands(top).map((command) => {
+        const hasSignIn = command.options.some(({ helpGroupHeading }) => helpGroupHeading === SIGN_IN_GROUP);
+        const note = hasSignIn ? '\n\nIt also takes the [sign-in options](#sign-in-options).' : '';
+        return `${command === top ? '##' : '###'} ${commandPath(command)}\n\n${codeBlock(helpOf(command, false))}${note}`;
+      }),
+    ),
   ].join('\n\n');
 }
 
-/** Without the columns that a terminal shows. */
-function blockOf(text: string): string {
-  const plain = text
-    .replace(/^\n+|\s+$/g, '')
-    .replaceAll(/\n {8,}(?=\S)/g, '\n      ')
-    .replaceAll(/(\S) {3,}/g, '$1  ')
-    .replaceAll(/\n{3,}/g, '\n\n');
-  return `\`\`\`text\n${plain}\n\`\`\``;
+function helpOf(command: Command, withSignIn: boolean): string {
+  const help = Object.assign(new Help(), {
+    helpWidth: WIDTH,
+    subcommandTerm: (subcommand: Command) => subcommand.name(),
+    visibleCommands: () => [...command.commands],
+    visibleOptions: () =>
+      command.options.filter(
+        ({ hidden, helpGroupHeading }) => !hidden && (withSignIn || helpGroupHeading !== SIGN_IN_GROUP),
+      ),
+  });
+  return help.formatHelp(command, help);
 }
+
+const codeBlock = (text: string): string => `\`\`\`text\n${text.trim()}\n\`\`\``;

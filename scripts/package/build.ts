@@ -102,7 +102,7 @@ function pageModules(): string[] {
   return Object.values(chunks).flatMap(({ modules }) => modules);
 }
 
-/** Declarations find each other by the `#room` names of the sources, for which the package has a map of its own. */
+/** Declarations find each other by the `#` aliases of the sources, for which the package has a map of its own. */
 function writeDeclarations(): void {
   const compiler = join(ROOT, 'node_modules/.bin/tsc');
   const args = ['-p', join(ROOT, 'scripts/package'), '--outDir', join(STAGED, 'types')];
@@ -117,34 +117,14 @@ function writeDeclarations(): void {
   writeFileSync(join(STAGED, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
 }
 
-/** What `phr.cjs` prints without loading the program: to load it takes five times as long as all the rest. */
+/** The text of `phr --help`, in colour, which `phr.cjs` prints without loading the program. */
 async function writeHelp(): Promise<void> {
-  const { wrapWidth, phrCommandLine, runCli } = await import('#cli');
-  const never = (): never => {
-    throw new Error('help starts no node');
+  const { runCli } = await import('#cli');
+  const out = (text: string): void => writeFileSync(join(STAGED, 'node/help.txt'), text, { flag: 'a' });
+  const fail = (): never => {
+    throw new Error('the help could not be written');
   };
-  const names = phrCommandLine(never).commands.map(({ name }) => [name, '--help']);
-  const help: Record<string, Record<string, string>> = {};
-  // As a script and as a wide terminal see it.
-  for (const columns of new Set([undefined, Number.POSITIVE_INFINITY].map(wrapWidth))) {
-    const texts: Record<string, string> = {};
-    for (const words of [['--help'], ['--version'], ...names]) {
-      const parts: string[] = [];
-      const out = (text: string): void => void parts.push(text);
-      const io = {
-        out,
-        err: never,
-        columns,
-        ask: undefined,
-        cwd: ROOT,
-        signal: new AbortController().signal,
-      };
-      await runCli(words, io, never);
-      texts[words.join(' ')] = parts.join('');
-    }
-    help[columns] = texts;
-  }
-  writeFileSync(join(STAGED, 'node/help.json'), JSON.stringify(help));
+  await runCli(['--help'], { out, err: fail, hasColors: true, cwd: ROOT, signal: AbortSignal.abort() }, fail);
 }
 
 async function writePackage(): Promise<void> {

@@ -17,26 +17,19 @@ function bundledNode() {
   return folders.find(fs.existsSync);
 }
 
-/** Help as it was made with the package, for this width; undefined for every other wish. */
-function preparedHelp() {
-  var words = process.argv.slice(2).map(function (word) {
-    return word === '-h' ? '--help' : word;
-  });
-  if (words.length === 0 || !/^--(?:help|version)$/.test(words[words.length - 1])) return undefined;
-  var texts = JSON.parse(fs.readFileSync(path.join(__dirname, 'help.json'), 'utf8'));
-  var widths = Object.keys(texts).map(Number);
-  var columns = process.stderr.isTTY ? process.stderr.columns : widths[0];
-  var width = columns >= Math.max.apply(null, widths) ? Math.max.apply(null, widths) : columns;
-  var text = Object.prototype.hasOwnProperty.call(texts, width) ? texts[width] : {};
-  var wish = words.join(' ');
-  return Object.prototype.hasOwnProperty.call(text, wish) ? text[wish] : undefined;
+/** Node's own rule for colours, which older releases do not export. */
+function hasColors() {
+  if (!process.stdout.isTTY && process.env.FORCE_COLOR === undefined) return false;
+  return require('tty').WriteStream.prototype.hasColors();
 }
 
-var help = preparedHelp();
-if (help !== undefined) {
-  // `phr --help | head`: whoever reads has had enough.
+var isWide = !process.stdout.isTTY || process.stdout.columns >= 80;
+if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
+  // The overview is prepared by the build, because loading the program takes several times as long.
+  var help = fs.readFileSync(path.join(__dirname, 'help.txt'), 'utf8');
+  // In `phr --help | head`, the reader may close the pipe early.
   process.stdout.on('error', function () {});
-  process.stdout.write(help);
+  process.stdout.write(hasColors() ? help : require('util').stripVTControlCharacters(help));
 } else if (Number(process.versions.node.split('.')[0]) >= MAJOR_MIN) {
   void import(require('url').pathToFileURL(main).href);
 } else {

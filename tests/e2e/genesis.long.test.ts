@@ -247,8 +247,7 @@ it('the package says the same with --help as the program, which it does not load
   const folder = join(installed, 'node_modules/phr-mesh/lib/node');
   const said = async (file: string, words: readonly string[]): Promise<string> =>
     (await promisify(execFile)(process.execPath, [join(folder, file), ...words])).stdout;
-  for (const words of [['--help'], ['import', '--help']])
-    expect(await said('phr.cjs', words)).toBe(await said('main.js', words));
+  expect(await said('phr.cjs', ['--help'])).toBe(await said('main.js', ['--help']));
 });
 
 it('a program that has only the package writes into the record of that patient, and reads it', async () => {

@@ -3,12 +3,13 @@
  * tests/fixtures/released/<release>/surface.txt. If this test fails, restore the name; never edit the list.
  */
 import { readdirSync, readFileSync } from 'node:fs';
+import type { Command } from 'commander';
 import { afterAll, describe, expect, it } from 'vitest';
 import * as crypto from '#crypto';
 import * as native from '#crypto/native';
 import { encodeGenesis } from '#consensus/ledger';
 import { createMetricsServer } from '#dashboard';
-import { phrCommandLine, type Command } from '#cli';
+import { buildProgram, phrCommandLine } from '#cli';
 import * as client from '#node/client';
 import { configSchema } from '#node/config';
 import { listSettings } from '../../node/config-environment.ts';
@@ -17,7 +18,7 @@ import { EmailSubscriptions } from '../../client/sdk/account/email-notifications
 import { Files } from '../../client/sdk/files/files.ts';
 import { Consults } from '../../client/sdk/sharing/consults.ts';
 import * as sdk from '../../client/index.ts';
-import { DEVNET_COMMANDS } from '../../scripts/devnet/commands/index.ts';
+import { DEVNET_COMMAND_LINE } from '../../scripts/devnet/commands/index.ts';
 import { FakeServices } from './dashboard/fake-services.ts';
 import { ManualClock, recordingLogger } from './dashboard/harness.ts';
 import { backend, genesisOf, node } from './ledger/consortium.ts';
@@ -59,7 +60,7 @@ const CLIENT_PARTS = {
   rotation: client.Rotation,
   sharing: client.Sharing,
 };
-const { commands } = phrCommandLine(() => Promise.reject(new Error('no command runs in this test')));
+const program = buildProgram(phrCommandLine(() => Promise.reject(new Error('no command runs in this test'))));
 const settings = listSettings(configSchema);
 // The client sends no request in this test.
 const phrClient = client.createClient({
@@ -94,29 +95,21 @@ function hasName(owner: object | undefined, path: string): boolean {
     : member in Object(value);
 }
 
-function hasCommand(among: readonly Command[], [name, word, ...rest]: string[]): boolean {
-  const command = among.find((candidate) => candidate.name === name);
-  if (command === undefined) return false;
+function hasCommand(parent: Command, [word, ...rest]: string[]): boolean {
   if (word === undefined) return true;
-  if (name === 'devnet') return hasCommand(DEVNET_COMMANDS, [word, ...rest]);
-  if (rest.length > 0) return false;
-  if (word.startsWith('--')) return Object.hasOwn(command.options, word.slice(2));
-  return subcommandsOf(command).includes(word);
-}
-
-/** Subcommands are alternatives in the usage line (`<a | b>`, `a <file> | b <file>`) or rows of the help. */
-function subcommandsOf({ usage, help }: Command): string[] {
-  const matches = usage.startsWith('<step>')
-    ? help.matchAll(/^ {2}([a-z-]+) {2}/gm)
-    : usage.matchAll(/(?:^<?|\| )([a-z][a-z-]*)/g);
-  return Array.from(matches, ([, word]) => word!);
+  if (word.startsWith('--')) return rest.length === 0 && parent.options.some(({ long }) => long === word);
+  const command =
+    word === 'devnet'
+      ? buildProgram(DEVNET_COMMAND_LINE)
+      : parent.commands.find((one) => one.name() === word);
+  return command !== undefined && hasCommand(command, rest);
 }
 
 /** Whether today's product offers what a line names. Throws for a line that it does not understand. */
 async function isOffered(line: string): Promise<boolean> {
   const [kind = '', ...words] = line.split(' ');
   const [first = '', second = ''] = words;
-  if (kind === 'phr') return hasCommand(commands, words);
+  if (kind === 'phr') return hasCommand(program, words);
   if (words.length === 1) {
     if (kind.startsWith('#')) return hasName(MODULES.get(kind), first);
     if (kind === 'client')

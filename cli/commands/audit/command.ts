@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { toHex, type Backend } from '#crypto';
+import { toHex } from '#crypto';
 import {
   AUDIT_FILE_BYTES_MAX,
   ClientError,
@@ -11,82 +11,107 @@ import {
   verifyTwoCertificates,
 } from '#client/sdk';
 import { compareAudit, exportAudit } from './export.ts';
-import { countAudit, openFileSource, type AuditFile } from './render.ts';
+import { AUDIT_FORMATS, countAudit, openFileSource, type AuditFile } from './render.ts';
 import { saveAudit } from './save.ts';
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
+  required,
   requiredOption,
-  UsageError,
   type Command,
   type CommandArgs,
   type ExitCode,
 } from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
-import { PERSON_OPTIONS } from '../../connect.ts';
+import { GENESIS_OPTION, PERSON_OPTIONS } from '../../connect.ts';
 import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
+import { PATIENT_OPTION } from '../../filter-options.ts';
+import { loadNativeBackend } from '../../native-backend.ts';
+
+const OFFLINE_OPTIONS = { '--genesis <file>': { ...GENESIS_OPTION, required: true } } as const;
+const TABLE_OPTIONS = {
+  ...OFFLINE_OPTIONS,
+  '--format <name>': {
+    description: 'ndjson by default; fhir is a Bundle of AuditEvent (IHE BALP) and Consent',
+    choices: AUDIT_FORMATS,
+  },
+  '--from <height>': 'first block',
+  '--to <height>': 'last block',
+};
+const AUDIT_ARGUMENT = { '<audit>': 'a file from "phr audit save"' };
 
 export const auditCommand: Command = {
   name: 'audit',
-  summary: 'save an audit; verify receipts, audits and evidence offline; write audits as tables',
-  usage:
-    'verify <file>... --genesis <file> [--json] | export <file> --genesis <file> [--format ndjson|csv|fhir] [--from <height>] [--to <height>] [--out <file>] | compare <file> <export> --genesis <file> [--format <name>] [--from <height>] [--to <height>] | save --genesis <file> --node <url> --out <file> [--patient <id>]',
-  help: `
-All but save need no network and no node: everything is checked against the genesis file alone. An audit may have any
-size, since it is read piece by piece.
-
-verify   says what each file proves. A receipt: one delegated access, its block, the grant and what each proxy did for
-         it; or one emergency, who asked, who approved it, and which institutions released what. An audit: every line about a patient up to a block, none left out. Evidence: a proxy that signed a false
-         conversion; two certified blocks of one height. Exit code 1 when a file does not hold.
-export   verifies an audit file and writes its lines. A range of blocks is whole because the list is.
-compare  says whether an exported file is what an audit proves for this format and range, with nothing changed, added or
-         left out. Exit code 1 when it is not.
-save     fetches the audit of a patient, by default your own, into a file. You sign in as for "phr export".
-         Broken off, it goes on within a day where it was.
-
-  --genesis <file>   the network's genesis, from a source that you trust
-  --json             what is proven as JSON, one line for each file
-  --format <name>    ndjson (default), csv, or fhir: a Bundle of AuditEvent (IHE BALP) and Consent
-  --from, --to       first and last block of the range
-  --out <file>       write there; a file that exists is not touched`,
-  options: {
-    ...PERSON_OPTIONS,
-    patient: { type: 'string' },
-    json: { type: 'boolean' },
-    format: { type: 'string' },
-    from: { type: 'string' },
-    to: { type: 'string' },
-    out: { type: 'string' },
-  },
-  positionals: { min: 1, max: 1024 },
-  async run(args) {
-    const [verb = '', ...files] = args.positionals;
-    if (verb === 'save' && files.length === 0) return await saveAudit(args);
-    if (verb === 'save') throw new UsageError('save takes its file as --out');
-    if (files.length === 0) throw new UsageError('<file> is missing');
-    const genesis = readGenesisFile(resolve(args.io.cwd, requiredOption(args.values, 'genesis')));
-    const { createNativeBackend } = await import('#crypto/native');
-    const backend = await createNativeBackend();
-    if (verb === 'verify') return await verifyFiles(backend, genesis, files, args);
-    const [name = '', exported = ''] = files;
-    if ((verb === 'export' && files.length === 1) || (verb === 'compare' && files.length === 2)) {
-      using source = openFileSource(resolve(args.io.cwd, name));
-      const file = { backend, genesis, source };
-      return await (verb === 'export' ? exportAudit(file, args) : compareAudit(file, exported, args));
-    }
-    if (verb === 'compare') throw new UsageError('compare takes an audit and its export');
-    throw new UsageError(verb === 'export' ? 'export takes one file' : `no "audit ${verb.slice(0, 32)}"`);
-  },
+  summary: 'save, verify and export audit logs, receipts and evidence',
+  description: `
+Only "save" needs a node. The other commands work offline and check everything against the genesis file. An audit file can
+be of any size.`,
+  subcommands: [
+    {
+      name: 'save',
+      summary: "download a patient's audit log with its proofs",
+      description:
+        "Downloads a patient's audit log with its proofs. If it is interrupted, run the same command within a day to resume it.",
+      options: {
+        '--out <file>': required('where to write the audit; never overwritten'),
+        ...PATIENT_OPTION,
+        ...PERSON_OPTIONS,
+      },
+      run: saveAudit,
+    },
+    {
+      name: 'verify',
+      summary: 'show what a receipt, audit or evidence file proves',
+      description: `
+A receipt proves one delegated access or one emergency access, and what each institution did for it. An audit proves every
+entry about a patient up to a block. Evidence proves that a proxy signed a false conversion, or that two blocks were
+certified at the same height. The exit code is 1 if a file fails verification.`,
+      arguments: { '<files...>': 'receipts, audits or evidence' },
+      options: { ...OFFLINE_OPTIONS, ...JSON_OPTION },
+      run: verifyFiles,
+    },
+    {
+      name: 'export',
+      summary: 'verify an audit and write its entries as a table',
+      arguments: AUDIT_ARGUMENT,
+      options: {
+        ...TABLE_OPTIONS,
+        '--out <file>': 'where to write the table; never overwritten (default: standard output)',
+      },
+      run: (args) => withAuditFile(args, (file) => exportAudit(file, args)),
+    },
+    {
+      name: 'compare',
+      summary: 'check that an exported table matches an audit',
+      description:
+        'Checks that an exported table is exactly what the audit proves for this format and range. The exit code is 1 if it is not.',
+      arguments: { ...AUDIT_ARGUMENT, '<table>': 'a file from "phr audit export"' },
+      options: TABLE_OPTIONS,
+      run: (args) => withAuditFile(args, (file) => compareAudit(file, args.positionals[1] ?? '', args)),
+    },
+  ],
 };
+
+async function loadVerifier({ values, io }: CommandArgs): Promise<Omit<AuditFile, 'source'>> {
+  const genesis = readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis')));
+  return { genesis, backend: await loadNativeBackend() };
+}
+
+async function withAuditFile(
+  args: CommandArgs,
+  work: (file: AuditFile) => Promise<ExitCode>,
+): Promise<ExitCode> {
+  const verifier = await loadVerifier(args);
+  using source = openFileSource(resolve(args.io.cwd, args.positionals[0] ?? ''));
+  return await work({ ...verifier, source });
+}
 
 type VerifiedFile = Readonly<Record<string, string | number | readonly string[]>>;
 
-async function verifyFiles(
-  backend: Backend,
-  genesis: Uint8Array,
-  files: readonly string[],
-  { values, io }: CommandArgs,
-): Promise<ExitCode> {
+async function verifyFiles(args: CommandArgs): Promise<ExitCode> {
+  const { values, positionals: files, io } = args;
+  const { backend, genesis } = await loadVerifier(args);
   let exit: ExitCode = EXIT.ok;
   for (const name of files) {
     try {

@@ -12,8 +12,11 @@ import {
   type BackupManifest,
 } from './create.ts';
 import {
+  CONFIG_OPTION,
   EXIT,
   flagOption,
+  JSON_OPTION,
+  required,
   requiredOption,
   textOption,
   UsageError,
@@ -23,7 +26,8 @@ import {
 } from '../../command.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { readNodeStartInputs } from '../start.ts';
-import { runSubcommand, subcommandNames, type Subcommands } from '../../subcommands.ts';
+import { printFinding } from '../../terminal/text.ts';
+import { loadNativeBackend } from '../../native-backend.ts';
 
 const backupOf = ({ values, io }: CommandArgs): string => resolve(io.cwd, requiredOption(values, 'backup'));
 
@@ -73,7 +77,7 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
   const isWhole = findings.every(({ state }) => state === 'ok');
   recordBackup(config.dataDir, { ...formatFinding(list, Date.now()), isWhole });
   if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), isWhole, findings })}\n`);
-  else for (const { part, state, text } of findings) io.out(`${state.padEnd(8)} ${part.padEnd(8)} ${text}\n`);
+  else for (const finding of findings) printFinding(io, finding);
   return isWhole ? EXIT.ok : EXIT.error;
 }
 
@@ -90,10 +94,7 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
       restoreBackup(trial, config.dataDir, work),
     );
     const bad = findings.find(({ state }) => state === 'failed');
-    if (bad !== undefined) {
-      io.err(`nothing was changed: ${bad.part}: ${bad.text}\n`);
-      return EXIT.error;
-    }
+    if (bad !== undefined) throw new Error(`nothing was changed: ${bad.part}: ${bad.text}`);
     if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), aside })}\n`);
     else {
       io.out(`restored at height ${list.height}; the node fetches what came since from the others\n`);
@@ -108,8 +109,7 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
 async function verificationFromArgs(args: CommandArgs): Promise<BackupVerification> {
   const { genesis } = placeOf(args);
   const directory = backupOf(args);
-  const { createNativeBackend } = await import('#crypto/native');
-  return { directory, list: readBackupManifest(directory), genesis, backend: await createNativeBackend() };
+  return { directory, list: readBackupManifest(directory), genesis, backend: await loadNativeBackend() };
 }
 
 const formatFinding = (list: BackupManifest, verifiedAtMs: number | null) => ({
@@ -129,39 +129,57 @@ const summaryOf = (list: BackupManifest) => ({
   blocks: list.blocks.count,
 });
 
-const SUBCOMMANDS: Subcommands = { create, verify, restore };
+const EXISTING_BACKUP = { ...CONFIG_OPTION, '--backup <directory>': required('the backup') };
 
 export const backupCommand: Command = {
   name: 'backup',
-  summary: 'copy what a node has, prove that the copy is whole, and put it back',
-  usage: `<${subcommandNames(SUBCOMMANDS)}> --config <file> --backup <directory> [--since <backup>] [--scratch <directory>] [--yes] [--json]`,
-  help: `
-A backup holds ledger, accounts (the wrapped keys of the people who sign in here, which nobody else has) and encrypted
-blocks. It does not hold the journal: votes must never be put back, and a node without its journal keeps silent until the
-network is past what it may have signed. It does not hold the node's key: back that up by itself, elsewhere. What is
-erased later stays in backups that were made before: delete them in time. What was broken off goes on with the same
-command; create keeps the moment of the ledger at which it began, for a day.
+  summary: 'create, verify and restore backups',
+  description: `
+A backup holds the ledger, the encrypted records and the accounts: the encrypted keys of the people who sign in at this
+node. It does not hold the node's key, which you must back up separately. It does not hold the vote journal either, because
+old votes must never be restored.
 
-  create   of a node that runs or is stopped, into a directory that is not there yet
-  verify   puts the copy into a directory of its own and checks it there: files, chain, blocks with their certificates,
-           the state root, the hash of every encrypted block
-  restore  copies and verifies, then puts what is there aside. The node must be stopped; --yes is needed
-
-  --config <file>        the node's configuration
-  --backup <directory>   where the backup is, or will be
-  --since <backup>       for create: an earlier one on the same disk; blocks that it has take no room again, and either
-                         may be deleted
-  --scratch <directory>  for verify: where the ledger is copied to; default beside the backup
-  --yes                  for restore: yes, in the place of what the node has
-  --json                 the answer as one line of JSON`,
-  options: {
-    config: { type: 'string' },
-    backup: { type: 'string' },
-    since: { type: 'string' },
-    scratch: { type: 'string' },
-    yes: { type: 'boolean' },
-    json: { type: 'boolean' },
-  },
-  positionals: { min: 1, max: 1 },
-  run: (args) => runSubcommand(SUBCOMMANDS, args),
+Records that are erased later remain in earlier backups, so delete old backups in time. If a command is interrupted, run it
+again to resume it.`,
+  subcommands: [
+    {
+      name: 'create',
+      summary: 'back up a running or stopped node',
+      description:
+        'Backs up a running or stopped node. If resumed within a day, the backup keeps the ledger as it was at the start.',
+      options: {
+        ...CONFIG_OPTION,
+        '--backup <directory>': required('a new directory for the backup'),
+        '--since <backup>':
+          'an earlier backup on the same disk; shared records take no extra space, and either backup can be deleted',
+        ...JSON_OPTION,
+      },
+      run: create,
+    },
+    {
+      name: 'verify',
+      summary: 'check that a backup is complete and intact',
+      description: `
+Copies the ledger to a scratch directory and checks the files, the chain, the certificates, the state root and the hash of
+every encrypted block.`,
+      options: {
+        ...EXISTING_BACKUP,
+        '--scratch <directory>': 'where to copy the ledger (default: beside the backup)',
+        ...JSON_OPTION,
+      },
+      run: verify,
+    },
+    {
+      name: 'restore',
+      summary: "replace a stopped node's data with a backup",
+      description:
+        "Copies and verifies the backup, then moves the node's current data aside. The node must be stopped.",
+      options: {
+        ...EXISTING_BACKUP,
+        '--yes': "confirm that the node's data is to be replaced",
+        ...JSON_OPTION,
+      },
+      run: restore,
+    },
+  ],
 };

@@ -15,11 +15,21 @@ import {
 import { dataLayout, type Config } from '#node/config';
 import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
 import { checkChain } from './chain.ts';
-import { EXIT, flagOption, requiredOption, type Command, type ExitCode } from '../../command.ts';
+import {
+  CONFIG_OPTION,
+  EXIT,
+  flagOption,
+  JSON_OPTION,
+  requiredOption,
+  type Command,
+  type ExitCode,
+} from '../../command.ts';
 import { diagnoseCertificate } from '../doctor/certificate.ts';
 import { DATA_LOSS_MESSAGES, lostBlocksMessage } from './data-loss-messages.ts';
 import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 import { readNodeStartInputs } from '../start.ts';
+import { printFinding } from '../../terminal/text.ts';
+import { loadNativeBackend } from '../../native-backend.ts';
 
 /** Of the sealed blocks: fewer can have been on their way when the node stopped. */
 const MISSING_FRACTION_MAX = 0.05;
@@ -44,32 +54,24 @@ export interface CheckFinding {
 
 export const checkCommand: Command = {
   name: 'check',
-  summary: "check a stopped node's configuration, key, journal and ledger",
-  usage: '--config <file> [--json]',
-  help: `
-Reads and never repairs. Checks that config, genesis and key belong together, that the certificate for TLS is good
-for a while, that no process holds the data
-directory, that the journal is whole, that the stored chain begins at the genesis and ends at a certified head, that
-a sample of blocks hashes and is certified, that the stored state has the root that the head names, and that accounts
-and sealed records are there. Whatever is gone or damaged is named with what is safe and what to do. The state is
-made once more beside the ledger; a check that was broken off goes on.
+  summary: "verify a stopped node's key, journal and ledger",
+  description: `
+Verifies a stopped node and repairs nothing. It checks that the configuration, genesis and key belong together, that the
+TLS certificate is valid, that the journal is intact, that the chain runs from the genesis to a certified head, that a
+sample of blocks is certified, that the state matches the head, and that accounts and encrypted records are present.
 
-Exit codes: 0 all is well, 1 something is damaged or does not fit, 3 the node runs, so its files were left alone, or
-the certificate needs a look.
+The state is rebuilt in a temporary file beside the ledger. If the check is interrupted, run it again to resume it.
 
-  --config <file>   the node's configuration
-  --json            the findings as one line of JSON`,
-  options: { config: { type: 'string' }, json: { type: 'boolean' } },
-  positionals: { min: 0, max: 0 },
+Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, or the
+certificate needs attention.`,
+  options: { ...CONFIG_OPTION, ...JSON_OPTION },
   async run({ values, io }) {
-    const { createNativeBackend } = await import('#crypto/native');
-    const [file, backend] = [resolve(io.cwd, requiredOption(values, 'config')), await createNativeBackend()];
+    const [file, backend] = [resolve(io.cwd, requiredOption(values, 'config')), await loadNativeBackend()];
     const findings = await withProgress(io, flagOption(values, 'json'), (work) =>
       checkNode(file, backend, work),
     );
     if (flagOption(values, 'json')) io.out(`${JSON.stringify(findings)}\n`);
-    else
-      for (const { part, state, text } of findings) io.out(`${state.padEnd(8)} ${part.padEnd(8)} ${text}\n`);
+    else for (const finding of findings) printFinding(io, finding);
     return exitCodeForFindings(findings);
   },
 };

@@ -1,37 +1,40 @@
 import { resolve } from 'node:path';
 import type { Backend } from '#crypto';
-import { EXIT, flagOption, requiredOption, type Command, type ExitCode } from '../../command.ts';
+import {
+  CONFIG_OPTION,
+  EXIT,
+  flagOption,
+  JSON_OPTION,
+  requiredOption,
+  type Command,
+  type ExitCode,
+} from '../../command.ts';
 import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
 import type { Diagnostic } from './diagnostic.ts';
+import { printFinding } from '../../terminal/text.ts';
+import { loadNativeBackend } from '../../native-backend.ts';
 
 /** Without these no node starts. */
 const REQUIRED_PARTS: ReadonlySet<Diagnostic['part']> = new Set(['config', 'genesis', 'key']);
 
 export const doctorCommand: Command = {
   name: 'doctor',
-  summary: "find what is wrong with a node's surroundings, and how to mend it",
-  usage: '--config <file> [--json]',
-  help: `
-Looks at files and their rights, disk, ports, the names under which the pages are reached, the other members, the
-clock, release and rules, whether the node runs or not. Changes nothing, and contacts only addresses that the
-configuration and the genesis name. Run it as the node's user.
+  summary: "diagnose problems with a node's setup and suggest fixes",
+  description: `
+Checks files, permissions, disk space, ports, dashboard addresses, the other members, the clock, the release and the ledger
+rules, whether or not the node is running. It changes nothing, and contacts only the addresses in the configuration and
+the genesis. Run it as the node's user.
 
-Exit codes: 0 all is well, 1 the node cannot start like this, 3 something else is wrong, 4 the node does not answer.
-
-  --config <file>   the node's configuration
-  --json            the points as one line of JSON`,
-  options: { config: { type: 'string' }, json: { type: 'boolean' } },
-  positionals: { min: 0, max: 0 },
+Exit codes: 0 all is well, 1 the node cannot start, 3 something else is wrong, 4 the node does not answer.`,
+  options: { ...CONFIG_OPTION, ...JSON_OPTION },
   async run({ values, io }) {
-    const { createNativeBackend } = await import('#crypto/native');
     const configFile = resolve(io.cwd, requiredOption(values, 'config'));
-    const symptoms = await diagnoseNode(configFile, await createNativeBackend());
-    io.out(
-      flagOption(values, 'json') ? `${JSON.stringify(symptoms)}\n` : symptoms.map(formatDiagnostic).join(''),
-    );
+    const symptoms = await diagnoseNode(configFile, await loadNativeBackend());
+    if (flagOption(values, 'json')) io.out(`${JSON.stringify(symptoms)}\n`);
+    else for (const diagnostic of symptoms) printFinding(io, { ...diagnostic, text: withAdvice(diagnostic) });
     return exitCodeForDiagnostics(symptoms);
   },
 };
@@ -51,10 +54,9 @@ async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagn
   return [...symptoms, symptom, ...diagnoseCertificate(config), ...around.flat()];
 }
 
-function formatDiagnostic({ part, state, text, safe, mend }: Diagnostic): string {
-  const more = [safe, mend].filter((sentence) => sentence !== undefined);
-  const end = more.length === 0 ? '' : `. ${more.join(' ')}`;
-  return `${state.padEnd(8)} ${part.padEnd(8)} ${text}${end}\n`;
+function withAdvice({ text, safe, mend }: Diagnostic): string {
+  const advice = [safe, mend].filter((sentence) => sentence !== undefined);
+  return advice.length === 0 ? text : `${text}. ${advice.join(' ')}`;
 }
 
 function exitCodeForDiagnostics(symptoms: readonly Diagnostic[]): ExitCode {

@@ -3,6 +3,8 @@ import { toHex } from '#crypto';
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
+  required,
   requiredOption,
   textOption,
   UsageError,
@@ -19,52 +21,31 @@ import {
   type ExportReport,
 } from './run.ts';
 import { ExportSpool, exportSpoolPath } from './spool.ts';
-import {
-  connectPerson,
-  PERSON_HELP,
-  PERSON_OPTIONS,
-  PERSON_USAGE,
-  RETRY_HELP,
-  RETRY_OPTIONS,
-  retryTimeoutOption,
-} from '../../connect.ts';
+import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { createProgressDisplay } from '../../terminal/progress.ts';
-import { gapWarning, idOption, monthRangeOption } from '../../filter-options.ts';
+import { gapWarning, idOption, monthRangeOption, SELECTION_OPTIONS } from '../../filter-options.ts';
 
 export const exportCommand: Command = {
   name: 'export',
-  summary: 'open records and write them to a file that other programs read',
-  usage: `${PERSON_USAGE} --out <file> [--format <format>] [--patient <id> | --grant <id>] [--from <YYYY-MM>] [--to <YYYY-MM>] [--patience <minutes>] [--json]`,
-  help: `
-Opens the records on this machine and writes one file (for bulk a folder), in the clear: keep it as you would keep the paper. Exports of
-somebody else's records are reported on the ledger. Until the file is whole, what was opened lies sealed beside it
-and takes as much room again: after a break the same command goes on with the rest.
-${PERSON_HELP}
-  --out <file>               where it goes; not overwritten
-  --format <format>          bundle (default): a FHIR collection, every resource byte for byte as it was kept
-                             ndjson: one resource a line, of all types
-                             bulk: a folder as FHIR Bulk Data has it, a file for each type and a manifest
-                             ips: an International Patient Summary
-                             everything: the bundle, with grants as Consent, accesses as AuditEvent, and attached
-                             files as Binary (64 MiB of them at most)
-                             archive: the same as a tar archive, with attached files of any size beside the bundle
-                             research: de-identified lines; fields are checked, which is no expert determination
-  --patient <id>             whose records; default: you
-  --grant <id>               what was shared with you by this grant; for research its purpose must be HRESCH
-  --from, --to <YYYY-MM>     months, and what has no month; default all${RETRY_HELP}
-  --json                     the report as one line of JSON`,
+  summary: 'decrypt records into a FHIR file or archive',
+  description: `
+Decrypts records on this machine and writes them to a file. The output is not encrypted, so protect it as you would a paper
+record. Exports of someone else's records are logged on the ledger. While it runs, the export needs twice the space of the
+result. If it is interrupted, run the same command again to resume it.
+
+Formats: "bundle" is a FHIR collection with every resource exactly as stored. "ndjson" has one resource on each line.
+"bulk" is a FHIR Bulk Data folder. "ips" is an International Patient Summary. "everything" adds grants (Consent), accesses
+(AuditEvent) and up to 64 MiB of attachments (Binary) to the bundle. "archive" is the same as a tar file, with attachments
+of any size. "research" writes de-identified lines and needs a grant with the purpose HRESCH; its field checks are not an
+expert determination.`,
   options: {
+    '--out <file>': required('where to write the export; never overwritten'),
+    '--format <format>': { description: 'output format; bundle by default', choices: EXPORT_FORMATS },
+    ...SELECTION_OPTIONS,
+    ...RETRY_OPTION,
+    ...JSON_OPTION,
     ...PERSON_OPTIONS,
-    ...RETRY_OPTIONS,
-    out: { type: 'string' },
-    format: { type: 'string' },
-    patient: { type: 'string' },
-    grant: { type: 'string' },
-    from: { type: 'string' },
-    to: { type: 'string' },
-    json: { type: 'boolean' },
   },
-  positionals: { min: 0, max: 0 },
   run: exportFile,
 };
 

@@ -13,11 +13,12 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../../command.ts';
-import { readPassphrase } from '../../files/passphrase-file.ts';
+import { obtainPassphrase } from '../../passphrase.ts';
 import { createPatientRegistration } from './patient-registration.ts';
-import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../../connect.ts';
+import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
 import { createAuditQueueDirectory } from './audit-queue.ts';
 import { readSmallFile, readSmallTextFile, writeNewPrivateFile } from '../../files/small-file.ts';
+import { loadNativeBackend } from '../../native-backend.ts';
 
 const PORT_DEFAULT = 7_490;
 const CLIENTS_BYTES_MAX = 4 * 1024 * 1024;
@@ -25,43 +26,31 @@ const TOKEN = /^[A-Za-z0-9._~+/=-]{32,256}$/;
 
 export const fhirCommand: Command = {
   name: 'fhir',
-  summary: 'serve the records of one account as a FHIR R4 server, on this machine',
-  usage: `${PERSON_USAGE} [--port <n>] [--token-file <file>] [--url <url>] [--clients <file>]`,
-  help: `
-Reads and writes what this account may. Opened records are in the memory of this process alone. It runs until Ctrl-C.
-${PERSON_HELP}
-  --port <n>                 on 127.0.0.1; default ${PORT_DEFAULT}. Other machines come through a proxy with TLS
-  --token-file <file>        what callers send as "Authorization: Bearer <token>"; made when there is none. Without it
-                             each start prints a new token
-  --url <url>                address of a proxy before it, with /fhir at the end
-  --notify <origin>,...      where subscribers may be told, besides this machine
-  --subscriptions <file>     keeps subscriptions, with the headers that they send, for the next start
-  --audit-queue <directory>  keeps audit lines, sealed, while the network has no quorum, so that reading goes on.
-                             Without it a read that needs a new line is answered with 503 until the quorum is back
-  --data <directory>         in place of an account: patients who enrolled this system as "phr gateway" has it. It
-                             writes for them and can read nothing
-  --number-system <uri>      of the identifiers by which a hospital names its patients, and these enrolments
-  --registrar <account>      an administrator who lends the account, so that programs can create patients: they are
-                             registered, and the doctor is in charge of them
-  --registrar-passphrase-file <file>  its passphrase
-  --codes <directory>        where the recovery codes of these patients go, to be handed to them
-  --clients <file>           programs with rights of their own: JSON, see the document "FHIR server"`,
+  summary: "serve an account's records as a local FHIR R4 server",
+  description: `
+Serves whatever the account may read and write, until Ctrl-C. Decrypted records exist only in this process's memory. Other
+machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
   options: {
+    '--port <n>': `port on 127.0.0.1 (default: ${PORT_DEFAULT})`,
+    '--token-file <file>':
+      'file with the bearer token, created if missing; without it, each start prints a new token',
+    '--url <url>': 'public address of the proxy, ending in /fhir',
+    '--clients <file>': 'JSON file of programs that have their own permissions',
+    '--notify <origins>': 'origins besides this machine that may receive notifications, separated by commas',
+    '--subscriptions <file>': 'keeps subscriptions and their headers across restarts',
+    '--audit-queue <directory>':
+      'queues encrypted audit entries while the network has no quorum; without it, reads that need an entry get a 503',
+    '--data <directory>':
+      'write-only mode: serve the patients enrolled in this "phr gateway" directory instead of an account',
+    '--number-system <uri>':
+      "identifier system of the hospital's patient numbers, which name those enrolments",
+    '--registrar <account>':
+      "an administrator's account, with which programs can register patients for the doctor",
+    '--registrar-passphrase-file <file>':
+      "file whose first line is the registrar's passphrase; without it, a terminal prompts for it",
+    '--codes <directory>': "where to write the new patients' recovery codes",
     ...PERSON_OPTIONS,
-    port: { type: 'string' },
-    'token-file': { type: 'string' },
-    url: { type: 'string' },
-    clients: { type: 'string' },
-    notify: { type: 'string' },
-    subscriptions: { type: 'string' },
-    'audit-queue': { type: 'string' },
-    data: { type: 'string' },
-    'number-system': { type: 'string' },
-    registrar: { type: 'string' },
-    'registrar-passphrase-file': { type: 'string' },
-    codes: { type: 'string' },
   },
-  positionals: { min: 0, max: 0 },
   run: serve,
 };
 
@@ -138,14 +127,11 @@ function subscriptionOptions({ values, io }: CommandArgs) {
 
 /** The patients who have enrolled this hospital's system, as a gateway: it writes for them and reads nothing. */
 async function enrolledAccount({ values, io }: CommandArgs) {
-  const [
-    { ENROLLED_SCOPES, EnrolledAccount },
-    { createGatewayClient, listEnrolments, openEnrolments },
-    native,
-  ] = await Promise.all([import('#client/fhir'), import('#client/gateway'), import('#crypto/native')]);
+  const [{ ENROLLED_SCOPES, EnrolledAccount }, { createGatewayClient, listEnrolments, openEnrolments }] =
+    await Promise.all([import('#client/fhir'), import('#client/gateway')]);
   const directory = resolve(io.cwd, requiredOption(values, 'data'));
-  const passphrase = readPassphrase(resolve(io.cwd, requiredOption(values, 'passphrase-file')));
-  const backend = await native.createNativeBackend();
+  const passphrase = await obtainPassphrase({ values, io }, { label: 'Passphrase of the gateway' });
+  const backend = await loadNativeBackend();
   const members = textOption(values, 'members');
   const { homes, leftOut } = await openEnrolments({ backend, directory, passphrase, members });
   const ended = listEnrolments(directory).flatMap(({ name, isWithdrawn }) => (isWithdrawn ? name : []));

@@ -17,7 +17,7 @@ export async function createPatientRegistration(
   if (account === undefined) return undefined;
   const codes = resolve(io.cwd, requiredOption(values, 'codes'));
   const { node, genesis, members } = values;
-  const passphrase = requiredOption(values, 'registrar-passphrase-file');
+  const passphrase = (io.askSecret ? textOption : requiredOption)(values, 'registrar-passphrase-file');
   const administrator = await connectPerson({
     values: { node, genesis, members, account, 'passphrase-file': passphrase },
     io,

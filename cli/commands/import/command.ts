@@ -19,19 +19,14 @@ import {
 import {
   EXIT,
   flagOption,
+  JSON_OPTION,
   textOption,
   UsageError,
   type Command,
   type CommandArgs,
   type ExitCode,
 } from '../../command.ts';
-import {
-  IMPORT_OPTIONS,
-  IMPORT_OPTIONS_HELP,
-  IMPORT_OPTIONS_USAGE,
-  parseImportOptions,
-  pickImportOptions,
-} from './options.ts';
+import { IMPORT_OPTIONS, parseImportOptions, pickImportOptions } from './options.ts';
 import { promptForImport } from './prompts.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
 import { ImportJournal, undoImport } from './undo-journal.ts';
@@ -52,57 +47,38 @@ import {
   type ImportProgress,
   type ImportReport,
 } from './run.ts';
-import {
-  connectPerson,
-  PERSON_HELP,
-  PERSON_OPTIONS,
-  PERSON_USAGE,
-  RETRY_HELP,
-  RETRY_OPTIONS,
-  retryTimeoutOption,
-} from '../../connect.ts';
+import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
 import { wrapLine, wrapWidth } from '../../terminal/text.ts';
-
-const ARGUMENTS_MAX = 1_000;
+import { PATIENT_OPTION } from '../../filter-options.ts';
 
 export const importCommand: Command = {
   name: 'import',
-  summary: 'encrypt and upload records from files of hospitals, phones, devices and apps',
-  usage: `${PERSON_USAGE} [--dry-run] [--patient <id>] ${IMPORT_OPTIONS_USAGE} [--checkpoint <file>] [--label <study>] [--patience <minutes>] [--yes] [--undo] [--json] <file or folder> ...`,
-  help: `
-Reads FHIR (bundles, single resources, lists, one a line, XML), Apple Health (export.zip or its export.xml), tables of
-devices and apps (CSV, TSV, .xlsx), clinical documents (CDA), and archives of them. At a terminal it first says what it
-understood and asks what a file leaves open; elsewhere what is open is left out, and the report names the option that
-mends it. Every record is encrypted on this machine, stored and anchored; FHIR resources are kept byte for byte. While the
-node is away it waits. After Ctrl-C or a crash give the same command again: it goes on where it stopped. What is on the
-network already is not sent a second time. Steps that several devices or tables of one command count are taken once.
+  summary: 'import records from hospitals, phones, devices and apps',
+  description: `
+Imports FHIR (JSON, NDJSON or XML), Apple Health exports, tables (CSV, TSV or .xlsx), clinical documents (CDA) and archives
+of these. Every record is encrypted on this machine, and FHIR resources are stored unchanged.
 
-  --dry-run                  say what would be stored and left out; needs no node and no keys, stores nothing. With --json
-                             one object a line for each file: {"file", "format", "stored": [{"what", "value", "unit", "time",
-                             "about", "type", "category", "month", "line"}], "leftOut": [{"line", "column", "code",
-                             "text"}], "people"}. "about" is "you" for what has no patient of its own
-${PERSON_HELP}
-  --patient <id>             whose record they go into; default: yours${IMPORT_OPTIONS_HELP}
-  --checkpoint <file>        where the place is kept; default: beside the file, removed at the end
-  --label <study>            share with this study too, e.g. study-heart; several separated by commas${RETRY_HELP}
-  --yes                      ask nothing at a terminal
-  --undo                     take back what the last import of this file stored, and bring back what it withdrew, as its note
-                             beside the file says
-  --json                     the report as one line of JSON for each file`,
+On a terminal, it shows what it found and asks about anything ambiguous. Otherwise it skips ambiguous entries, and the report
+names the option that resolves them. Records that are already stored are not sent again, and steps that several devices
+counted are taken once. If the import is interrupted, run the same command again to resume it.
+
+With --dry-run and --json, it prints one line for each file: {"file", "format", "stored": [{"what", "value", "unit", "time",
+"about", "type", "category", "month", "line"}], "leftOut": [{"line", "column", "code", "text"}], "people"}. "about" is "you"
+for entries that name no patient.`,
+  arguments: { '<files...>': 'files or folders to import' },
   options: {
-    ...PERSON_OPTIONS,
-    ...RETRY_OPTIONS,
+    '--dry-run': 'show what would be stored and skipped; needs no node or keys',
+    ...PATIENT_OPTION,
     ...IMPORT_OPTIONS,
-    patient: { type: 'string' },
-    checkpoint: { type: 'string' },
-    label: { type: 'string' },
-    'dry-run': { type: 'boolean' },
-    yes: { type: 'boolean' },
-    undo: { type: 'boolean' },
-    json: { type: 'boolean' },
+    '--checkpoint <file>': 'where to save progress (default: beside the file; deleted at the end)',
+    '--label <studies>': 'also share with these studies, separated by commas',
+    '--yes': 'do not ask any questions',
+    '--undo': 'undo the last import of this file, using the journal beside it',
+    ...RETRY_OPTION,
+    ...JSON_OPTION,
+    ...PERSON_OPTIONS,
   },
-  positionals: { min: 1, max: ARGUMENTS_MAX },
   run: importFiles,
 };
 

@@ -14,25 +14,30 @@ import { textListOption, textOption, UsageError, type OptionValues } from '../..
 
 /** Options by which a person says once what a file leaves open. */
 export const IMPORT_OPTIONS = {
-  format: { type: 'string' },
-  zone: { type: 'string' },
-  unit: { type: 'string', multiple: true },
-  'date-order': { type: 'string' },
-  'days-since': { type: 'string' },
-  column: { type: 'string', multiple: true },
-  about: { type: 'string', multiple: true },
+  '--format <format>': {
+    description: 'file format; detected from the content by default',
+    choices: IMPORT_FORMATS,
+  },
+  '--zone <zone>': 'time zone of times that have none, such as Europe/Berlin, +01:00 or UTC',
+  '--unit <unit>': {
+    description: 'unit of values that have none: mg/dL, or glucose=mg/dL for one column',
+    repeatable: true,
+  },
+  '--date-order <order>': {
+    description: 'order of day, month and year in dates such as 03/04/2026',
+    choices: DATE_ORDERS,
+  },
+  '--days-since <year>': 'epoch of spreadsheet dates such as 44632: 1900, or 1904 for files from old Macs',
+  '--column <heading=measure>': {
+    description: 'what a column holds, such as "RR oben=systolic"',
+    repeatable: true,
+  },
+  '--about <patient>': {
+    description:
+      "whose records to take from a file about several people: the Patient's id or name in the file",
+    repeatable: true,
+  },
 } as const;
-export const IMPORT_OPTIONS_USAGE =
-  '[--zone <zone>] [--unit <unit>] [--date-order <order>] [--days-since <year>] [--column <heading=measure>] [--format <format>]';
-export const IMPORT_OPTIONS_HELP = `
-  --zone <zone>              where times without a zone were written: Europe/Berlin, +01:00, UTC
-  --unit <unit>              of values that name none: mg/dL, or glucose=mg/dL for one column; may be repeated
-  --date-order <order>       of dates such as 03/04/2026: dmy (day first), mdy (month first) or ymd
-  --days-since <year>        of dates that a spreadsheet left as numbers such as 44632: 1900, or 1904 in files of old Macs
-  --column <heading=measure> what a column holds, e.g. "RR oben=systolic" or "Wann=time"; may be repeated
-  --about <patient>          whose records to take when they are not only the patient's own, by the id of the Patient in
-                             the file, or by the name that it has for them; may be repeated
-  --format <format>          ${IMPORT_FORMATS.join(', ')}; default: by content`;
 
 /** @throws UsageError that shows the form */
 export function parseImportOptions(values: OptionValues): ImportAnswers & { readonly format?: ImportFormat } {

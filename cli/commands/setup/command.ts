@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { userInfo } from 'node:os';
@@ -13,8 +14,8 @@ import {
   type Command,
   type OptionValues,
 } from '../../command.ts';
-import { API_PORT_DEFAULT, initCommand, PEER_PORT_DEFAULT } from '../init.ts';
-import { keysCommand } from '../keys.ts';
+import { API_PORT_DEFAULT, initNode, PEER_PORT_DEFAULT } from '../init.ts';
+import { createKeys } from '../keys.ts';
 import { promptForSetup, type SetupAnswers } from './prompts.ts';
 import { nginxSite, systemdUnit } from './service-files.ts';
 
@@ -23,41 +24,33 @@ const SITE = 'phr-nginx.conf';
 
 export const setupCommand: Command = {
   name: 'setup',
-  summary: 'prepare a new node: asks what it needs, makes keys, configuration and service files',
-  usage:
-    '[--name <name>] [--dir <directory>] [--announce <address>] [--public-origin <https://host>] [--administrator <file>]... [--passphrase-file <file>]... [--port <port>] [--api-port <port>] [--certificate <file>] [--certificate-key <file>] [--tls] [--user <name>]',
-  help: `
-Asks for what the flags leave open, then does what "phr keys" and "phr init" do, and writes a systemd unit and, for pages
-with a public name, a site for nginx. Says what comes next. Overwrites nothing. Without a terminal, --name, --announce and
-two administrators must be given.
+  summary: 'set up a new node step by step',
+  description: `
+Asks for whatever the options leave open, then creates the administrators' keys, the node's key and configuration, a
+systemd unit and, for a public dashboard, an nginx site. It overwrites nothing and ends with the next steps. Without a
+terminal, you must give --name, --announce and two administrators.
 
-  --name <name>              short name of the institution
-  --dir <directory>          a new folder for key, configuration and data (default node)
-  --announce <address>       where the other institutions reach the node: a name or an IP address
-  --public-origin <origin>   https://host that people type for the pages
-  --administrator <file>     public keys of an administrator, as "phr keys" writes them
-  --passphrase-file <file>   makes the keys of an administrator here; the first line is the passphrase
-  --port <port>              for the other nodes (default ${PEER_PORT_DEFAULT})
-  --api-port <port>          of API and pages, on loopback (default ${API_PORT_DEFAULT})
-  --tls                      the node itself serves the pages on port 443: no proxy is needed
-  --certificate <file>       for nginx or --tls (default /etc/ssl/phr/fullchain.pem)
-  --certificate-key <file>   for nginx or --tls (default /etc/ssl/private/phr.pem)
-  --user <name>              of the service (default: who runs this, or phr when that is root)`,
+Founding a network takes at least four institutions, each with two administrators.`,
   options: {
-    name: { type: 'string' },
-    dir: { type: 'string' },
-    announce: { type: 'string' },
-    'public-origin': { type: 'string' },
-    administrator: { type: 'string', multiple: true },
-    'passphrase-file': { type: 'string', multiple: true },
-    port: { type: 'string' },
-    'api-port': { type: 'string' },
-    certificate: { type: 'string' },
-    'certificate-key': { type: 'string' },
-    tls: { type: 'boolean' },
-    user: { type: 'string' },
+    '--name <name>': 'short name of the institution',
+    '--dir <directory>': 'a new directory for the key, configuration and data (default: node)',
+    '--announce <address>': 'host name or IP address at which other institutions reach the node',
+    '--public-origin <origin>': 'https:// address of the dashboard',
+    '--administrator <file>': {
+      description: 'public keys of an administrator, from "phr keys"',
+      repeatable: true,
+    },
+    '--passphrase-file <file>': {
+      description: "create an administrator's keys here, with the passphrase in the file's first line",
+      repeatable: true,
+    },
+    '--port <port>': `port for other nodes (default: ${PEER_PORT_DEFAULT})`,
+    '--api-port <port>': `loopback port of the API and dashboard (default: ${API_PORT_DEFAULT})`,
+    '--tls': 'serve the dashboard on port 443 without a proxy',
+    '--certificate <file>': 'certificate for nginx or --tls (default: /etc/ssl/phr/fullchain.pem)',
+    '--certificate-key <file>': 'its key (default: /etc/ssl/private/phr.pem)',
+    '--user <name>': 'user of the service (default: you, or phr if you are root)',
   },
-  positionals: { min: 0, max: 0 },
   async run({ values, io }) {
     const plan = setupPlan(values);
     const answers = await promptForSetup(io, values);
@@ -68,9 +61,8 @@ two administrators must be given.
     if (taken !== undefined) throw new UsageError(`${taken} is there already: choose another folder`);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const made = await makeAdministrators(io, answers);
-    const code = await initCommand.run({
+    const code = await initNode({
       values: initArguments(answers, plan, [...answers.administrators, ...made]),
-      positionals: [],
       io,
     });
     if (code !== EXIT.ok) return code;
@@ -110,18 +102,17 @@ function setupPlan(values: OptionValues): Plan {
 }
 
 /** Keystore and public keys of each administrator whose keys are made here. */
-const keyFiles = ({ passphraseFiles }: SetupAnswers): [keystore: string, publicKeys: string][] =>
-  passphraseFiles.map((_, index) => [`admin-${index + 1}.keystore`, `admin-${index + 1}.json`]);
+const keyFiles = ({ passphrases }: SetupAnswers): [keystore: string, publicKeys: string][] =>
+  passphrases.map((_, index) => [`admin-${index + 1}.keystore`, `admin-${index + 1}.json`]);
 
 /** @returns files with the public keys */
 async function makeAdministrators(io: CliIo, answers: SetupAnswers): Promise<string[]> {
   const made: string[] = [];
   for (const [index, [keystore, publicKeys]] of keyFiles(answers).entries()) {
     io.out(`administrator ${index + 1}: write the recovery code on paper, it is shown once\n`);
-    const out = join(answers.directory, keystore);
     const shown = join(answers.directory, publicKeys);
-    const values = { 'passphrase-file': answers.passphraseFiles[index], out, public: shown };
-    await keysCommand.run({ values, positionals: [], io });
+    const values = { out: join(answers.directory, keystore), public: shown };
+    await createKeys({ values, io }, answers.passphrases[index] ?? assert.fail('no passphrase'));
     made.push(shown);
   }
   return made;
@@ -154,13 +145,13 @@ function writeServiceFiles({ directory, publicOrigin }: SetupAnswers, plan: Plan
 }
 
 function nextSteps(answers: SetupAnswers, { port, user, isTls, certificateKey }: Plan): string {
-  const { directory, publicOrigin, passphraseFiles } = answers;
+  const { directory, publicOrigin, passphrases } = answers;
   const owner =
     user === userInfo().username
       ? []
       : [`Give the folder to the service's user: useradd --system ${user}; chown -R ${user}: ${directory}`];
   const steps = [
-    ...(passphraseFiles.length > 0
+    ...(passphrases.length > 0
       ? [`Give each administrator their keystore and recovery code, and delete the keystore here.`]
       : []),
     `Send ${join(directory, 'institution.json')} to the other institutions, and take theirs.`,

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { ConfigError, parseConfig } from '#node/config';
 import { textListOption, textOption, UsageError, type CliIo, type OptionValues } from '../../command.ts';
 import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership/institution-entry.ts';
-import { readPassphrase } from '../../files/passphrase-file.ts';
+import { obtainPassphrase, readPassphraseFile } from '../../passphrase.ts';
 
 /** What `phr setup` has to know of a new node. */
 export interface SetupAnswers {
@@ -17,7 +17,7 @@ export interface SetupAnswers {
   /** Files with the public keys of administrators. */
   administrators: string[];
   /** One for each administrator whose keys are made here. */
-  passphraseFiles: string[];
+  passphrases: string[];
 }
 
 interface Question {
@@ -76,12 +76,14 @@ export async function promptForSetup(io: CliIo, values: OptionValues): Promise<S
 async function administratorsOf(
   io: CliIo,
   values: OptionValues,
-): Promise<Pick<SetupAnswers, 'administrators' | 'passphraseFiles'>> {
+): Promise<Pick<SetupAnswers, 'administrators' | 'passphrases'>> {
   const keysIn = (file: string): string => readJsonFile(resolve(io.cwd, file), publicKeysTextSchema).sign;
   const administrators = textListOption(values, 'administrator');
-  const passphraseFiles = textListOption(values, 'passphrase-file');
-  while (administrators.length + passphraseFiles.length < ADMINISTRATORS_MIN) {
-    const number = administrators.length + passphraseFiles.length + 1;
+  const passphrases = textListOption(values, 'passphrase-file').map((file) =>
+    readPassphraseFile(resolve(io.cwd, file)),
+  );
+  while (administrators.length + passphrases.length < ADMINISTRATORS_MIN) {
+    const number = administrators.length + passphrases.length + 1;
     if (io.ask === undefined)
       throw new UsageError(
         'two administrators decide about accounts: name each by --administrator or --passphrase-file',
@@ -96,26 +98,15 @@ async function administratorsOf(
         faultOf: (text) => (text === '' ? undefined : validateAnswer(() => keysIn(text))),
       },
     );
-    if (file !== '') {
-      administrators.push(file);
-      continue;
+    if (file !== '') administrators.push(file);
+    else {
+      const label = `New passphrase of administrator ${number}, who should type it in private`;
+      passphrases.push(await obtainPassphrase({ values: {}, io }, { label, isNew: true }));
     }
-    passphraseFiles.push(
-      await answerTo(
-        io,
-        {},
-        {
-          option: 'passphrase-file',
-          text: 'File whose first line is the passphrase of this administrator, who types it alone',
-          faultOf: (text) => validateAnswer(() => readPassphrase(resolve(io.cwd, text))),
-        },
-      ),
-    );
   }
-  for (const file of passphraseFiles) readPassphrase(resolve(io.cwd, file));
   if (new Set(administrators.map(keysIn)).size < administrators.length)
     throw new UsageError('one administrator is named twice, and two have to agree');
-  return { administrators, passphraseFiles };
+  return { administrators, passphrases };
 }
 
 async function answerTo(

@@ -17,7 +17,7 @@ import { genesisFile } from '../prepare.ts';
 import { inspectNodes, requireAlive } from '../processes/readiness.ts';
 import { seededNodeRoot, seededPersonRoot } from '../seeded-keys.ts';
 import { requireDevnetState, writeDevnetState } from '../state-file.ts';
-import { dataDirOption } from './up.ts';
+import { DATA_OPTION, dataDirOption } from './up.ts';
 
 /** Votes take a block each; the change is stated for a height after them. */
 const ACTIVATION_DELAY_BLOCKS = 10;
@@ -25,15 +25,14 @@ const JOIN_TIMEOUT_MS = 180_000;
 
 export const addNodeCommand: Command = {
   name: 'add-node',
-  summary: 'let one more institution join the running network',
-  usage: '[--data <directory>] [--from-height <n>]',
-  help: `
-Makes the keys and configuration of the next node (n5, n6, ...), applies, has two administrators each of more than two
-thirds of the institutions agree, starts it, and waits until it decides with the others.
-
-  --from-height <n>   first height that it decides (default ${ACTIVATION_DELAY_BLOCKS} ahead)`,
-  options: { data: { type: 'string' }, 'from-height': { type: 'string' } },
-  positionals: { min: 0, max: 0 },
+  summary: 'add an institution to the running network',
+  description: `
+Creates the keys and configuration of the next node (n5, n6 and so on), has the administrators vote to admit it, starts
+it, and waits until it takes part in consensus.`,
+  options: {
+    '--from-height <n>': `first height at which it votes (default: ${ACTIVATION_DELAY_BLOCKS} blocks ahead)`,
+    ...DATA_OPTION,
+  },
   async run({ values, io }) {
     const fromHeight = numberOption(values, 'from-height', { min: 1, max: 999_999_999 });
     const dataDir = dataDirOption(values, io);

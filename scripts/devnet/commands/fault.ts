@@ -1,32 +1,26 @@
-import { EXIT, UsageError, type Command } from '#cli';
+import { EXIT, type Command } from '#cli';
 import { requireNode, signalNode, startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
 import { removeDevnet } from '../prepare.ts';
 import { waitReady } from '../processes/readiness.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';
-import { dataDirOption } from './up.ts';
+import { DATA_OPTION, dataDirOption } from './up.ts';
 
-const data = { type: 'string' } as const;
 const FAULTS = ['kill', 'restart', 'pause', 'resume'] as const;
 type Fault = (typeof FAULTS)[number];
 
 export const faultCommand: Command = {
   name: 'fault',
   summary: 'kill, restart, pause or resume one node',
-  usage: `${FAULTS.join('|')} <node> [--data <directory>]`,
-  help: `
-  kill      SIGKILL: no farewell, no flush
-  restart   start it again, killing it first when it runs
-  pause     SIGSTOP: it keeps its connections and says nothing
-  resume    SIGCONT`,
-  options: { data },
-  positionals: { min: 2, max: 2 },
+  description: `
+Injects a fault. "kill" sends SIGKILL, so the node flushes nothing. "restart" starts the node again, killing it first if
+it is running. "pause" sends SIGSTOP, so the node keeps its connections but does not answer. "resume" sends SIGCONT.`,
+  arguments: { '<fault>': { description: 'what to do', choices: FAULTS }, '<node>': 'name of the node' },
+  options: DATA_OPTION,
   async run({ values, positionals, io }) {
     const dataDir = dataDirOption(values, io);
-    const [verb = '', name = ''] = positionals;
-    if (!isFault(verb))
-      throw new UsageError(`no fault "${verb.slice(0, 64)}"; there are ${FAULTS.join(', ')}`);
+    const [fault, name] = positionals as [Fault, string];
     requireNode(dataDir, name);
-    io.out(`${name} ${await applyFault(dataDir, verb, name)}\n`);
+    io.out(`${name} ${await applyFault(dataDir, fault, name)}\n`);
     return EXIT.ok;
   },
 };
@@ -49,17 +43,11 @@ async function applyFault(dataDir: string, fault: Fault, name: string): Promise<
   }
 }
 
-function isFault(word: string): word is Fault {
-  return FAULTS.some((fault) => fault === word);
-}
-
 export const downCommand: Command = {
   name: 'down',
-  summary: 'end every node of a devnet',
-  usage: '[--data <directory>]',
-  help: 'Asks each node to end and makes those that do not. The data stays.',
-  options: { data },
-  positionals: { min: 0, max: 0 },
+  summary: 'stop all nodes and keep their data',
+  description: 'Asks each node to stop, and kills those that do not. The data is kept.',
+  options: DATA_OPTION,
   async run({ values, io }) {
     const { ended, forced } = await stopNodes(dataDirOption(values, io));
     io.out(ended.length === 0 ? 'nothing was running\n' : `ended ${ended.join(', ')}\n`);
@@ -70,11 +58,9 @@ export const downCommand: Command = {
 
 export const resetCommand: Command = {
   name: 'reset',
-  summary: 'end every node and remove the data',
-  usage: '[--data <directory>]',
-  help: 'Removes the directory only when it holds a devnet.',
-  options: { data },
-  positionals: { min: 0, max: 0 },
+  summary: 'stop all nodes and delete their data',
+  description: 'Stops all nodes and deletes the directory, but only if it holds a devnet.',
+  options: DATA_OPTION,
   async run({ values, io }) {
     const dataDir = dataDirOption(values, io);
     requireDevnetState(dataDir);

@@ -1,20 +1,32 @@
-import type { Command } from '#cli';
+import { EXIT, type CommandLine } from '#cli';
+import { DevnetError } from '../devnet-error.ts';
+import { DEVNET_COMMAND } from '../entry-points.ts';
 import { addNodeCommand } from './add-node.ts';
 import { accountsCommand, devnetStatusCommand, envCommand, logsCommand } from './inspect.ts';
 import { demoCommand } from '../demo/command.ts';
 import { downCommand, faultCommand, resetCommand } from './fault.ts';
 import { upCommand } from './up.ts';
 
-/** The commands of `phr devnet`, in the order of its help. */
-export const DEVNET_COMMANDS: readonly Command[] = [
-  upCommand,
-  devnetStatusCommand,
-  envCommand,
-  accountsCommand,
-  logsCommand,
-  demoCommand,
-  addNodeCommand,
-  faultCommand,
-  resetCommand,
-  downCommand,
-];
+export const DEVNET_COMMAND_LINE: CommandLine = {
+  name: DEVNET_COMMAND,
+  description:
+    'Runs a PHR Mesh network on this machine, for development. Anyone can compute its keys, so never store real data in it.',
+  commands: [
+    demoCommand,
+    upCommand,
+    devnetStatusCommand,
+    accountsCommand,
+    envCommand,
+    logsCommand,
+    addNodeCommand,
+    faultCommand,
+    downCommand,
+    resetCommand,
+  ],
+  describeError: (error) => ({
+    ...(error instanceof DevnetError
+      ? { code: error.code, message: error.message }
+      : { code: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }),
+    exitCode: EXIT.error,
+  }),
+};

@@ -8,7 +8,15 @@ import {
   unwatchFile,
   watchFile,
 } from 'node:fs';
-import { describeNetworkCondition, EXIT, flagOption, numberOption, type Command, type ExitCode } from '#cli';
+import {
+  describeNetworkCondition,
+  EXIT,
+  flagOption,
+  JSON_OPTION,
+  numberOption,
+  type Command,
+  type ExitCode,
+} from '#cli';
 import { fhirAccess } from '../processes/fhir-server.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { requireNode } from '../processes/lifecycle.ts';
@@ -16,20 +24,19 @@ import { genesisFile } from '../prepare.ts';
 import { inspectNodes, type DevnetNodeState } from '../processes/readiness.ts';
 import { accountTable, seededAccounts } from '../scenario/accounts.ts';
 import { requireDevnetState } from '../state-file.ts';
-import { dataDirOption } from './up.ts';
+import { DATA_OPTION, dataDirOption } from './up.ts';
 
 const LOG_LINES_DEFAULT = 40;
 const FOLLOW_MS = 200;
-const data = { type: 'string' } as const;
-const json = { type: 'boolean' } as const;
 
 export const devnetStatusCommand: Command = {
   name: 'status',
-  summary: 'every node: process, height, condition',
-  usage: '[--data <directory>] [--json]',
-  help: 'Exit codes: 0 all nodes answer and agree, 3 some do not, 4 none answers.',
-  options: { data, json },
-  positionals: { min: 0, max: 0 },
+  summary: 'show the process, height and condition of each node',
+  description: `
+Shows the process, height and condition of each node.
+
+Exit codes: 0 all nodes answer and agree, 3 some do not, 4 none answers.`,
+  options: { ...DATA_OPTION, ...JSON_OPTION },
   async run({ values, io }) {
     const views = await inspectNodes(dataDirOption(values, io));
     if (flagOption(values, 'json')) {
@@ -58,11 +65,9 @@ function statusRow(view: DevnetNodeState): string {
 
 export const envCommand: Command = {
   name: 'env',
-  summary: 'addresses and files as shell variables',
-  usage: '[--data <directory>]',
-  help: 'Prints lines for eval "$(npm run --silent devnet -- env)".',
-  options: { data },
-  positionals: { min: 0, max: 0 },
+  summary: 'print addresses and files as shell variables',
+  description: 'Prints addresses and files as shell variables. Load them with eval "$(phr devnet env)".',
+  options: DATA_OPTION,
   run({ values, io }) {
     const dataDir = dataDirOption(values, io);
     const { plan } = requireDevnetState(dataDir);
@@ -77,13 +82,11 @@ export const envCommand: Command = {
 
 export const accountsCommand: Command = {
   name: 'accounts',
-  summary: 'the seeded people, their passphrases and dashboards (DEV ONLY)',
-  usage: '[--data <directory>] [--json]',
-  help: `
-Administrators, and everybody of the scenario that was played. Account name and passphrase sign in at the dashboard of
-the person's own institution. These keys are computed from the public seed. A real node refuses them.`,
-  options: { data, json },
-  positionals: { min: 0, max: 0 },
+  summary: 'list the test accounts and their passphrases',
+  description: `
+Lists the administrators and the people of the scenario. Each signs in with account name and passphrase at their own
+institution's dashboard. Their keys are computed from the public seed, and a real node refuses them.`,
+  options: { ...DATA_OPTION, ...JSON_OPTION },
   run({ values, io }) {
     const { plan, scenario } = requireDevnetState(dataDirOption(values, io));
     const accounts = seededAccounts(plan, scenario ?? 'empty');
@@ -95,13 +98,13 @@ the person's own institution. These keys are computed from the public seed. A re
 
 export const logsCommand: Command = {
   name: 'logs',
-  summary: 'the last log lines of one or all nodes',
-  usage: '[<node>] [--lines <n>] [--follow] [--data <directory>]',
-  help: `
-  --lines <n>   how many (default ${LOG_LINES_DEFAULT})
-  --follow      go on until Ctrl-C`,
-  options: { data, lines: { type: 'string' }, follow: { type: 'boolean' } },
-  positionals: { min: 0, max: 1 },
+  summary: 'print the latest log lines',
+  arguments: { '[node]': 'name of a node (default: all)' },
+  options: {
+    '--lines <n>': `number of lines for each node (default: ${LOG_LINES_DEFAULT})`,
+    '--follow': 'keep printing until Ctrl-C',
+    ...DATA_OPTION,
+  },
   async run({ values, positionals, io }) {
     const dataDir = dataDirOption(values, io);
     const lines = numberOption(values, 'lines', { min: 1, max: 100_000 }) ?? LOG_LINES_DEFAULT;

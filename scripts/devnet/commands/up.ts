@@ -23,6 +23,7 @@ import {
   NODES_DEFAULT,
   NODES_MAX,
   planDevnet,
+  SCENARIOS,
   SEED_DEFAULT,
   type DevnetPlan,
 } from '../plan.ts';
@@ -34,38 +35,31 @@ import { playScenario, requireHomes, scenarioNamed } from '../scenario/scenario.
 import { readDevnetState, requireDevnetState } from '../state-file.ts';
 
 export const DATA_DEFAULT = '.devnet';
+export const DATA_OPTION = { '--data <directory>': `the devnet's directory (default: ${DATA_DEFAULT})` };
 const WATCH_MS = 250;
 
 export const upCommand: Command = {
   name: 'up',
-  summary: 'start the network, and stop it with Ctrl-C',
-  usage:
-    '[--scenario clinic|empty] [--nodes <n>] [--seed <text>] [--data <directory>] [--port <first port>] [--fresh] [--detach]',
-  help: `
-Starts one process for each institution on this machine and waits until they agree. The same seed, size and port give
-the same keys and genesis; a second "up" goes on at the height where the first one ended. DEV ONLY: anybody can compute
-these keys.
+  summary: 'start the network; Ctrl-C stops it',
+  description: `
+Starts one process for each institution and waits until they agree. The same seed, size and port give the same keys and
+genesis, and a second "up" resumes where the first one stopped.
 
-  --scenario <name>    empty: administrators alone (default); clinic: patients with charts and a month of wearables,
-                       doctors, studies, requests, grants, emergencies, so that every page of the dashboard has
-                       something in it, and a FHIR server of one doctor, see "env"; needs four nodes, takes about a
-                       minute, and is kept by a later "up"
-  --nodes <n>          institutions (default ${NODES_DEFAULT}: north, east, south, west; then n5, n6, ...)
-  --seed <text>        where keys come from (default ${SEED_DEFAULT})
-  --data <directory>   default ${DATA_DEFAULT}
-  --port <port>        first of the ports (default ${BASE_PORT_DEFAULT})
-  --fresh              remove what an earlier devnet left in the directory
-  --detach             return when the network is ready; "down" ends it`,
+The "empty" scenario has only administrators. The "clinic" scenario adds patients with charts and a month of wearable
+data, doctors, studies, requests, grants, emergencies and one doctor's FHIR server (see "env"). It needs four nodes, takes
+about a minute, and is kept by a later "up".`,
   options: {
-    scenario: { type: 'string' },
-    nodes: { type: 'string' },
-    seed: { type: 'string' },
-    data: { type: 'string' },
-    port: { type: 'string' },
-    fresh: { type: 'boolean' },
-    detach: { type: 'boolean' },
+    '--scenario <name>': {
+      description: 'what to fill the network with; empty by default',
+      choices: SCENARIOS,
+    },
+    '--nodes <n>': `number of institutions: north, east, south, west, n5 and so on (default: ${NODES_DEFAULT})`,
+    '--seed <text>': `seed for all keys (default: ${SEED_DEFAULT})`,
+    ...DATA_OPTION,
+    '--port <port>': `first port (default: ${BASE_PORT_DEFAULT})`,
+    '--fresh': "delete an earlier devnet's data first",
+    '--detach': 'return when the network is ready; stop it with "down"',
   },
-  positionals: { min: 0, max: 0 },
   async run({ values, io }) {
     const dataDir = dataDirOption(values, io);
     const fresh = flagOption(values, 'fresh');

@@ -14,23 +14,16 @@ const NODES = 4;
 
 export const demoCommand: Command = {
   name: 'demo',
-  summary: 'play the whole mission on four real nodes and assert every claim',
-  usage: '[--data <directory>] [--port <first port>] [--keep] [--verbose]',
-  help: `
-Starts four nodes on fresh data and ports that are free, plays eleven steps with people in processes of their own, prints
-one line a step, and ends with "n of 11 true". Exit code 0 only if all are true.
-
-  --data <directory>   default ${join(DATA_DEFAULT, 'demo')}; removed afterwards when all is true
-  --port <port>        first port to try
-  --keep               keep the data in any case
-  --verbose            show how far long steps are`,
+  summary: 'run the whole story on four nodes and check every step',
+  description: `
+Starts four nodes with fresh data on free ports, runs eleven steps with each person in a separate process, and prints one
+line for each step. The exit code is 0 only if all steps pass.`,
   options: {
-    data: { type: 'string' },
-    port: { type: 'string' },
-    keep: { type: 'boolean' },
-    verbose: { type: 'boolean' },
+    '--data <directory>': `where the data goes; deleted if all steps pass (default: ${join(DATA_DEFAULT, 'demo')})`,
+    '--port <port>': 'first port to try',
+    '--keep': 'keep the data even if all steps pass',
+    '--verbose': 'show the progress of long steps',
   },
-  positionals: { min: 0, max: 0 },
   async run({ values, io }) {
     const dataDir = resolve(io.cwd, textOption(values, 'data') ?? join(DATA_DEFAULT, 'demo'));
     const port = numberOption(values, 'port', { min: 1024, max: 30_000 });

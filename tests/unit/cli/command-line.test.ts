@@ -19,6 +19,11 @@ import { describeError } from '#cli';
 import { explainErrorCode } from '../../../cli/errors/guide.ts';
 import { phr } from './run-phr.ts';
 
+function describedError(error: Error): string {
+  const { message, advice } = describeError(error);
+  return `${message}\n  ${advice}`;
+}
+
 const cleanups: (() => void)[] = [];
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), 'phr-words-'));
@@ -31,8 +36,8 @@ afterEach(() => {
 
 describe('words', () => {
   it('answers help with 0 and a missing, unknown or misspelt word with 2', async () => {
-    expect((await phr(['--help'])).out).toMatch(/check.*explain/s);
-    expect((await phr(['help', 'start'])).out).toMatch(/usage: phr start --config/);
+    expect((await phr(['--help'])).out).toMatch(/Run a node:.*check.*Learn and get help:.*explain/s);
+    expect((await phr(['help', 'start'])).out).toMatch(/Usage: phr start.*--config.*PHR_CONFIG/s);
     expect((await phr(['start', '--help'])).code).toBe(0);
     for (const words of [
       [],
@@ -82,16 +87,16 @@ describe('words', () => {
     expect(code).toBe(1);
     expect(err).toMatch(/config-unreadable.*cannot be read.*Check the path/s);
     const taken = Object.assign(new Error('listen EADDRINUSE: 127.0.0.1:7401'), { code: 'EADDRINUSE' });
-    expect(describeError(taken)).toMatch(/7401.*Another program listens.*Stop it, or change/s);
+    expect(describedError(taken)).toMatch(/7401.*Another program listens.*Stop it, or change/s);
     const locked = new StorageError('directory-locked', { facts: { pid: 4711 } });
-    expect(describeError(locked)).toMatch(/pid 4711.*Stop it first/s);
+    expect(describedError(locked)).toMatch(/pid 4711.*Stop it first/s);
     const api = {
       code: 'unauthorized',
       message: 'Sign in.',
       safe: 'Records are safe.',
       action: 'Sign in.',
     } as const;
-    expect(describeError(new ClientError('refused', {}, { api }))).toMatch(
+    expect(describedError(new ClientError('refused', {}, { api }))).toMatch(
       /^refused: unauthorized\n  The network does not know this key/,
     );
   });
@@ -179,6 +184,16 @@ describe('status', () => {
       ...status,
       condition,
     });
+  });
+
+  it('colours the condition only where colours are on, and never in JSON', async () => {
+    const { config } = await serving({ ...status, name: '\u001B[31mnorth' });
+    const words = ['status', '--config', config];
+    const { out } = await phr(words, { hasColors: true });
+    expect(out).toContain('\u001B[32mworking');
+    expect(out).not.toContain('\u001B[31m');
+    expect((await phr(words)).out).not.toContain('\u001B');
+    expect((await phr([...words, '--json'], { hasColors: true })).out).not.toContain('\u001B');
   });
 
   it('answers a fork with exit code 3 and an alarm, although the network works', async () => {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nobleBackend, toHex, utf8 } from '#crypto';
 import { verifyEmergencyReceipt, type PhrClient } from '#client/sdk';
 import { importBundle } from '#client/clinical';
-import { runEmergencySubcommand } from '../../../cli/commands/emergency.ts';
+import { EMERGENCY_ACTIONS } from '../../../cli/commands/emergency.ts';
 import { emptyImportReport, runImport } from '../../../cli/commands/import/run.ts';
 import { allergyFixture, uploadRecordFixture } from '../dashboard-app/worker/helpers.ts';
 import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
@@ -34,7 +34,7 @@ beforeAll(async () => {
 /** One step as a person whose client is there; what it said. */
 async function step(
   client: PhrClient,
-  verb: string,
+  verb: keyof typeof EMERGENCY_ACTIONS,
   values: Record<string, string | boolean | string[]> = {},
 ) {
   let [out, err] = ['', ''];
@@ -44,7 +44,7 @@ async function step(
     cwd: folder,
     signal: new AbortController().signal,
   };
-  const code = await runEmergencySubcommand(client, verb, { values, io });
+  const code = await EMERGENCY_ACTIONS[verb](client, { values, io });
   return {
     code,
     out,
@@ -130,7 +130,7 @@ describe('phr emergency', () => {
   it('says which word is wrong before it asks a node', async () => {
     const { bob } = clinic;
     const patient = toHex(clinic.maria.keys.id);
-    const wrong: [string, Record<string, string>, RegExp][] = [
+    const wrong: [keyof typeof EMERGENCY_ACTIONS, Record<string, string>, RegExp][] = [
       ['ask', { patient: 'maria', reason: 'ETREAT', text: 'why' }, /patient takes 64/],
       ['ask', { patient, reason: 'CURIOUS', text: 'why' }, /ETREAT, BTG, DISASTER/],
       ['ask', { patient, reason: 'BTG' }, /text is missing/],
@@ -138,7 +138,6 @@ describe('phr emergency', () => {
       ['countersign', {}, /emergency is missing/],
       ['review', { emergency: patient, verdict: 'fine' }, /justified, not-justified/],
       ['open', { emergency: patient }, /out is missing/],
-      ['__proto__', {}, /no step/],
     ];
     for (const [verb, values, words] of wrong) {
       const error = await failing(step(bob, verb, values));

@@ -2,16 +2,13 @@ import { runCli, type CliIo, type StartNode } from '#cli';
 
 const noNode: StartNode = () => Promise.reject(new Error('no node in this test'));
 /** Runs one command line and collects what it says. */
-export async function phr(
-  words: string[],
-  options: { cwd?: string; startNode?: StartNode; signal?: AbortSignal; ask?: CliIo['ask'] } = {},
-) {
+export async function phr(words: string[], options: Partial<CliIo> & { startNode?: StartNode } = {}) {
   let out = '';
   let err = '';
   const io = {
+    ...options,
     out: (text: string) => void (out += text),
     err: (text: string) => void (err += text),
-    ask: options.ask,
     cwd: options.cwd ?? '/',
     signal: options.signal ?? new AbortController().signal,
   };

@@ -95,14 +95,19 @@ describe('phr setup', () => {
       'absent.json',
       'anna.json',
       '',
-      'passphrase',
+      PASSPHRASE,
+      PASSPHRASE,
     ];
     const asked: string[] = [];
     const ask = (question: string): Promise<string> => {
       asked.push(question);
       return Promise.resolve(answers.shift() ?? expect.unreachable(question));
     };
-    const { code, out, err } = await phr(['setup'], { cwd, ask });
+    const askSecret = (question: string): Promise<string> => {
+      expect(answers[0]).toBe(PASSPHRASE);
+      return ask(question);
+    };
+    const { code, out, err } = await phr(['setup'], { cwd, ask, askSecret });
     expect(code).toBe(0);
     expect(answers).toEqual([]);
     expect(asked.every((question) => !question.includes('\n'))).toBe(true);

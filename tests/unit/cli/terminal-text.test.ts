@@ -3,66 +3,36 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { EXIT, type CliIo, type Command } from '../../../cli/command.ts';
-import { runCommandLine } from '../../../cli/command-line.ts';
+import { allCommands, buildProgram, commandPath, runCommandLine } from '../../../cli/command-line.ts';
 import { phrCommandLine } from '../../../cli/program.ts';
 import { createProgressDisplay, formatProgressLine } from '../../../cli/terminal/progress.ts';
-import { usageTokens, wrapHelp, wrapLine, wrapUsage } from '../../../cli/terminal/text.ts';
+import { printFinding, wrapLine } from '../../../cli/terminal/text.ts';
 import { phr } from './run-phr.ts';
 
-const { commands } = phrCommandLine(() => Promise.reject(new Error('no node in this test')));
+const program = buildProgram(phrCommandLine(() => Promise.reject(new Error('no node in this test'))));
 const wordsOf = (text: string): string[] => text.split(/\s+/).filter((word) => word !== '');
 
-describe('help on a terminal of 80 columns', () => {
-  it.each(commands)('of $name fits, and loses and tears no word', async (command: Command) => {
-    const { out } = await phr([command.name, '--help']);
-    for (const line of out.split('\n')) expect(line.length, line).toBeLessThanOrEqual(80);
-    expect(wordsOf(out)).toEqual([
-      ...wordsOf(`usage: phr ${command.name} ${command.usage}`),
-      ...wordsOf(command.help),
-    ]);
+describe('text on a terminal', () => {
+  it('fits the help of every command into 80 columns', async () => {
+    // The devnet's help comes from another process.
+    for (const command of allCommands(program).filter((one) => one.name() !== 'devnet')) {
+      const path = commandPath(command);
+      const { code, out } = await phr([...path.split(' ').slice(1), '--help']);
+      expect([code, out.slice(0, 7 + path.length)]).toEqual([0, `Usage: ${path}`]);
+      for (const line of out.split('\n')) expect(line.length, line).toBeLessThanOrEqual(80);
+    }
   });
 
-  it('joins the lines of a paragraph, hangs what an option is, and keeps the items of a list apart', () => {
-    const help = [
-      'Reads the file, seals every record on this machine, stores',
-      'it, and says what it left out.',
-      '',
-      '  --format <format>   bundle (default): a collection of everything',
-      '                      that there is',
-      '                      ndjson: one a line',
-    ].join('\n');
-    expect(wrapHelp(help, 48)).toBe(
-      [
-        'Reads the file, seals every record on this',
-        'machine, stores it, and says what it left out.',
-        '',
-        '  --format <format>   bundle (default): a',
-        '                      collection of everything',
-        '                      that there is',
-        '                      ndjson: one a line',
-      ].join('\n'),
-    );
-  });
-
-  it('tears no option from its value and nothing in brackets', () => {
-    const usage = '--node <url> (--keystore <file> | --vault <file>) [--label <study>] [--json] <file> ...';
-    expect(usageTokens(usage)).toEqual([
-      '--node <url>',
-      '(--keystore <file> | --vault <file>)',
-      '[--label <study>]',
-      '[--json]',
-      '<file>',
-      '...',
-    ]);
-    expect(wrapUsage('phr upload', usage, 44)).toBe(
-      [
-        'usage: phr upload --node <url>',
-        '         (--keystore <file> | --vault <file>)',
-        '         [--label <study>] [--json] <file>',
-        '         ...',
-      ].join('\n'),
-    );
+  it('wraps between words, and keeps a finding on one line in a pipe', () => {
     expect(wrapLine('  The node cannot be reached.', 20)).toBe('  The node cannot be\n  reached.');
+    const printed = (outColumns?: number): string => {
+      let out = '';
+      const io = { out: (text: string) => void (out += text), outColumns } as CliIo;
+      printFinding(io, { state: 'failed', part: 'api', text: 'the node does not answer' });
+      return out;
+    };
+    expect(printed(36)).toBe('failed   api      the node does not\n                  answer\n');
+    expect(printed()).toBe('failed   api      the node does not answer\n');
   });
 });
 
@@ -96,20 +66,16 @@ describe('a command that ends before its time', () => {
     const command: Command = {
       name: 'work',
       summary: '',
-      usage: '',
-      help: '',
-      options: {},
-      positionals: { min: 0, max: 0 },
       run: () => {
         control.abort();
         return work(control.signal);
       },
     };
     const line = {
-      program: 'x',
-      about: '',
+      name: 'x',
+      description: '',
       commands: [command],
-      describeError: () => 'a failure '.repeat(12),
+      describeError: () => ({ code: 'failed', message: 'a failure '.repeat(12), exitCode: EXIT.error }),
     };
     return { code: await runCommandLine(line, ['work'], io), err };
   };
@@ -131,7 +97,7 @@ describe('a command that ends before its time', () => {
   it('names the word that is missing', async () => {
     expect(await phr(['import'])).toMatchObject({
       code: EXIT.usage,
-      err: expect.stringContaining('phr import: <file or folder> is missing\n') as string,
+      err: expect.stringContaining("phr import: missing required argument 'files'\n") as string,
     });
   });
 });

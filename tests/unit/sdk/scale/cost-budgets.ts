@@ -181,6 +181,6 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
     administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys`,
-  'reads no ledger': 'setup keys init genesis config explain doctor dashboard',
+  'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
   'runs until it is stopped': 'start gateway fhir devnet',
 };

@@ -1,0 +1,50 @@
+import process from 'node:process';
+import { createInterface } from 'node:readline/promises';
+import { Writable } from 'node:stream';
+import { styleText } from 'node:util';
+import type { CliIo } from '../command.ts';
+
+/** The standard streams of this process. Ctrl-C or Ctrl-D at a prompt aborts `stop`. */
+export function createProcessIo(stop: AbortController): CliIo {
+  const { stdin, stdout, stderr } = process;
+  // In `phr status | head`, the reader may close the pipe early.
+  stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error;
+    process.exit(0);
+  });
+  const isInteractive = stdin.isTTY && stderr.isTTY;
+  return {
+    out: (text) => void stdout.write(text),
+    err: (text) => void stderr.write(text),
+    get columns() {
+      return stderr.isTTY ? stderr.columns : undefined;
+    },
+    outColumns: stdout.isTTY ? stdout.columns : undefined,
+    // Node decides, from the stream, NO_COLOR and FORCE_COLOR.
+    hasColors: styleText('bold', 'x', { stream: stdout }) !== 'x',
+    ask: isInteractive ? (question) => prompt(question, false, stop) : undefined,
+    askSecret: isInteractive ? (question) => prompt(question, true, stop) : undefined,
+    cwd: process.cwd(),
+    signal: stop.signal,
+  };
+}
+
+async function prompt(question: string, isHidden: boolean, stop: AbortController): Promise<string> {
+  // Readline turns off the terminal's echo and echoes by itself, so discarding its output hides what is typed.
+  const output = isHidden ? new Writable({ write: (_chunk, _encoding, done) => done() }) : process.stderr;
+  const lines = createInterface({
+    input: process.stdin,
+    output,
+    historySize: 0,
+    ...(isHidden && { terminal: true }),
+  });
+  const abort = (): void => stop.abort();
+  lines.once('SIGINT', abort).once('close', abort);
+  if (isHidden) process.stderr.write(question);
+  try {
+    return await lines.question(question, { signal: stop.signal });
+  } finally {
+    lines.off('close', abort).close();
+    if (isHidden) process.stderr.write('\n');
+  }
+}
