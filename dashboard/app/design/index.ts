@@ -8,10 +8,7 @@ export { ErrorSummary, fieldErrorIf, Form, type FieldError } from './forms/form.
 export { ErrorMessage } from './error-message.tsx';
 export { CheckboxesField, RadiosField, type ChoiceOption } from './forms/choice-fields.tsx';
 export { DateField } from './forms/date-field.tsx';
-export { FileField } from './forms/file-field.tsx';
-export { TextField } from './forms/field.tsx';
-export { SelectField } from './forms/select-field.tsx';
-export { TextArea } from './forms/text-area.tsx';
+export { FileField, SelectField, TextArea, TextField } from './forms/field.tsx';
 export { Loading, ProgressBar, progressText } from './loading.tsx';
 export { EmptyState, Notice, Tag, type Tone } from './notice.tsx';
 export { FocusOnMount } from './focus-on-mount.tsx';

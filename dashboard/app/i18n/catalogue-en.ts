@@ -1,44 +1,46 @@
-import { alertsEn as alerts } from './en/alerts.ts';
-import { keyReplacementEn as keys } from './en/key-replacement.ts';
-import { movesAndGuardiansEn as ties } from './en/moves-and-guardians.ts';
-import { accountEn as account } from './en/account.ts';
-import { administratorEn as administrator } from './en/administrator.ts';
-import { auditorEn as auditor } from './en/auditor.ts';
-import { messagingEn as contact } from './en/messaging.ts';
-import { doctorEn as doctor } from './en/doctor.ts';
-import { networkEn as network } from './en/network.ts';
-import { patientEn as patient } from './en/patient.ts';
-import { entryEn as entry } from './en/entry.ts';
-import { patientUnsealEn as sealed } from './en/patient-unseal.ts';
-import { publicEn as publicWords } from './en/public.ts';
-import { recordEn as record } from './en/record.ts';
-import { sharingEn as sharing } from './en/sharing.ts';
-import { researcherEn as researcher } from './en/researcher.ts';
-import { clinicalEn as clinical } from './en/clinical.ts';
-import { commonEn as base } from './en/common.ts';
-import { errorsEn as errors } from './en/errors.ts';
+import { accountEn } from './en/account.ts';
+import { administratorEn } from './en/administrator.ts';
+import { alertsEn } from './en/alerts.ts';
+import { auditorEn } from './en/auditor.ts';
+import { clinicalEn } from './en/clinical.ts';
+import { commonEn } from './en/common.ts';
+import { doctorEn } from './en/doctor.ts';
+import { entryEn } from './en/entry.ts';
+import { errorsEn } from './en/errors.ts';
+import { messagingEn } from './en/messaging.ts';
+import { movesAndGuardiansEn } from './en/moves-and-guardians.ts';
+import { networkEn } from './en/network.ts';
+import { patientAddEn } from './en/patient-add.ts';
+import { patientHomeEn } from './en/patient-home.ts';
+import { patientImportEn } from './en/patient-import.ts';
+import { patientSharingEn } from './en/patient-sharing.ts';
+import { publicEn } from './en/public.ts';
+import { recordEn } from './en/record.ts';
+import { researcherEn } from './en/researcher.ts';
+import { sharingEn } from './en/sharing.ts';
 
 /** All English texts of the pages, by key. */
 export const englishCatalogue = {
-  ...base,
-  ...ties,
-  ...keys,
-  ...alerts,
-  ...account,
-  ...administrator,
-  ...auditor,
-  ...contact,
-  ...doctor,
-  ...network,
-  ...patient,
-  ...entry,
-  ...sealed,
-  ...publicWords,
-  ...record,
-  ...sharing,
-  ...researcher,
-  ...clinical,
-  ...errors,
+  ...accountEn,
+  ...administratorEn,
+  ...alertsEn,
+  ...auditorEn,
+  ...clinicalEn,
+  ...commonEn,
+  ...doctorEn,
+  ...entryEn,
+  ...errorsEn,
+  ...messagingEn,
+  ...movesAndGuardiansEn,
+  ...networkEn,
+  ...patientAddEn,
+  ...patientHomeEn,
+  ...patientImportEn,
+  ...patientSharingEn,
+  ...publicEn,
+  ...recordEn,
+  ...researcherEn,
+  ...sharingEn,
 };
 
 /** A key that has no text does not compile. */

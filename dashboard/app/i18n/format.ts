@@ -1,4 +1,5 @@
 import { language, t } from './translate.ts';
+import { currentLocale } from './locale.ts';
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
@@ -12,6 +13,8 @@ interface Parts {
 }
 
 const formats = new Map<string, Intl.DateTimeFormat>();
+
+const UNITS = ['B', 'kB', 'MB', 'GB'] as const;
 
 function formatOf(tag: string, timeZone: string | undefined): Intl.DateTimeFormat {
   const key = `${tag} ${timeZone ?? ''}`;
@@ -120,4 +123,15 @@ export function relativeTimeText(elapsedMs: number): string {
   if (seconds < 3600) return t('design.ago.minutes', { count: Math.floor(seconds / 60) });
   if (seconds < 86_400) return t('design.ago.hours', { count: Math.floor(seconds / 3600) });
   return t('design.ago.days', { count: Math.floor(seconds / 86_400) });
+}
+
+/** Bytes in a unit that people know, such as `12.5 MB`; units of a thousand. */
+export function fileSizeText(bytes: number): string {
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1_000 && unit < UNITS.length - 1) {
+    value /= 1_000;
+    unit += 1;
+  }
+  return `${numberText(value, unit === 0 ? 0 : 1)} ${currentLocale().unit(UNITS[unit] ?? '')}`;
 }

@@ -1,12 +1,10 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { RouterView } from '../router/router-view.tsx';
-import { reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
+import { connectionState, networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
-import { OfflineNotice } from './offline-notice.tsx';
-import { Footer } from './footer.tsx';
 import { lockWhenIdle } from './idle-lock.ts';
 import { LockScreen } from './lock-screen.tsx';
 import { Masthead } from './masthead.tsx';
@@ -16,6 +14,7 @@ import { PendingAuditNotice } from './pending-audit-entries.tsx';
 import { KeepDraftsDialog } from './sign-out.tsx';
 import { auditPrinting } from './print-audit.ts';
 import { watchTasks } from '../state/watch-tasks.ts';
+import { Notice } from '../design/index.ts';
 
 /** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
 const LOOK_MS = 250;
@@ -96,5 +95,43 @@ export function Shell() {
       {isLocked ? <LockScreen name={now.name} reason={now.reason} /> : null}
       <KeepDraftsDialog />
     </>
+  );
+}
+
+/** The node is out of reach: what is safe, and what can be done meanwhile. */
+function OfflineNotice() {
+  if (connectionState.value !== 'lost') return null;
+  return (
+    <Notice tone="wait" title={t(navigator.onLine ? 'shell.away.title' : 'shell.away.offline')}>
+      <p>{t('shell.away.safe')}</p>
+      <p>{t(session.value.kind === 'signed-in' ? 'shell.away.drafts' : 'shell.away.signed-out')}</p>
+    </Notice>
+  );
+}
+
+function Footer() {
+  const name = networkStatus.value?.name;
+  const now = session.value;
+  const isPatient = now.kind === 'signed-in' && now.person.role === 'patient';
+  return (
+    <footer class="footer">
+      <p>{name === undefined ? '' : t('shell.footer.node', { name })}</p>
+      <ul>
+        <li>
+          <a href="/network">{t('shell.network')}</a>
+        </li>
+        <li>
+          <a href="/verify">{t('shell.footer.verify')}</a>
+        </li>
+        <li>
+          <a href="/about">{t('shell.footer.about')}</a>
+        </li>
+        {isPatient ? null : (
+          <li>
+            <a href="/api/v1/openapi.json">{t('shell.footer.api')}</a>
+          </li>
+        )}
+      </ul>
+    </footer>
   );
 }

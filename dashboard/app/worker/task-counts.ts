@@ -3,9 +3,9 @@ import { ownInstitution } from './administrator/people.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from './emergencies.ts';
 import { countOpenRequests } from './sharing/incoming-requests.ts';
-import { doctorAssignments } from './record/doctor-access.ts';
+import { doctorAssignments } from './record/chart-access.ts';
 import { unreadMessages } from './messaging/unread.ts';
-import { countUnreadConsults, listConsultThreads } from './messaging/consult-unread.ts';
+import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts';
 import { newShares } from './doctor/new-shares.ts';
 
 /** How much waits for who is no patient, by the page where it is. */

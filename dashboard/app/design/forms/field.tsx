@@ -115,3 +115,63 @@ export function TextField(props: TextProps) {
     </FieldWrapper>
   );
 }
+
+export function TextArea(
+  props: FieldProps & { value: string; onInput: (value: string) => void; rows?: number; lengthMax?: number },
+) {
+  return (
+    <FieldWrapper {...props}>
+      <textarea
+        key={props.name}
+        {...fieldAriaProps(props)}
+        class="input"
+        rows={props.rows ?? 4}
+        value={props.value}
+        maxLength={props.lengthMax}
+        onInput={(event) => props.onInput(event.currentTarget.value)}
+      />
+    </FieldWrapper>
+  );
+}
+
+export function SelectField<V extends string>(
+  props: FieldProps & {
+    value: V;
+    onChange: (value: V) => void;
+    options: readonly { value: V; label: string }[];
+  },
+) {
+  return (
+    <FieldWrapper {...props}>
+      <select
+        {...fieldAriaProps(props)}
+        class="input"
+        value={props.value}
+        onChange={(event) => props.onChange(event.currentTarget.value as V)}
+      >
+        {props.options.map(({ value, label }) => (
+          <option key={value} value={value}>
+            {label}
+          </option>
+        ))}
+      </select>
+    </FieldWrapper>
+  );
+}
+
+export function FileField(
+  props: FieldProps & { accept?: string; isMultiple?: boolean; onChoose: (files: File[]) => void },
+) {
+  return (
+    <FieldWrapper {...props}>
+      <input
+        {...fieldAriaProps(props)}
+        type="file"
+        class="input is-file"
+        accept={props.accept}
+        multiple={props.isMultiple === true}
+        onChange={(event) => props.onChoose([...(event.currentTarget.files ?? [])])}
+      />
+    </FieldWrapper>
+  );
+}

@@ -1,7 +1,6 @@
 import type { commonEn as en } from '../en/common.ts';
 import type { Translation } from '../types.ts';
 
-/** Kept in the order of en.ts; the compiler says which key is missing. */
 export const commonAr: Translation<typeof en> = {
   'shell.name': 'PHR Mesh',
   'shell.skip': 'انتقل إلى المحتوى',

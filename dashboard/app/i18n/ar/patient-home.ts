@@ -1,7 +1,6 @@
 import type { Translation } from '../types.ts';
 import type { patientHomeEn as en } from '../en/patient-home.ts';
 
-/** Kept in the order of en-sharing.ts; the compiler says which key is missing. */
 export const patientHomeAr: Translation<typeof en> = {
   'patient.sealed.link': 'ما يمكنك فعله',
   'patient.home.title': 'الرئيسية',
@@ -116,4 +115,46 @@ export const patientHomeAr: Translation<typeof en> = {
   'patient.emergency.title': 'الوصول الطارئ',
   'patient.devices.title': 'الأجهزة',
   'patient.download.title': 'تنزيل كل شيء',
+
+  'sealed.title': 'سجلك بعد الاستعادة',
+  'sealed.lead': 'عاد إليك حسابك. وقد يبقى سجلك مقفلا بالمفتاح الذي ضاع.',
+  'sealed.open': 'سجلك مفتوح لك',
+  'sealed.open.text': 'لا شيء منه يحتاج إلى مفتاح فقدته.',
+  'sealed.home': 'إلى سجلك الصحي',
+  'sealed.done': 'سجلك مفتوح من جديد',
+  'sealed.what': 'سجلك مقفل بالمفاتيح التي فقدتها',
+  'sealed.why': 'لحسابك مفاتيح جديدة. لم يحتفظ أحد بنسخة من السابقة، فما أُقفل بها لا يُفتح من تلقاء نفسه.',
+  'sealed.why.date':
+    'منحت مؤسستك حسابك مفاتيح جديدة في {date}. لم يحتفظ أحد بنسخة من السابقة، فما أُقفل بها لا يُفتح من تلقاء نفسه.',
+  'sealed.safe': 'لم يضع شيء: كل السجلات في مكانها. لا تقرؤها مؤسستك ولا أي مؤسسة أخرى تحفظها.',
+  'sealed.shares': {
+    zero: 'لا مشاركة جارية.',
+    one: 'مشاركة واحدة لك ما زالت جارية: صاحبها يقرأ ما شورك.',
+    two: 'مشاركتان لك ما زالتا جاريتين: صاحباهما يقرآن ما شورك.',
+    few: '{count} مشاركات لك ما زالت جارية: أصحابها يقرؤون ما شورك.',
+    many: '{count} مشاركة لك ما زالت جارية: أصحابها يقرؤون ما شورك.',
+    other: '{count} مشاركة لك ما زالت جارية: أصحابها يقرؤون ما شورك.',
+  },
+  'sealed.helpers': 'من يستطيع فتحه لك',
+  'sealed.helpers.text':
+    'لدى هؤلاء مفاتيحك. اتصل بأحدهم: في صفحة «مرضاي» زر يفتح سجلك لمفاتيحك الجديدة. لا يستغرق إلا لحظة.',
+  'sealed.helpers.none': 'لا طبيب معالج ولا وصي ولا طبيب بديل لديه مفاتيحك.',
+  'sealed.look': 'تحقق هل تم ذلك',
+  'sealed.code': 'وجدت رمز الاستعادة السابق',
+  'sealed.code.label': 'رمز الاستعادة السابق',
+  'sealed.code.hint': 'الورقة التي سبقت الاستعادة. لم تعد تفتح حسابك، لكنها تفتح السجل.',
+  'sealed.code.action': 'افتح السجل به',
+  'sealed.deposit': 'أودعت شيئا لهذه الحالة',
+  'sealed.deposit.text': 'أجزاء من مفتاحك السابق لدى عدة مؤسسات. بعد الاستعادة تعطيك إياها أنت وحدك.',
+  'sealed.deposit.label': 'عبارة المرور آنذاك',
+  'sealed.deposit.hint': 'اتركها فارغة إن لم تختر واحدة.',
+  'sealed.deposit.action': 'استعد مفاتيحي',
+  'sealed.anew': 'ابدأ سجلا جديدا',
+  'sealed.anew.text':
+    'إن لم يكن لدى أحد مفاتيحك وضاعت الورقة، فيمكنك المتابعة بسجل فارغ. المشاركات الجارية تستمر.',
+  'sealed.anew.action': 'ابدأ سجلا جديدا',
+  'sealed.anew.title': 'أتتخلى عن السجل السابق؟',
+  'sealed.anew.final':
+    'يبقى السجل السابق مقفلا إلى الأبد حتى لو وُجدت الورقة لاحقا. ويجب تسجيل الأجهزة مجددا. لا رجوع عن ذلك.',
+  'sealed.working': 'جار فتح سجلك لمفاتيحك الجديدة',
 };

@@ -1,7 +1,6 @@
 import type { Translation } from '../types.ts';
 import type { patientSharingEn as en } from '../en/patient-sharing.ts';
 
-/** Kept in the order of en-sharing.ts; the compiler says which key is missing. */
 export const patientSharingAr: Translation<typeof en> = {
   'patient.accesses.lead':
     'من فتح سجلك أو بحث فيه أو شاركه أو تولى أمره، الأحدث أولا. ما كُتب موجود في السجل نفسه. لا يستطيع أحد حذف سطر: طول القائمة مثبت أيضا.',

@@ -21,8 +21,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
-import { createPasskey } from './create-passkey.ts';
-import { supportsPasskeys } from './webauthn.ts';
+import { createPasskey, supportsPasskeys } from './webauthn.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 type Wrap = OutputOf<'account.wraps'>[number];

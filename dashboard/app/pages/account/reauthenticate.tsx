@@ -10,8 +10,7 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../i18n/translate.ts';
-import { supportsPasskeys } from './webauthn.ts';
-import { usePasskey } from './use-passkey.ts';
+import { supportsPasskeys, usePasskey } from './webauthn.ts';
 
 interface ReauthenticateProps {
   name: string;

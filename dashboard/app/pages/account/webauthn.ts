@@ -1,3 +1,7 @@
+import { useState } from 'preact/hooks';
+import { useAction } from '../../state/use-action.ts';
+import type { CallError } from '../../worker/rpc/call-error.ts';
+
 /** What asking for a passkey led to. `prf`: 32 bytes, to be handed to the worker and wiped. */
 export type PasskeyOutcome =
   | { kind: 'done'; prf: Uint8Array<ArrayBuffer> }
@@ -6,15 +10,71 @@ export type PasskeyOutcome =
   /** This browser or this authenticator has no PRF: it can not give a key. */
   | { kind: 'unsupported' };
 
-export const PASSKEY_TIMEOUT_MS = 120_000;
-export const randomChallenge = (): Uint8Array<ArrayBuffer> => crypto.getRandomValues(new Uint8Array(32));
+const PASSKEY_TIMEOUT_MS = 120_000;
+
+/** COSE: Ed25519, ECDSA with P-256, RSA. */
+const ALGORITHMS = [-8, -7, -257];
+
+interface PasskeyPrompt {
+  /** Asks the device, and hands what it gave to `use`, which must have sent it on when it returns: it is wiped then. */
+  ask: (use: (prf: Uint8Array) => Promise<void>) => Promise<void>;
+  trouble: 'cancelled' | 'unsupported' | undefined;
+  forget: () => void;
+  error: CallError | undefined;
+}
+
+const randomChallenge = (): Uint8Array<ArrayBuffer> => crypto.getRandomValues(new Uint8Array(32));
 
 /** A passkey belongs to a name: browsers make none for a page that is reached by a bare address. */
 export const supportsPasskeys = (): boolean =>
   'PublicKeyCredential' in window && isSecureContext && !/^[\d.]+$|:/.test(location.hostname);
 
+/**
+ * Makes a passkey on this device and takes its PRF. The node never sees the passkey: no challenge of it is verified,
+ * the key that the PRF gives is what opens the account.
+ */
+export async function createPasskey(salt: Uint8Array, name: string): Promise<PasskeyOutcome> {
+  const made = await runWebAuthnCeremony(() =>
+    navigator.credentials.create({
+      publicKey: {
+        challenge: randomChallenge(),
+        rp: { name: 'PHR Mesh' },
+        user: { id: randomChallenge(), name, displayName: name },
+        pubKeyCredParams: ALGORITHMS.map((alg) => ({ type: 'public-key', alg })),
+        authenticatorSelection: { residentKey: 'required', userVerification: 'required' },
+        timeout: PASSKEY_TIMEOUT_MS,
+        extensions: { prf: { eval: { first: Uint8Array.from(salt) } } },
+      },
+    }),
+  );
+  if (made === undefined) return { kind: 'cancelled' };
+  const { prf } = made.getClientExtensionResults();
+  if (prf?.enabled === false) return { kind: 'unsupported' };
+  const first = prf?.results?.first;
+  if (first !== undefined) return { kind: 'done', prf: copyAndWipe(first) };
+  // Many authenticators give the PRF only when the passkey is used.
+  return requestPasskey(salt, made.rawId);
+}
+
+/** A passkey as a way into an account. */
+export function usePasskey(): PasskeyPrompt {
+  const [trouble, setTrouble] = useState<PasskeyPrompt['trouble']>();
+  const salt = useAction('account.passkey-salt');
+  const ask: PasskeyPrompt['ask'] = async (use) => {
+    const asking = await salt.run(undefined);
+    if (asking === undefined) return;
+    const outcome = await requestPasskey(asking);
+    setTrouble(outcome.kind === 'done' ? undefined : outcome.kind);
+    if (outcome.kind !== 'done') return;
+    const used = use(outcome.prf);
+    outcome.prf.fill(0);
+    await used;
+  };
+  return { ask, trouble, forget: () => setTrouble(undefined), error: salt.error };
+}
+
 /** Asks for any passkey of this node, or for one certain, and takes its PRF. */
-export async function requestPasskey(salt: Uint8Array, id?: ArrayBuffer): Promise<PasskeyOutcome> {
+async function requestPasskey(salt: Uint8Array, id?: ArrayBuffer): Promise<PasskeyOutcome> {
   const got = await runWebAuthnCeremony(() =>
     navigator.credentials.get({
       publicKey: {
@@ -31,7 +91,7 @@ export async function requestPasskey(salt: Uint8Array, id?: ArrayBuffer): Promis
   return first === undefined ? { kind: 'unsupported' } : { kind: 'done', prf: copyAndWipe(first) };
 }
 
-export async function runWebAuthnCeremony(
+async function runWebAuthnCeremony(
   run: () => Promise<Credential | null>,
 ): Promise<PublicKeyCredential | undefined> {
   try {
@@ -44,7 +104,7 @@ export async function runWebAuthnCeremony(
 }
 
 /** A copy, and the browser's own bytes overwritten. */
-export function copyAndWipe(source: BufferSource): Uint8Array<ArrayBuffer> {
+function copyAndWipe(source: BufferSource): Uint8Array<ArrayBuffer> {
   const view =
     source instanceof ArrayBuffer
       ? new Uint8Array(source)

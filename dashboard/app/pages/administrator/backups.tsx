@@ -11,10 +11,9 @@ import {
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { numberText, relativeTimeText } from '../../i18n/format.ts';
+import { fileSizeText, numberText, relativeTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { fileSizeText } from '../../i18n/file-size.ts';
 
 type Backup = OutputOf<'administrator.backups'>['backups'][number];
 

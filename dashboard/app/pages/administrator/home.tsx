@@ -2,10 +2,22 @@ import { Link, Literal, Notice, Page as Frame, Panel } from '../../design/index.
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { StatTiles } from '../common/stat-tiles.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import '../common/common.css';
+import type { ComponentChildren } from 'preact';
+import { numberText } from '../../i18n/format.ts';
 
 const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator'] as const;
+
+interface StatTile {
+  label: string;
+  value: number;
+  /** Somebody waits for the reader. */
+  isWaiting?: boolean;
+  /** Where to see what was counted. */
+  to?: string;
+  note?: ComponentChildren;
+}
 
 /** What waits for the administrator, and who belongs to the institution. */
 export function Page() {
@@ -85,5 +97,22 @@ function People({ now }: { now: OutputOf<'administrator.home'> }) {
         ]}
       />
     </Panel>
+  );
+}
+
+/** Numbers, each with what it counts. */
+function StatTiles({ figures }: { figures: readonly StatTile[] }) {
+  return (
+    <ul class="figures">
+      {figures.map(({ label, value, isWaiting, to, note }) => (
+        <li key={label} class={isWaiting === true ? 'is-waiting' : undefined}>
+          <span class="value" translate={false}>
+            {numberText(value)}
+          </span>
+          <span>{to === undefined ? label : <Link to={to}>{label}</Link>}</span>
+          {note === undefined ? null : <span class="soft small">{note}</span>}
+        </li>
+      ))}
+    </ul>
   );
 }

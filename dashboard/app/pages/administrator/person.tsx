@@ -2,12 +2,16 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CommitNotice,
+  CopyCode,
   ErrorMessage,
   Link,
   Notice,
   Page as Frame,
   Panel,
+  QrCode,
   SummaryList,
+  Table,
+  Time,
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -16,12 +20,15 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
-import { DecisionHistory } from './decision-history.tsx';
 import { personPageName, profileRows } from './profile-rows.tsx';
-import { SuspensionDialog } from './suspension-dialog.tsx';
-import { RecoveryLink } from './recovery-link.tsx';
+import { transactionKindText } from '../common/transaction-kind-text.ts';
+import { ActorName } from './actor-name.tsx';
+import '../common/link-cards.css';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 type Detail = OutputOf<'administrator.person'>;
+
+type Entry = OutputOf<'administrator.person'>['history'][number];
 
 /** One person of the institution: who she is, who treats whom, what was decided, and what can be. */
 export function Page({ parameters }: PageProps) {
@@ -150,5 +157,90 @@ function Care({ detail, onDone }: { detail: Detail; onDone: (height: number) => 
         <p class="soft small">{t('administrator.care.devices', { count: devices })}</p>
       ) : null}
     </Panel>
+  );
+}
+
+/** What was decided about a person or by her, newest first. */
+function DecisionHistory({ history }: { history: readonly Entry[] }) {
+  if (history.length === 0) return <p class="soft">{t('administrator.history.none')}</p>;
+  return (
+    <Table
+      caption={t('administrator.history.title')}
+      isCaptionHidden
+      pageSize={10}
+      rows={history}
+      keyOf={({ transaction }) => transaction}
+      columns={[
+        {
+          id: 'what',
+          label: t('administrator.history.what'),
+          isHead: true,
+          cell: ({ kind }) => transactionKindText(kind),
+        },
+        {
+          id: 'by',
+          label: t('administrator.history.by'),
+          cell: ({ by }) => <ActorName {...by} />,
+        },
+        { id: 'when', label: t('administrator.history.when'), cell: ({ timeMs }) => <Time atMs={timeMs} /> },
+      ]}
+    />
+  );
+}
+
+/**
+ * Takes the number of an account to the device of somebody who lost it with everything else. After the `#` it is in no log of
+ * a server, and it opens nothing.
+ */
+function RecoveryLink({ id }: { id: string }) {
+  const [isOpen, setOpen] = useState(false);
+  const link = `${location.origin}/recover/clinic#${id}`;
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{t('administrator.lost.title')}</summary>
+      <div class="stack">
+        <ol class="numbered">
+          {(['one', 'two', 'three'] as const).map((step) => (
+            <li key={step}>{t(`administrator.lost.${step}`)}</li>
+          ))}
+        </ol>
+        {isOpen ? <QrCode text={link} /> : null}
+        <CopyCode code={link} label={t('administrator.lost.link')} />
+        <p>
+          <a href="/administrator/recovery">{t('administrator.recovery.title')}</a>
+        </p>
+      </div>
+    </details>
+  );
+}
+
+/** Suspending takes effect within a block; reinstating a doctor takes two voices. */
+function SuspensionDialog(props: {
+  detail: OutputOf<'administrator.person'>;
+  asked: 'suspend' | 'reinstate' | undefined;
+  onClose: () => void;
+  onDone: (height: number) => void;
+}) {
+  const { detail, asked, onClose, onDone } = props;
+  if (asked === undefined) return null;
+  const isSuspending = asked === 'suspend';
+  return (
+    <ConfirmDialog
+      title={t(`administrator.standing.${asked}.title`)}
+      call="administrator.decide"
+      input={{ id: detail.id, decision: asked, reason: '' }}
+      action={t(`administrator.standing.${asked}`)}
+      kind={isSuspending ? 'danger' : 'primary'}
+      reason={{
+        label: t('administrator.decide.reason'),
+        hint: t('administrator.decide.reason.hint'),
+        missing: isSuspending ? t('administrator.decide.reason.missing') : undefined,
+      }}
+      onClose={onClose}
+      onDone={({ height }) => onDone(height)}
+    >
+      <p>{t(`administrator.standing.${asked}.text`)}</p>
+      {!isSuspending && detail.needed > 1 ? <p>{t('administrator.standing.reinstate.dual')}</p> : null}
+    </ConfirmDialog>
   );
 }

@@ -1,7 +1,4 @@
-import type { InputOf } from '../../worker/calls.ts';
-
-export type EventFilter = InputOf<'auditor.events'>['filter'];
-export type EventGroup = EventFilter['groups'][number];
+import type { EventFilter, EventGroup } from '../../worker/auditor/events.ts';
 
 export const FILTER_GROUPS = [
   'people',

@@ -16,11 +16,11 @@ import { useCall } from '../../state/use-call.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { t } from '../../i18n/translate.ts';
-import { RequestMessage } from '../sharing/request-message.tsx';
+import { RequestMessage } from '../sharing/request-details.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { defaultShare, withRecipient, type ShareValues } from '../sharing/share-values.ts';
 import { recipientText, shareSteps, toShareInput } from '../sharing/share-steps.tsx';
-import { patientNameText } from '../common/name-text.ts';
+import { patientNameText } from '../common/person-name.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 
 interface Values extends ShareValues {

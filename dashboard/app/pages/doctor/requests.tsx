@@ -15,10 +15,9 @@ import { useCall } from '../../state/use-call.ts';
 import type { DoctorRequest } from '../../worker/doctor/requests.ts';
 import { t } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
-import { studyRow } from '../sharing/study-row.tsx';
+import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { requestStatusText } from '../sharing/request-status.ts';
-import { personNameText } from '../common/name-text.ts';
+import { personNameText } from '../common/person-name.tsx';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 

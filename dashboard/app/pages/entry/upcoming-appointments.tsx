@@ -1,6 +1,6 @@
 import { Link, Literal, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { AppointmentView } from '../../worker/entry/upcoming-appointments.ts';
+import type { AppointmentView } from '../../worker/entry/appointments.ts';
 import { dateText, dayText, minuteText, partialDateText } from '../../i18n/format.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';

@@ -1,13 +1,18 @@
 import './network.css';
 import { useEffect, useState } from 'preact/hooks';
 import type { NodeStatus } from '#client/sdk';
-import { Literal } from '../../design/index.ts';
+import { Literal, Tag } from '../../design/index.ts';
 import { connectionState, networkStatus, recentBlocks } from '../../state/network.ts';
 import { relativeTimeText, timeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { BlocksTable } from './blocks-table.tsx';
-import { healthWhenDisconnected, networkHealth, phaseText, type NetworkHealth } from './health.ts';
-import { InstitutionList } from './institutions.tsx';
+import {
+  healthWhenDisconnected,
+  institutionStatus,
+  networkHealth,
+  phaseText,
+  type NetworkHealth,
+} from './health.ts';
 
 /** The network as this node sees it, live. */
 export function Page() {
@@ -192,5 +197,38 @@ function Identity({ status: now }: { status: NodeStatus | undefined }) {
         </div>
       ))}
     </dl>
+  );
+}
+
+function InstitutionList({ status }: { status: NodeStatus | undefined }) {
+  const validators = status?.validators ?? [];
+  const coming = status?.rules?.coming ?? 0;
+  return (
+    <section class="panel" aria-labelledby="institutions-title">
+      <h2 id="institutions-title">{t('network.institutions')}</h2>
+      <ul id="institutions" class="institutions">
+        {validators.map((each) => {
+          const isIn = each.self || each.connected;
+          return (
+            <li key={each.id} class={isIn ? 'is-in' : 'is-out'}>
+              <span class="dot" aria-hidden="true" />
+              <span class="institution-name">
+                <Literal>{each.name}</Literal> {each.self ? <Tag>{t('network.self')}</Tag> : null}
+              </span>
+              <span class="reach">{t(isIn ? 'network.reach.in' : 'network.reach.out')}</span>
+              <span class="standing">{institutionStatus(each, status?.height ?? 0)}</span>
+              {(each.rules ?? 0) < coming ? (
+                <span class="unready">{t('network.rules.unready', { version: coming })}</span>
+              ) : null}
+            </li>
+          );
+        })}
+      </ul>
+      {validators.length === 0 ? (
+        <p id="institutions-empty" class="empty">
+          {t('network.institutions.empty')}
+        </p>
+      ) : null}
+    </section>
   );
 }

@@ -1,14 +1,14 @@
 import '../record/record.css';
 import { Button, CommitNotice, EmptyState, Literal, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { DoctorRow } from '../../worker/patient/doctors-and-emergency.ts';
+import type { DoctorRow } from '../../worker/patient/doctors.ts';
 import { dateText } from '../../i18n/format.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
-import { personNameText } from '../common/name-text.ts';
+import { personNameText } from '../common/person-name.tsx';
 
 interface Asked {
   act: 'accept' | 'end';

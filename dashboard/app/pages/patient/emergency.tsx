@@ -13,14 +13,14 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { EmergencyView } from '../../worker/patient/doctors-and-emergency.ts';
+import type { EmergencyView } from '../../worker/patient/emergency.ts';
 import { dateText } from '../../i18n/format.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
-import { personNameText } from '../common/name-text.ts';
+import { personNameText } from '../common/person-name.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;

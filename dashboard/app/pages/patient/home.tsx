@@ -1,12 +1,21 @@
 import '../record/record.css';
-import { Link, Notice, Page as Frame, Panel, ProofStatus, Time } from '../../design/index.ts';
+import {
+  GapNotice,
+  Link,
+  Notice,
+  Page as Frame,
+  Panel,
+  PatientBanner,
+  ProofStatus,
+  Time,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { areTasksCounted, taskCounts } from '../../state/tasks.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
 import { auditEntryText } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { HomeRecord } from './home-record.tsx';
+import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 
 export function Page() {
   const home = useCall('patient.home', undefined);
@@ -97,5 +106,26 @@ function Accesses({ view }: { view: PatientHome }) {
         <a href="/patient/accesses">{t('patient.home.accesses.all', { count: view.accessCount })}</a>
       </p>
     </Panel>
+  );
+}
+
+/** What the record says on the home page: whose it is, and what lies ahead. */
+function HomeRecord() {
+  const holds = useCall('record.holds', { patient: '' });
+  return (
+    <>
+      <CallResult state={holds}>
+        {({ banner, proof }) => (
+          <>
+            <PatientBanner banner={banner} />
+            <GapNotice proof={proof} />
+          </>
+        )}
+      </CallResult>
+      {/* They take the whole log: who she is and what she does not bear go first. */}
+      {holds.kind === 'ready' && holds.value.banner.gap !== 'coming' ? (
+        <UpcomingAppointments base="/patient" isAlone isComplete={holds.value.banner.gap === null} />
+      ) : null}
+    </>
   );
 }

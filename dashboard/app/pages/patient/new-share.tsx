@@ -7,7 +7,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { RequestMessage } from '../sharing/request-message.tsx';
+import { RequestMessage } from '../sharing/request-details.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { defaultShare, withRecipient, type ShareValues } from '../sharing/share-values.ts';
 import { recipientText, shareSteps, toShareInput } from '../sharing/share-steps.tsx';

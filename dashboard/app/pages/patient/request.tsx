@@ -18,9 +18,8 @@ import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { requestStatusText } from '../sharing/request-status.ts';
-import { studyRow } from '../sharing/study-row.tsx';
-import { personNameText } from '../common/name-text.ts';
+import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
+import { personNameText } from '../common/person-name.tsx';
 
 type RequestView = OutputOf<'patient.request'>;
 

@@ -7,8 +7,8 @@ import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { requestStatusText } from '../sharing/request-status.ts';
-import { personNameText } from '../common/name-text.ts';
+import { requestStatusText } from '../sharing/request-details.tsx';
+import { personNameText } from '../common/person-name.tsx';
 
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);

@@ -18,9 +18,9 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { sharePeriodText } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
-import { studyRow } from '../sharing/study-row.tsx';
+import { studyRow } from '../sharing/request-details.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
-import { personNameText } from '../common/name-text.ts';
+import { personNameText } from '../common/person-name.tsx';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
 import { EmergencyAccessNotice } from './home.tsx';
 

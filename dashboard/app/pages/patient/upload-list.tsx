@@ -20,7 +20,7 @@ import {
   type DocumentUpload,
 } from '../../state/uploads.ts';
 import type { ProgressStep } from '../../worker/rpc/protocol.ts';
-import { fileSizeText } from '../../i18n/file-size.ts';
+import { fileSizeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 
 /** Every document that is on its way, was begun in an earlier visit or has arrived, each with its own progress. */

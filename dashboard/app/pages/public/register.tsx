@@ -29,7 +29,7 @@ import {
   registrationSteps,
   type RegistrationValues,
 } from './register-steps.tsx';
-import { Registered } from './registered.tsx';
+import { RecoverySheet } from '../account/recovery-sheet.tsx';
 
 export type RegistrationKind = 'patient' | 'professional';
 type Place = OutputOf<'account.place'>;
@@ -43,6 +43,21 @@ export function RegisterPage({ kind }: { kind: RegistrationKind }) {
   if (place.kind === 'failed') return <ErrorMessage error={place.error} onRetry={place.reload} />;
   if (place.kind === 'loading' || beginning === undefined) return <Loading />;
   return <Questions kind={kind} place={place.value} beginning={beginning} />;
+}
+
+/** Who has applied keeps the recovery code, before anything else. */
+export function Registered({ made }: { made: OutputOf<'account.register'> }) {
+  return (
+    <FocusOnMount>
+      <Frame title={t('public.registered.title')} lead={t('public.registered.lead')}>
+        <RecoverySheet
+          code={made.recoveryCode}
+          person={made.person}
+          onDone={() => navigate('/account/application', 'replace')}
+        />
+      </Frame>
+    </FocusOnMount>
+  );
 }
 
 /** Undefined while it is looked whether this tab has answers of before. */

@@ -13,8 +13,7 @@ import { useAction } from '../../state/use-action.ts';
 import { startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { supportsPasskeys } from '../account/webauthn.ts';
-import { usePasskey } from '../account/use-passkey.ts';
+import { supportsPasskeys, usePasskey } from '../account/webauthn.ts';
 
 export type UnlockFormResult = OutputOf<'account.unlock'>;
 

@@ -1,17 +1,24 @@
 import './list.css';
 import { useState } from 'preact/hooks';
-import { Button, EmptyState, Literal, ProofStatus, TextField } from '../../design/index.ts';
+import { Button, EmptyState, Literal, ProofStatus, SelectField, TextField } from '../../design/index.ts';
 import { completeQueryYear } from '#client/clinical';
 import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RecordListView } from '../../worker/record/record-list.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { CategoryField } from './category-field.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { RecordRows, RECORDS_PER_PAGE } from './record-rows.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
+import { clinicalEn as clinical } from '../../i18n/en/clinical.ts';
+import { categoryName } from '../../i18n/clinical-names.ts';
+
+const PREFIX = 'clinical.category.';
+
+const CODES = Object.keys(clinical)
+  .filter((key) => key.startsWith(PREFIX))
+  .map((key) => key.slice(PREFIX.length));
 
 /** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
 export function RecordList(props: {
@@ -154,5 +161,26 @@ function SearchResults({
       <p class="soft">{t('record.search.files')}</p>
       {similar?.isPartly === true ? <p class="soft">{t('record.search.partly')}</p> : null}
     </div>
+  );
+}
+
+/** Which part of a record is looked at: one category, or all, which is the empty one. */
+function CategoryField(props: {
+  value: string;
+  onChange: (value: string) => void;
+  among?: readonly string[] | undefined;
+}) {
+  const { value, onChange, among = CODES } = props;
+  return (
+    <SelectField
+      name="category"
+      label={t('record.list.filter')}
+      value={value}
+      onChange={onChange}
+      options={[
+        { value: '', label: t('record.list.everything') },
+        ...among.map((code) => ({ value: code, label: categoryName(code) })),
+      ]}
+    />
   );
 }

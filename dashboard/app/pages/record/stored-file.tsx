@@ -1,7 +1,7 @@
 import { Button, Panel, ProgressBar, saveFile, SummaryList } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { FileView } from '../../worker/record/stored-file.ts';
-import { fileSizeText } from '../../i18n/file-size.ts';
+import { fileSizeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 

@@ -17,10 +17,11 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { exportCategoryText, exportMonthsText } from './share-scope-text.ts';
 import { StudyExportPanel } from './study-export.tsx';
 import { purposeText } from './studies.tsx';
 import { participantText } from './participant.ts';
+import { categoryName } from '../../i18n/clinical-names.ts';
+import { partialDateText } from '../../i18n/format.ts';
 
 type Study = OutputOf<'researcher.studies'>[number];
 type Shared = Study['shared'][number];
@@ -125,3 +126,21 @@ const columns = (): DataTableColumn<Shared>[] => [
     cell: ({ state }) => <Tag tone={TONES[state]}>{t(`researcher.state.${state}`)}</Tag>,
   },
 ];
+
+/** A category as it comes out of an export: of who the patient is, only what Safe Harbor leaves. */
+const exportCategoryText = (category: string): string =>
+  category === 'demographics' ? t('researcher.category.demographics') : categoryName(category);
+
+/** `Oct 2026 to Nov 2026, and what has no date`: months as a person says them. */
+function exportMonthsText(months: readonly string[]): string {
+  const dated = months.filter((month) => month !== 'all').toSorted();
+  const [first] = dated;
+  const last = dated.at(-1);
+  const hasUndated = months.includes('all');
+  if (first === undefined || last === undefined) return t('researcher.months.undated');
+  const range =
+    first === last
+      ? t('researcher.months.one', { month: partialDateText(first) })
+      : t('researcher.months.range', { first: partialDateText(first), last: partialDateText(last) });
+  return hasUndated ? t('researcher.months.and-undated', { range }) : range;
+}

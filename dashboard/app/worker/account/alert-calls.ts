@@ -1,9 +1,8 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { ClientError, writeOwnerOnce, type Submitted } from '#client/sdk';
-import { callOptions } from '../rpc/call-options.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
-import { patientChartAccess } from '../record/doctor-access.ts';
+import { patientChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { alertsOf, countAlerts, type Alert } from './alerts.ts';
 

@@ -21,7 +21,7 @@ import {
   wasGivenKeys,
   type Get,
 } from '#consensus/ledger';
-import { recoveryKeyFingerprint } from '../administrator/fingerprint.ts';
+import { recoveryKeyFingerprint } from './recovery-request.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 

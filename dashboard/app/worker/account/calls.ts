@@ -9,12 +9,10 @@ import {
   replacementStatus,
   unlockWithRecoveryCode,
 } from './key-replacement.ts';
-import { cachedNodeStatus } from './node-status.ts';
-import { submitRegistration } from './registration.ts';
+import { cachedNodeStatus, nodePasskeySalt } from './node-status.ts';
+import { getApplicationStatus, submitRegistration } from './registration.ts';
 import { getServingNode } from './serving-node.ts';
-import { nodePasskeySalt } from './passkey-salt.ts';
 import { restoreSession, wrapSession } from './resume-session.ts';
-import { getApplicationStatus } from './application-status.ts';
 import { alertCalls } from './alert-calls.ts';
 import { requestRecovery } from './recovery-request.ts';
 import { checkUploadedProof } from './verify-proof.ts';

@@ -1,3 +1,4 @@
+import { fromHex, passkeySalt } from '#crypto';
 import { parseAnswer, statusSchema, type NodeStatus } from '#client/sdk';
 
 let known: NodeStatus | undefined;
@@ -12,4 +13,10 @@ export async function fetchFromNode(path: string, signal: AbortSignal): Promise<
 export async function cachedNodeStatus(signal: AbortSignal): Promise<NodeStatus> {
   known ??= parseAnswer(statusSchema, await fetchFromNode('/status/details', signal), 'status');
   return known;
+}
+
+/** What a passkey of this node is asked with, 32 bytes. */
+export async function nodePasskeySalt(signal: AbortSignal): Promise<Uint8Array> {
+  const { chainId, node } = await cachedNodeStatus(signal);
+  return passkeySalt({ chainId: fromHex(chainId), nodeId: fromHex(node) });
 }

@@ -45,10 +45,10 @@ export async function requestRecovery(
       signature: toBase64Url(signature),
     },
     recoveryCode,
-    fingerprint: fingerprintOf(toHex(keys.id)),
+    fingerprint: recoveryKeyFingerprint(keys.id),
   };
 }
 
-function fingerprintOf(id: string): string {
-  return (id.slice(0, 16).match(/.{4}/g) ?? []).join(' ');
-}
+/** The first digits of the new keys' id, which the person and the administrator compare. */
+export const recoveryKeyFingerprint = (id: Uint8Array): string =>
+  (toHex(id).slice(0, 16).match(/.{4}/g) ?? []).join(' ');

@@ -1,9 +1,11 @@
 import { derivePersonKeys, fromHex, toHex } from '#crypto';
-import type { PersonRole } from '#consensus/ledger';
 import { isLedgerRefusal, type Profile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { activateAccount, createWorkerClient, type UnlockResult } from './sign-in.ts';
 import { getServingNode } from './serving-node.ts';
+import { approvalsNeeded, type PersonRole } from '#consensus/ledger';
+import { allInstitutions } from '../institutions.ts';
+import type { SessionPerson } from '../rpc/protocol.ts';
 
 export interface RegistrationInput {
   role: Exclude<PersonRole, 'administrator' | 'auditor'>;
@@ -19,6 +21,17 @@ export interface RegistrationResult {
   entry: UnlockResult;
   recoveryCode: string;
   /** Number of the new account, hex. */
+  person: string;
+}
+
+/** Where an application stands. */
+export interface ApplicationStatusView {
+  state: string;
+  role: SessionPerson['role'];
+  home: string;
+  registeredHeight: number;
+  approvals: number;
+  approvalsNeeded: number;
   person: string;
 }
 
@@ -55,4 +68,23 @@ export async function submitRegistration(
   const entry = await activateAccount(context, draft.keys, `${input.profile.given} ${input.profile.family}`);
   step(3);
   return { entry, recoveryCode, person: toHex(client.keys.id) };
+}
+
+/** One's own, read from the proven state. */
+export async function getApplicationStatus({
+  signedIn,
+  signal,
+}: WorkerContext): Promise<ApplicationStatusView> {
+  const { client, person } = signedIn();
+  const self = await client.people.myself({ signal });
+  const home = allInstitutions(client).find(({ id }) => toHex(id) === toHex(self?.home ?? id));
+  return {
+    state: self?.status ?? 'unknown',
+    role: person.role,
+    home: home?.name ?? '',
+    registeredHeight: self?.registeredHeight ?? 0,
+    approvals: self?.approvals.length ?? 0,
+    approvalsNeeded: approvalsNeeded(person.role),
+    person: person.id,
+  };
 }

@@ -3,10 +3,9 @@ import { guardianKeys, readGuardianshipsAt, type GuardianshipAt } from '#consens
 import { ClientError, mapConcurrently } from '#client/sdk';
 import { displayName, parseHexId } from '../directory.ts';
 import { guardianshipRows, withGuardianshipNames, type GuardianshipRow } from '../guardianships.ts';
-import type { WorkerContext } from '../rpc/context.ts';
 import { peopleAt, peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
-import { callOptions } from '../rpc/call-options.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
 export interface InstitutionGuardianshipRow extends GuardianshipRow {

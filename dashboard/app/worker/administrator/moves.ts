@@ -3,10 +3,9 @@ import { readMove, readRecovery, stateKeys, type Move } from '#consensus/ledger'
 import { ClientError, type PhrClient } from '#client/sdk';
 import { displayName, institutionDisplayName, lookUpNames, parseHexId } from '../directory.ts';
 import { currentInstitutions } from '../institutions.ts';
-import type { WorkerContext } from '../rpc/context.ts';
 import { applicantRow, appliedAtMs, peopleWithEvent, type ApplicantRow } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
-import { callOptions } from '../rpc/call-options.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
 /** A patient who wishes to come, or to leave. Ids are hex. */

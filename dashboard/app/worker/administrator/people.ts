@@ -7,7 +7,6 @@ import {
   type TransactionKind,
 } from '#consensus/ledger';
 import { ClientError, mapConcurrently, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
-import type { WorkerContext } from '../rpc/context.ts';
 import {
   institutionDisplayName,
   listedName,
@@ -17,7 +16,7 @@ import {
   type DirectoryPerson,
 } from '../directory.ts';
 import { allInstitutions } from '../institutions.ts';
-import { recoveryKeyFingerprint } from './fingerprint.ts';
+import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import {
   applicantRow,
   appliedAtMs,
@@ -26,7 +25,7 @@ import {
   type ApplicantRow,
   type PersonRow,
 } from './person-rows.ts';
-import { callOptions } from '../rpc/call-options.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
 export interface DecisionResult {

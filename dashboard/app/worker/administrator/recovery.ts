@@ -9,7 +9,7 @@ import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lookUpPeople, parseHexId, type DirectoryPerson } from '../directory.ts';
-import { recoveryKeyFingerprint } from './fingerprint.ts';
+import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import { peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
 

@@ -1,7 +1,7 @@
 import { countProfessionalTasks } from '../task-counts.ts';
 import { getDoctorHome } from './home.ts';
 import { giveKeys, listPatients } from './patients.ts';
-import { getPatientBanner } from './patient-banner.ts';
+import { getPatientBanner } from './work-list.ts';
 import { addNote } from './notes.ts';
 import {
   listDoctorRequests,

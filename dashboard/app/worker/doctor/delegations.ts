@@ -8,7 +8,7 @@ import {
   type GivenShare,
 } from '../sharing/given-shares.ts';
 import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
-import { doctorAssignments, patientChartAccess, requireInCharge } from '../record/doctor-access.ts';
+import { doctorAssignments, patientChartAccess, requireInCharge } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 
 /** A grant that this doctor gave for one of her patients. */

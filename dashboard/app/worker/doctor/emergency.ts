@@ -2,9 +2,8 @@ import { toHex } from '#crypto';
 import type { EmergencyReason } from '#consensus/ledger';
 import { currentInstitutions } from '../institutions.ts';
 import { parseHexId } from '../directory.ts';
-import type { WorkerContext } from '../rpc/context.ts';
 import { emergencyRows, type EmergencyRows } from '../emergencies.ts';
-import { callOptions } from '../rpc/call-options.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import {
   buildDisplayContext,

@@ -4,7 +4,7 @@ import { institutionDisplayName, listedName } from '../directory.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { doctorAssignments, patientChartAccess } from '../record/doctor-access.ts';
+import { doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
 import { receivedShares } from '../sharing/received-shares.ts';
 
 /** Somebody whom this doctor may have to ask about, by name. */

@@ -1,10 +1,9 @@
 import { ClientError, type UploadRecord } from '#client/sdk';
 import { attach, clinicalMonthOf, encodeResource, wordsOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { patientReference, requireInCharge, type ChartAccess } from '../record/chart-access.ts';
 import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { saveForm } from '../record/save-form.ts';
-import { requireInCharge } from '../record/doctor-access.ts';
 
 export interface NoteInput {
   patient: string;

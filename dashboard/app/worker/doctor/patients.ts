@@ -4,14 +4,18 @@ import { mapConcurrently, type KnownValue } from '#client/sdk';
 import { institutionDisplayName } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
 import { changeTokens } from '../cache/change-tokens.ts';
 import {
   tryLoadPatientIdentity,
   UNNAMED_PATIENT,
   type PatientIdentityView,
 } from '../record/patient-identity.ts';
-import { doctorAssignments, patientChartAccess, requireInCharge } from '../record/doctor-access.ts';
+import {
+  doctorAssignments,
+  patientChartAccess,
+  requireInCharge,
+  type ChartAccess,
+} from '../record/chart-access.ts';
 
 /** What several ask for at a time goes in one request. */
 const LINES_CONCURRENT = 48;

@@ -2,13 +2,12 @@ import { toHex } from '#crypto';
 import type { PhrClient, SharedOpening } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
 import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
-import type { WorkerContext } from '../rpc/context.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 import { shareState, type ShareState } from '../sharing/given-shares.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { receivedShare, receivedShares, type ReceivedShare } from '../sharing/received-shares.ts';
 import { namesOfPatients } from './known-patients.ts';
-import { callOptions } from '../rpc/call-options.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { markShareSeen } from './new-shares.ts';
 
 /** What is shared with this doctor, with what its opened terms say. */

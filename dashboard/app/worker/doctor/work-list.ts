@@ -4,8 +4,12 @@ import { CATEGORIES } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { recentMonths } from '../record/find-and-open.ts';
-import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
+import {
+  identityBanner,
+  loadPatientIdentity,
+  tryLoadPatientIdentity,
+  type PatientIdentityView,
+} from '../record/patient-identity.ts';
 import {
   buildRowsIncrementally,
   isRowCurrent,
@@ -13,6 +17,8 @@ import {
   patientRows,
   type PatientRow,
 } from './patients.ts';
+import type { BannerView } from '../record/key-information.ts';
+import { requireInCharge, type ChartAccess } from '../record/chart-access.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** What counts as new. */
@@ -38,7 +44,7 @@ interface News {
 export type WorkListRow = PatientRow & News;
 
 /** As the lists had her last. */
-export async function cachedPatientIdentity({
+async function cachedPatientIdentity({
   client,
   patient,
 }: ChartAccess): Promise<PatientIdentityView | undefined> {
@@ -79,6 +85,15 @@ export async function workList(
   const work = byNews(made);
   saveCachedView(client, WORK, work);
   return work;
+}
+
+/** Whose record it is, while that is being read: by the doctor's own list, or by the one record that says it. */
+export async function getPatientBanner(
+  context: WorkerContext,
+  input: { patient: string },
+): Promise<BannerView> {
+  const self = await requireInCharge(context, input.patient);
+  return identityBanner((await cachedPatientIdentity(self)) ?? (await loadPatientIdentity(self)));
 }
 
 const byNews = (lines: readonly WorkListRow[]): WorkListRow[] =>

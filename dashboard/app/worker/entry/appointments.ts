@@ -4,19 +4,29 @@ import {
   cancelledAppointment,
   clinicalMonthOf,
   toAppointmentEntry,
+  upcomingAppointments,
   type AppointmentEntry,
+  type UpcomingAppointment,
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { recordById } from '../record/find-and-open.ts';
+import { findHits, openHits, recordById } from '../record/find-and-open.ts';
 import { saveForm } from '../record/save-form.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { patientReference } from '../record/chart-access.ts';
 import { openedResource, replaceRecord } from './entries.ts';
+import { toHex } from '#crypto';
+import { loadDisplayContext } from '../record/key-information.ts';
+import { parseRecordResource } from '../record/resource-view.ts';
 
 /** `record`: the one that it changes; empty for a new one. */
 export interface SaveAppointmentInput extends RecordLocator {
   entry: AppointmentEntry;
+}
+
+export interface AppointmentView extends Omit<UpcomingAppointment, 'resource'> {
+  /** Of the record, hex. */
+  id: string;
 }
 
 export async function readAppointment(
@@ -62,4 +72,22 @@ export async function cancelAppointment(
   const stored = openedResource(before);
   if (stored.resourceType !== 'Appointment') throw new ClientError('not-found', { what: 'appointment' });
   return replaceRecord(self, before, cancelledAppointment(stored, new Date().toISOString()));
+}
+
+/** Appointments that lie ahead, the next first. Those of former months are not opened. */
+export async function listUpcomingAppointments(
+  context: WorkerContext,
+  input: { patient: string },
+): Promise<AppointmentView[]> {
+  const self = await requireWriteAccess(context, input.patient);
+  const found = await findHits(self, { keywords: ['type:Appointment'] });
+  // Yesterday is still today somewhere; `all` comes after every month.
+  const month = new Date(Date.now() - 86_400_000).toISOString().slice(0, 7);
+  const hits = found.hits.filter(({ compartment }) => compartment.period >= month);
+  const records = await openHits(self, hits);
+  const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
+  return upcomingAppointments(await loadDisplayContext(self, records)).flatMap(({ resource, ...rest }) => {
+    const id = ids.get(resource);
+    return id === undefined ? [] : [{ id, ...rest }];
+  });
 }

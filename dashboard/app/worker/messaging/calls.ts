@@ -1,8 +1,7 @@
 import { listContacts } from './contacts.ts';
 import { getConversation, markRead, sendChatMessage } from './conversation.ts';
-import { getConsult, sendConsultNote } from './consult.ts';
-import { unreadByShare } from './consult-unread.ts';
-import { listUpcomingAppointments } from '../entry/upcoming-appointments.ts';
+import { getConsult, sendConsultNote, unreadByShare } from './consult.ts';
+import { listUpcomingAppointments } from '../entry/appointments.ts';
 
 /** Between a patient and who looks after her. `person`: the other of the two, hex. */
 export const messagingCalls = {

@@ -1,6 +1,7 @@
 import { toHex } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
+import { ClientError, type ConsultThread } from '#client/sdk';
 
 export interface ConsultView {
   /** The oldest first. */
@@ -38,3 +39,20 @@ export async function sendConsultNote(
   );
   return true;
 }
+
+/** None where the node keeps no such notes: what else waits is still counted. */
+export async function listConsultThreads({ signedIn, signal }: WorkerContext): Promise<ConsultThread[]> {
+  try {
+    return await signedIn().client.advice.threads({ signal });
+  } catch (error) {
+    if (error instanceof ClientError && error.api?.code === 'not-found') return [];
+    throw error;
+  }
+}
+
+/** Of each share under which something was written, by its id: how much of it is new. */
+export const unreadByShare = async (context: WorkerContext): Promise<Record<string, number>> =>
+  Object.fromEntries((await listConsultThreads(context)).map(({ grant, unread }) => [toHex(grant), unread]));
+
+export const countUnreadConsults = (threads: readonly ConsultThread[]): number =>
+  threads.reduce((sum, { unread }) => sum + unread, 0);

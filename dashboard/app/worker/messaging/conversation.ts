@@ -12,9 +12,13 @@ import {
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lookUpNames, parseHexId } from '../directory.ts';
-import { requireInCharge } from '../record/doctor-access.ts';
+import {
+  ownChartAccess,
+  patientReference,
+  requireInCharge,
+  type ChartAccess,
+} from '../record/chart-access.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
-import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
 import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { openHits } from '../record/find-and-open.ts';
 import { saveForm } from '../record/save-form.ts';

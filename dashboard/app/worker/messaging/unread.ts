@@ -3,7 +3,7 @@ import { readNextSequence, stateKeys, type Assignment } from '#consensus/ledger'
 import { ClientError, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { doctorAssignments } from '../record/doctor-access.ts';
+import { doctorAssignments } from '../record/chart-access.ts';
 import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
 
 /** A doctor looks through many patients, of whose records the newest part is here for the list of her home. */

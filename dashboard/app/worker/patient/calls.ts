@@ -4,8 +4,7 @@ import { addMeasurement } from '../record/write-records.ts';
 import { eraseUnfinishedUpload, setUploadPaused, uploadDocument } from './uploads.ts';
 import { importFile, lastImport, previewImport, undoBrowserImport } from './import.ts';
 import { downloadAll } from './download.ts';
-import { getAuditEntryProof, getAuditLog } from './audit-log.ts';
-import { exportAuditLog } from './audit-export.ts';
+import { exportAuditLog, getAuditEntryProof, getAuditLog } from './audit-log.ts';
 import {
   createShare,
   getPatientRequest,
@@ -16,16 +15,14 @@ import {
 } from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import {
-  acceptDoctor,
   disableEmergencyAccess,
   enableEmergencyAccess,
-  endDoctor,
   endEmergencyAsPatient,
   getEmergencySettings,
   getEmergencySummary,
-  listDoctors,
   reviewEmergency,
-} from './doctors-and-emergency.ts';
+} from './emergency.ts';
+import { acceptDoctor, endDoctor, listDoctors } from './doctors.ts';
 import { listGuardians, renewKeys, resignAsGuardian } from './guardians.ts';
 import { cancelMove, getInstitution, requestMove } from './institution.ts';
 import { getSealedStatus, startNewRecord, unsealWithCode, unsealWithDeposit } from './unseal.ts';

@@ -7,7 +7,7 @@ import { distinctRecords, groupIntoVisits } from './visits.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { unreadMessages } from '../messaging/unread.ts';
-import { countUnreadConsults, listConsultThreads } from '../messaging/consult-unread.ts';
+import { countUnreadConsults, listConsultThreads } from '../messaging/consult.ts';
 
 export interface PatientHome {
   proof: ProofView;

@@ -1,7 +1,7 @@
 import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
-import { getKeyInformation } from './get-key-information.ts';
 import {
   getEncryptedView,
+  getKeyInformation,
   getLatestMeasurements,
   getRecordView,
   getSeries,

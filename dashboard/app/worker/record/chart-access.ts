@@ -1,8 +1,10 @@
 import { toHex } from '#crypto';
-import type { CallOptions, PhrClient } from '#client/sdk';
-import type { WorkerContext } from '../rpc/context.ts';
 import type { ProgressStep } from '../rpc/protocol.ts';
 import type { ShareReader } from '../sharing/share-reader.ts';
+import type { Assignment } from '#consensus/ledger';
+import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import { parseHexId } from '../directory.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** The signed-in patient: her client, her id, and what every call to the network takes. */
 export interface ChartAccess {
@@ -24,3 +26,25 @@ export function ownChartAccess(context: WorkerContext): ChartAccess {
 
 /** FHIR reference to the patient in what this browser writes: her id, which is no name. */
 export const patientReference = ({ patient }: ChartAccess): string => `Patient/${toHex(patient)}`;
+
+/** A doctor's view of one patient whose seeds she holds. */
+export function patientChartAccess(context: WorkerContext, patient: string): ChartAccess {
+  return { client: context.signedIn().client, patient: parseHexId(patient), options: callOptions(context) };
+}
+
+/** Assignments of the signed-in doctor, with whether her keys have come. */
+export async function doctorAssignments(
+  context: WorkerContext,
+): Promise<(Assignment & { hasKeys: boolean })[]> {
+  const { client } = context.signedIn();
+  return await client.care.patients(client.keys.id, { signal: context.signal });
+}
+
+/** @throws ClientError `no-access` unless the doctor is in charge now */
+export async function requireInCharge(context: WorkerContext, patient: string): Promise<ChartAccess> {
+  const self = patientChartAccess(context, patient);
+  const { client, options } = self;
+  const assignment = await client.care.assignment(self.patient, client.keys.id, options);
+  if (assignment?.status !== 'active') throw new ClientError('no-access', { what: 'not in charge' });
+  return self;
+}

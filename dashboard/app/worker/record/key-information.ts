@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError, isOwner, type OpenedRecord } from '#client/sdk';
+import { ClientError, isOwner, ownerResource, type OpenedRecord, type PhrClient } from '#client/sdk';
 import {
   buildKeyInformation,
   buildPatientBanner,
@@ -14,7 +14,6 @@ import {
 } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { findAndOpenRecords, openedRecordCache } from './find-and-open.ts';
-import { identityFromAccount } from './account-identity.ts';
 import type { ProofView } from './proof.ts';
 import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
 
@@ -42,6 +41,8 @@ export interface KeyInformationView {
   /** Null when it could not be loaded. */
   proof: ProofView | null;
 }
+
+const owners = new WeakMap<PhrClient, Map<string, Resource>>();
 
 /** Everything of a whole life that may hold today, opened. */
 export async function keyInformationRecords(self: ChartAccess) {
@@ -134,4 +135,23 @@ export function buildKeyInformationView(
       gap: holding.items.length > 0 ? null : gap,
     })),
   };
+}
+
+/** Who she is, for whoever may open the application: the patient, and her institution's office. Undefined for others. */
+async function identityFromAccount({ client, patient, options }: ChartAccess): Promise<Resource | undefined> {
+  const mine = owners.get(client) ?? new Map<string, Resource>();
+  owners.set(client, mine);
+  const known = mine.get(toHex(patient));
+  if (known !== undefined) return known;
+  try {
+    const person = await client.people.find(patient, options);
+    const profile = person === undefined ? undefined : await client.profiles.of(person, options);
+    if (profile === undefined) return undefined;
+    const owner = ownerResource(patient, profile);
+    mine.set(toHex(patient), owner);
+    return owner;
+  } catch {
+    // Sealed to others: then the record says who she is.
+    return undefined;
+  }
 }

@@ -4,28 +4,35 @@ import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openHits, recentMonths, recordById } from './find-and-open.ts';
 import { encryptedView, recordView, type EncryptedView, type RecordView } from './record-view.ts';
-import { loadDisplayContext } from './key-information.ts';
+import {
+  asStaleView,
+  identityOnlyView,
+  loadDisplayContext,
+  loadKeyInformation,
+  type KeyInformationView,
+} from './key-information.ts';
 import { cachedRecordView } from '../cache/record-view-cache.ts';
 import {
   buildRecordList,
+  newestRecordRows,
   recordRows,
   type RecordListInput,
   type RecordListRow,
   type RecordListView,
 } from './record-list.ts';
-import { newestRecordRows } from './newest-records.ts';
 import { searchProofView, type ProofView } from './proof.ts';
 import { latestVitals, toSeriesRecord, VITAL_CATEGORIES, type VitalView } from './measurements/vitals.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import { loadSeriesPlots, type SeriesPage } from './measurements/series.ts';
 import { requireReadAccess, type ChartRef, type RecordLocator } from './resolve-access.ts';
+import { refreshSummaryInBackground } from './refresh-summary.ts';
 
 const LATEST_MONTHS = 2;
 /** Under a share: some days of a wearable. */
 const LATEST_OF_DEVICE = 12;
 
 /** The number counts up when its form changes. */
-const CACHE_KEY = { name: 'latest 2', program: import.meta.url };
+const LATEST_CACHE_KEY = { name: 'latest 2', program: import.meta.url };
 
 interface LatestView {
   vitals: VitalView[];
@@ -33,12 +40,15 @@ interface LatestView {
   proof: ProofView;
 }
 
+/** The number counts up when its form changes. */
+const KEY_INFORMATION_CACHE_KEY = { name: 'holds 1', program: import.meta.url };
+
 /** The newest value of every sign and test of the last months; of one's own record at first as they were last. */
 export async function getLatestMeasurements(context: WorkerContext, whose: ChartRef): Promise<LatestView> {
   const self = await requireReadAccess(context, whose);
   return cachedRecordView(
     self,
-    CACHE_KEY,
+    LATEST_CACHE_KEY,
     () => latestOf(self),
     (last) => last && context.part(last),
   );
@@ -106,4 +116,23 @@ export async function getRecordView(context: WorkerContext, place: RecordLocator
 export async function getEncryptedView(context: WorkerContext, place: RecordLocator): Promise<EncryptedView> {
   const self = await requireReadAccess(context, place);
   return encryptedView(self, await recordById(self, place.record));
+}
+
+/**
+ * Who it is, and the key information; the emergency summary says the same from then on. Of one's own record the page gets at once
+ * what it said last, or who she is.
+ */
+export async function getKeyInformation(
+  context: WorkerContext,
+  whose: ChartRef,
+): Promise<KeyInformationView> {
+  const self = await requireReadAccess(context, whose);
+  const view = await cachedRecordView(
+    self,
+    KEY_INFORMATION_CACHE_KEY,
+    () => loadKeyInformation(self),
+    async (last) => context.part(last === undefined ? await identityOnlyView(self) : asStaleView(last)),
+  );
+  if (self.share === undefined) refreshSummaryInBackground(self);
+  return view;
 }

@@ -13,7 +13,7 @@ import {
 } from '#client/clinical';
 import { lookUpNames } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
-import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
+import { findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
 import { searchProofView, type ProofView } from './proof.ts';
 import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
@@ -72,6 +72,11 @@ const COUNT_MAX = 100_000;
 /** A month is opened whole, since only then its newest lines are known; of one with thousands not all are shown at once. */
 const SHOWN_MIN = 200;
 
+const MONTHS = 3;
+
+/** As long as two of the months are at least: nothing of this one was anchored before. */
+const SINCE_MS = 62 * 24 * 3_600_000;
+
 /**
  * Finds everything with proofs, opens the newest months, and reads them.
  * @param onPart gets the list as it grows: nobody waits for the last record to read the first
@@ -127,7 +132,7 @@ export async function buildRecordList(
 }
 
 /** Opens hits, and leaves out those that a search for a range or a day found beside it. */
-export async function openExactMatches(
+async function openExactMatches(
   self: ChartAccess,
   hits: readonly Hit[],
   keywords: readonly string[],
@@ -179,6 +184,29 @@ export async function recordRows(
   const lines = records.map((record) => recordRow(client, { record, ground, names }));
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return lines.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
+}
+
+/**
+ * The newest lines of a list, out of the newest part of the log: for the time until `chartOf` has read all of it. They are
+ * not all that there is, whatever they are.
+ */
+export async function newestRecordRows(
+  self: ChartAccess,
+  { categories = [], keywords = [], count }: RecordListInput,
+): Promise<RecordListRow[]> {
+  const nowMs = Date.now();
+  const init = {
+    ...(categories.length === 0 ? {} : { categories }),
+    ...(keywords.length === 0 ? {} : { keywords }),
+    sinceMs: nowMs - SINCE_MS,
+    isFirstLook: true,
+    isByPeople: true,
+  };
+  const found = await findHits(self, init);
+  const months = recentMonths(MONTHS, nowMs);
+  const hits = found.hits.filter(({ compartment }) => months.includes(compartment.period)).slice(0, count);
+  const records = await openExactMatches(self, hits, keywords);
+  return recordRows(self, records, await loadDisplayContext(self, records));
 }
 
 function recordRow(

@@ -5,10 +5,14 @@ import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext, loadKeyInformation, type BannerView } from './key-information.ts';
-import { parseRecordJson } from './json.ts';
+import {
+  parseRecordJson,
+  parseRecordResource,
+  resourceDisplayView,
+  type ResourceDisplayView,
+} from './resource-view.ts';
 import { proofAtHeight, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
-import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
 import {
   decodeAttachment,
   isDisplayableType,

@@ -1,8 +1,7 @@
 import { equalBytes } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { patientChartAccess, requireInCharge } from './doctor-access.ts';
-import { ownChartAccess, type ChartAccess } from './chart-access.ts';
+import { ownChartAccess, patientChartAccess, requireInCharge, type ChartAccess } from './chart-access.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 
 /** Whose record it is, in hex; empty for the reader's own. */

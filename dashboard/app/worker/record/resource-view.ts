@@ -9,6 +9,7 @@ import {
   timePhrase,
   valuePhrase,
   type DisplayPart,
+  type JsonObject,
   type Phrase,
   type RecordContext,
   type Resource,
@@ -88,4 +89,14 @@ export function resourceDisplayView(
     struck: isVoid ? why : null,
     isOff: reading.standing === 'not-done',
   };
+}
+
+/** JSON of a record's bytes, whoever wrote them; undefined when they are none. */
+export function parseRecordJson(bytes: Uint8Array): JsonObject | undefined {
+  try {
+    const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+    return isObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -22,3 +22,11 @@ export interface WorkerContext {
   /** Shows what there is of the answer so far, in its own shape. */
   readonly part: (output: unknown) => void;
 }
+
+/** What every call to the network takes: it ends with the page's, and says how far it is. */
+export const callOptions = (
+  context: WorkerContext,
+): { signal: AbortSignal; onProgress: (step: ProgressStep) => void } => ({
+  signal: context.signal,
+  onProgress: (step) => context.progress(step),
+});

@@ -1,6 +1,5 @@
 import type { CallOptions, PhrClient } from '#client/sdk';
-import { callOptions } from './call-options.ts';
-import type { WorkerContext } from './context.ts';
+import { callOptions, type WorkerContext } from './context.ts';
 
 /** Makes a call of what needs nothing but the client of who is signed in; its types are those of `work`. */
 export const withClient =

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
 import { at, CONSENT_CATEGORY, objectsOf, textOf } from '#client/clinical';
-import { parseRecordJson } from '../record/json.ts';
+import { parseRecordJson } from '../record/resource-view.ts';
 import { findAndOpenRecords } from '../record/find-and-open.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { parseHexId } from '../directory.ts';

@@ -7,8 +7,7 @@ import {
   type PhrClient,
   type SharedOpening,
 } from '#client/sdk';
-import { callOptions } from '../rpc/call-options.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
 import { receivedShare, type ReceivedShare } from './received-shares.ts';
 import type { ChartAccess } from '../record/chart-access.ts';

@@ -1,9 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { latestValuePhrase, MEASURED, unitName, type Phrase } from '#client/clinical';
 import { MANUAL_MEASURES } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
-import { minuteText } from '../../../../dashboard/app/i18n/format.ts';
+import { fileSizeText, minuteText } from '../../../../dashboard/app/i18n/format.ts';
 import { formatPhrase } from '../../../../dashboard/app/i18n/format-phrase.ts';
-import { fileSizeText } from '../../../../dashboard/app/i18n/file-size.ts';
 import { currentLocale, listText } from '../../../../dashboard/app/i18n/locale.ts';
 import { chooseLanguage, language } from '../../../../dashboard/app/i18n/translate.ts';
 import { quantityText, ratioText, unitText } from '../../../../client/clinical/display/datatypes/value.ts';

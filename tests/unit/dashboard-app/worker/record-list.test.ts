@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { OpenedRecord } from '#client/sdk';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, type Phrase, type Resource } from '#client/clinical';
 import { recentMonths } from '../../../../dashboard/app/worker/record/find-and-open.ts';
-import { parseRecordJson } from '../../../../dashboard/app/worker/record/json.ts';
 import {
   buildDisplayContext,
+  parseRecordJson,
   parseRecordResource,
   resourceDisplayView,
 } from '../../../../dashboard/app/worker/record/resource-view.ts';

@@ -4,7 +4,7 @@ import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import { Sparkline } from './sparkline.tsx';
-import { rangeText } from './range-text.ts';
+import { rangeText } from './reference-range.ts';
 
 /** The newest result of each test of a laboratory, with its usual range and how it went. `base`: where the pages of the record are. */
 export function LabResults(props: { results: readonly LabResultView[]; base: string; caption?: string }) {
