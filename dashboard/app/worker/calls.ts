@@ -31,7 +31,8 @@ export type CallName = keyof Calls;
 export type InputOf<N extends CallName> = Parameters<Calls[N]>[1];
 export type OutputOf<N extends CallName> = Awaited<ReturnType<Calls[N]>>;
 
-type Handler = (context: WorkerContext, input: never) => Promise<unknown>;
+/** Every handler has this form; the page's types for a call are those of its handler. */
+type Handler = (context: WorkerContext, input: never) => unknown;
 
 /** The same calls, for names that are only known at run time. */
 export const HANDLERS: ReadonlyMap<string, Handler> = new Map(Object.entries(calls));

@@ -44,7 +44,7 @@ export const accountCalls = {
   },
 
   /** What a passkey's PRF is asked with. */
-  'account.passkey-salt': async ({ signal }: WorkerContext) => nodePasskeySalt(signal),
+  'account.passkey-salt': nodePasskeySalt,
 
   /** Signs in with one way into an account. @throws CryptoError `open-failed` */
   'account.unlock': async (context: WorkerContext, input: UnlockInput) => {
@@ -59,8 +59,7 @@ export const accountCalls = {
   'account.keep': wrapSession,
 
   /** Goes on with what another page of this browser kept. */
-  'account.come-back': async (context: WorkerContext, { box }: { box: string }) =>
-    restoreSession(context, box),
+  'account.come-back': restoreSession,
 
   'account.register': submitRegistration,
 

@@ -1,5 +1,6 @@
 import { fromHex, passkeySalt } from '#crypto';
 import { parseAnswer, statusSchema, type NodeStatus } from '#client/sdk';
+import type { WorkerContext } from '../rpc/context.ts';
 
 let known: NodeStatus | undefined;
 
@@ -16,7 +17,7 @@ export async function cachedNodeStatus(signal: AbortSignal): Promise<NodeStatus>
 }
 
 /** What a passkey of this node is asked with, 32 bytes. */
-export async function nodePasskeySalt(signal: AbortSignal): Promise<Uint8Array> {
+export async function nodePasskeySalt({ signal }: WorkerContext): Promise<Uint8Array> {
   const { chainId, node } = await cachedNodeStatus(signal);
   return passkeySalt({ chainId: fromHex(chainId), nodeId: fromHex(node) });
 }

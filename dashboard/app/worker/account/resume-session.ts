@@ -36,7 +36,10 @@ export async function wrapSession({ signedIn, signal }: WorkerContext): Promise<
 }
 
 /** Goes on with the session of another page. @throws CryptoError `open-failed`, ClientError `no-keys` */
-export async function restoreSession(context: WorkerContext, box: string): Promise<UnlockResult> {
+export async function restoreSession(
+  context: WorkerContext,
+  { box }: { box: string },
+): Promise<UnlockResult> {
   const secrets = await secretsOf(context.signal);
   const { root, person } = unwrapAccount(secrets, fromBase64Url(box));
   wipe(secrets.key);

@@ -15,7 +15,7 @@ import {
   voteOnAccount,
 } from './people.ts';
 import { actOnRecovery, disputedRecovery, listRecoveries, readRecoveryFile } from './recovery.ts';
-import { withClient } from '../rpc/with-client.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
 
 /** What an administrator's pages ask of the worker. */
@@ -31,9 +31,8 @@ export const administratorCalls = {
   'administrator.doctors': listAssignableDoctors,
   'administrator.assign': proposeDoctor,
   'administrator.end-assignment': endAssignment,
-  'administrator.emergencies': withClient((client, options, { limit }: { limit: number }) =>
-    emergencyRows(client, { limit }, options),
-  ),
+  'administrator.emergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
+    emergencyRows(context.signedIn().client, { limit }, callOptions(context)),
   'administrator.emergency-act': applyEmergencyAction,
   'administrator.disputed-recovery': disputedRecovery,
   'administrator.recoveries': listRecoveries,
@@ -45,12 +44,14 @@ export const administratorCalls = {
   'administrator.move': getMove,
   'administrator.look-for': findIdentityMatches,
   'administrator.receive': acceptMove,
-  'administrator.end-sessions': withClient(async (client, options, { id }: { id: string }) => {
-    await client.account.endSessionsOf(parseHexId(id), options);
+  'administrator.end-sessions': async (context: WorkerContext, { id }: { id: string }) => {
+    await context.signedIn().client.account.endSessionsOf(parseHexId(id), callOptions(context));
     return true;
-  }),
+  },
   /** What was backed up of the node, and which release of its pages the institution declared: hex, empty while none. */
-  'administrator.backups': withClient(async (client, options) => {
+  'administrator.backups': async (context: WorkerContext) => {
+    const { client } = context.signedIn();
+    const options = callOptions(context);
     const backups = await client.consortium.backups(options);
     const declared = await client.consortium.declaredDashboard(client.nodeId, options);
     return {
@@ -58,9 +59,10 @@ export const administratorCalls = {
       declared: declared === undefined ? '' : toHex(declared.release),
       declaredHeight: declared?.height ?? 0,
     };
-  }),
+  },
   /** What the members agreed on in the genesis. */
-  'administrator.settings': withClient(async (client) => {
+  'administrator.settings': async (context: WorkerContext) => {
+    const { client } = context.signedIn();
     const institutions = currentInstitutions(client);
     return {
       ...client.genesis.parameters,
@@ -72,5 +74,5 @@ export const administratorCalls = {
         administrators: administrators.length,
       })),
     };
-  }),
+  },
 };

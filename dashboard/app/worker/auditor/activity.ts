@@ -1,7 +1,7 @@
-import type { CallOptions, PhrClient } from '#client/sdk';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import { eventRows } from './events.ts';
 import type { DirectoryPerson } from '../directory.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** Events that are looked through: their blocks are fetched and checked. */
 const LOOKED_AT = 1_000;
@@ -36,7 +36,9 @@ const isAtNight = (timeMs: number): boolean => {
 };
 
 /** Who read how much lately: where an auditor begins to look. */
-export async function getReaderActivity(client: PhrClient, options: CallOptions): Promise<ActivityView> {
+export async function getReaderActivity(context: WorkerContext): Promise<ActivityView> {
+  const { client } = context.signedIn();
+  const options = callOptions(context);
   const { entries } = await client.chain.events({ ...options, limit: LOOKED_AT });
   const lines = await eventRows(
     client,

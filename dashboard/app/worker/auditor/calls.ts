@@ -1,6 +1,6 @@
 import { lookUpPeople } from '../directory.ts';
 import { applyEmergencyAction, emergencyRows } from '../emergencies.ts';
-import { withClient } from '../rpc/with-client.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import { getReaderActivity } from './activity.ts';
 import { getEventPage } from './events.ts';
 import { exportAuditorFile } from './export.ts';
@@ -11,15 +11,16 @@ import { countProfessionalTasks } from '../task-counts.ts';
 export const auditorCalls = {
   /** How much waits for the person, by the page where it is. */
   'auditor.waiting': countProfessionalTasks,
-  'auditor.verify': withClient(replayAndReport),
-  'auditor.events': withClient(getEventPage),
-  'auditor.activity': withClient(getReaderActivity),
-  'auditor.emergencies': withClient((client, options, { limit }: { limit: number }) =>
-    emergencyRows(client, { isEverywhere: true, limit }, options),
-  ),
+  'auditor.verify': replayAndReport,
+  'auditor.events': getEventPage,
+  'auditor.activity': getReaderActivity,
+  'auditor.emergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
+    emergencyRows(context.signedIn().client, { isEverywhere: true, limit }, callOptions(context)),
   'auditor.review': applyEmergencyAction,
   /** What the proxy of this node refused since it started: its own word. */
-  'auditor.refusals': withClient(async (client, options) => {
+  'auditor.refusals': async (context: WorkerContext) => {
+    const { client } = context.signedIn();
+    const options = callOptions(context);
     const refusals = await client.audit.refusals(options);
     const ids = refusals.flatMap(({ about }) => (about === null ? [] : [about.delegate, about.patient]));
     const who = await lookUpPeople(client, ids, options);
@@ -27,6 +28,6 @@ export const auditorCalls = {
       ...one,
       about: about && { delegate: who(about.delegate), patient: who(about.patient) },
     }));
-  }),
-  'auditor.export': withClient(exportAuditorFile),
+  },
+  'auditor.export': exportAuditorFile,
 };

@@ -3,6 +3,7 @@ import type { CallOptions, EventRange, LedgerEventPage, LedgerEventSummary, PhrC
 import { lookUpPeople, type DirectoryPerson } from '../directory.ts';
 import { proofAtHeight } from '../record/proof.ts';
 import { matchesName } from '../../i18n/name-match.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** Kinds that belong together, in the order of the filter. */
 export const EVENT_GROUPS = {
@@ -70,10 +71,11 @@ const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter):
 
 /** Newest first. Events that fit a filter are looked for in one stretch of the ledger, which ends below the height `before`. */
 export async function getEventPage(
-  client: PhrClient,
-  options: CallOptions,
+  context: WorkerContext,
   { filter, shown, before }: { filter: EventFilter; shown: number; before?: number },
 ): Promise<EventPage> {
+  const { client } = context.signedIn();
+  const options = callOptions(context);
   const { height } = await client.head(options);
   const { signers: signersMin, total: validators } = await proofAtHeight(client, height, options);
   const proof = { height, signersMin, validators };

@@ -1,6 +1,7 @@
 import { toHex } from '#crypto';
 import { validatorsOf } from '#consensus/ledger';
-import { ChainReplay, ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import { ChainReplay, ClientError, type CallOptions } from '#client/sdk';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** What a verified chain says of itself, for the page. */
 export interface ChainReport {
@@ -48,7 +49,9 @@ async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<bo
 }
 
 /** Executes the ledger anew and says what came out, and what each institution signed. */
-export async function replayAndReport(client: PhrClient, options: CallOptions): Promise<ChainReport> {
+export async function replayAndReport(context: WorkerContext): Promise<ChainReport> {
+  const { client } = context.signedIn();
+  const options = callOptions(context);
   const begun = performance.now();
   const replay = new ChainReplay(client);
   const [isWhole, status] = await Promise.all([isReplayed(replay, options), client.status(options)]);

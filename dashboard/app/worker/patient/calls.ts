@@ -1,4 +1,3 @@
-import type { WorkerContext } from '../rpc/context.ts';
 import { countPatientTasks, getPatientHome } from './home.ts';
 import { addMeasurement } from '../record/write-records.ts';
 import { eraseUnfinishedUpload, setUploadPaused, uploadDocument } from './uploads.ts';
@@ -35,11 +34,7 @@ export const patientCalls = {
   'patient.waiting': countPatientTasks,
   'patient.add-reading': addMeasurement,
   'patient.add-document': uploadDocument,
-  'patient.pause-upload': async (
-    _context: WorkerContext,
-    input: { upload: string; isPaused: boolean },
-  ): Promise<void> => setUploadPaused(input),
-
+  'patient.pause-upload': setUploadPaused,
   'patient.discard-upload': eraseUnfinishedUpload,
   'patient.look-at-file': previewImport,
   'patient.undo-import': undoBrowserImport,

@@ -33,7 +33,10 @@ export type DiscardInput = Pick<DocumentInput, 'title' | 'date'> & { file: strin
 const paused = new Map<string, PromiseWithResolvers<void>>();
 
 /** Nothing more is sent of an upload, or it goes on; what is on its way arrives. */
-export function setUploadPaused({ upload, isPaused }: { upload: string; isPaused: boolean }): void {
+export function setUploadPaused(
+  _context: WorkerContext,
+  { upload, isPaused }: { upload: string; isPaused: boolean },
+): void {
   if (isPaused) {
     if (!paused.has(upload)) paused.set(upload, Promise.withResolvers<void>());
     return;
@@ -53,7 +56,7 @@ export async function uploadDocument(context: WorkerContext, input: DocumentInpu
     throw new ClientError('input-invalid', { what: 'size of the file' });
   const { signal } = context;
   // Who stops or locks is not kept waiting by a pause.
-  const onAbort = (): void => setUploadPaused({ upload, isPaused: false });
+  const onAbort = (): void => setUploadPaused(context, { upload, isPaused: false });
   signal.addEventListener('abort', onAbort, { once: true });
   try {
     return await send(context, input);

@@ -20,8 +20,7 @@ export interface ChartAccess {
 
 export function ownChartAccess(context: WorkerContext): ChartAccess {
   const { client } = context.signedIn();
-  const onProgress = (step: ProgressStep): void => context.progress(step);
-  return { client, patient: client.keys.id, options: { signal: context.signal, onProgress } };
+  return { client, patient: client.keys.id, options: callOptions(context) };
 }
 
 /** FHIR reference to the patient in what this browser writes: her id, which is no name. */

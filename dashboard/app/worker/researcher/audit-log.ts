@@ -1,7 +1,7 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
-import type { CallOptions, PhrClient } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 import { listStudies } from './studies.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** One line that this researcher left in a patient's list. */
 export interface ResearcherAuditEntry {
@@ -16,11 +16,12 @@ export interface ResearcherAuditEntry {
 
 /** What the patients see of this researcher: read from the newest `limit` lines of their proven lists, newest first. */
 export async function listResearcherAccesses(
-  client: PhrClient,
-  options: CallOptions,
+  context: WorkerContext,
   { limit }: { limit: number },
 ): Promise<{ lines: ResearcherAuditEntry[]; older: number; height: number; signers: number; total: number }> {
-  const views = await listStudies(client, options);
+  const { client } = context.signedIn();
+  const options = callOptions(context);
+  const views = await listStudies(context);
   const protocolOf = new Map(
     views.flatMap(({ protocol, shared }) => shared.map(({ grant }) => [grant, protocol] as const)),
   );

@@ -1,4 +1,3 @@
-import { withClient } from '../rpc/with-client.ts';
 import { listResearcherAccesses } from './audit-log.ts';
 import { exportStudy } from './export.ts';
 import { listSentRequests, sendStudyRequest } from './requests.ts';
@@ -6,9 +5,9 @@ import { listStudies } from './studies.ts';
 
 /** What a researcher's pages ask of the worker. */
 export const researcherCalls = {
-  'researcher.studies': withClient(listStudies),
-  'researcher.requests': withClient(listSentRequests),
-  'researcher.ask': withClient(sendStudyRequest),
-  'researcher.export': withClient(exportStudy),
-  'researcher.accesses': withClient(listResearcherAccesses),
+  'researcher.studies': listStudies,
+  'researcher.requests': listSentRequests,
+  'researcher.ask': sendStudyRequest,
+  'researcher.export': exportStudy,
+  'researcher.accesses': listResearcherAccesses,
 };

@@ -1,5 +1,5 @@
 import { fromHex, toHex } from '#crypto';
-import { ClientError, type CallOptions, type OpenedRecord, type PhrClient } from '#client/sdk';
+import { ClientError, type OpenedRecord } from '#client/sdk';
 import {
   cohortTable,
   exportForResearch,
@@ -9,6 +9,7 @@ import {
 } from '#client/clinical';
 import { allInstitutions } from '../institutions.ts';
 import { listStudies } from './studies.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 const FHIR = 'application/fhir+json';
 
@@ -51,11 +52,12 @@ export interface StudyExportResult {
  * Everything happens here; no node sees a record. @throws ClientError `no-access` when nothing is shared now
  */
 export async function exportStudy(
-  client: PhrClient,
-  options: CallOptions,
+  context: WorkerContext,
   { protocol, dates = 'years' }: StudyExportInput,
 ): Promise<StudyExportResult> {
-  const study = (await listStudies(client, options)).find((one) => one.protocol === protocol);
+  const { client } = context.signedIn();
+  const options = callOptions(context);
+  const study = (await listStudies(context)).find((one) => one.protocol === protocol);
   const live = study?.shared.filter(({ state }) => state === 'live') ?? [];
   if (live.length === 0) throw new ClientError('no-access', { what: 'nothing is shared now' });
   const opened: { patient: string; record: OpenedRecord }[] = [];

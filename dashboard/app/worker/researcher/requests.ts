@@ -1,7 +1,8 @@
 import { toHex } from '#crypto';
-import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import { ClientError } from '#client/sdk';
 import { isProtocol, studyPurpose } from '#client/clinical';
 import { lookUpNames, parseHexId } from '../directory.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** A request that this researcher sent. */
 export interface SentRequestRow {
@@ -27,7 +28,9 @@ interface AskInput {
   message: string;
 }
 
-export async function listSentRequests(client: PhrClient, options: CallOptions): Promise<SentRequestRow[]> {
+export async function listSentRequests(context: WorkerContext): Promise<SentRequestRow[]> {
+  const { client } = context.signedIn();
+  const options = callOptions(context);
   const requests = await client.sharing.sent(options);
   const names = await lookUpNames(
     client,
@@ -54,11 +57,9 @@ export async function listSentRequests(client: PhrClient, options: CallOptions):
 }
 
 /** The message begins with the study, so that whoever answers can name it in the grant. */
-export async function sendStudyRequest(
-  client: PhrClient,
-  options: CallOptions,
-  input: AskInput,
-): Promise<{ height: number }> {
+export async function sendStudyRequest(context: WorkerContext, input: AskInput): Promise<{ height: number }> {
+  const { client } = context.signedIn();
+  const options = callOptions(context);
   const { protocol, title } = input;
   if (!isProtocol(protocol)) throw new ClientError('input-invalid', { what: 'protocol' });
   const patient = parseHexId(input.patient);

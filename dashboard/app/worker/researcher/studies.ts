@@ -2,6 +2,7 @@ import { toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** A grant for research as its delegate sees it. Patients are pseudonyms here; ids are hex. */
 export interface StudyShareRow {
@@ -29,7 +30,9 @@ export interface StudyView {
 }
 
 /** Everything that was ever shared with this researcher, by study; live ones first. */
-export async function listStudies(client: PhrClient, options: CallOptions): Promise<StudyView[]> {
+export async function listStudies(context: WorkerContext): Promise<StudyView[]> {
+  const { client } = context.signedIn();
+  const options = callOptions(context);
   const grants = await client.sharing.received(options);
   const lines = await Promise.all(grants.map((grant) => studyShareRow(client, grant, options)));
   const byStudy = Map.groupBy(lines, ({ code, protocol, title }) => `${code} ${protocol} ${title}`);
