@@ -37,7 +37,7 @@ scope.addEventListener('activate', (event) =>
   event.waitUntil(deleteOldCaches().then(() => scope.clients.claim())),
 );
 scope.addEventListener('fetch', (event) => {
-  const kept: ShellCache = {
+  const shellCache: ShellCache = {
     match: async (path) => (await caches.open(SHELL_NAME)).match(path),
     put: async (path, response) => (await caches.open(SHELL_NAME)).put(path, response),
   };
@@ -45,6 +45,6 @@ scope.addEventListener('fetch', (event) => {
     ask: (request: Request) => fetch(request),
     pause: async (ms: number) => await new Promise<void>((done) => void setTimeout(done, ms)),
   };
-  const answer = respondToFetch(event.request, scope.location.origin, kept, network);
+  const answer = respondToFetch(event.request, scope.location.origin, shellCache, network);
   if (answer !== undefined) event.respondWith(answer);
 });

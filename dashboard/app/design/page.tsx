@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 
 /** One page: its name as the only first heading, what it is for in a sentence, what can be done, and the rest. */
-export function Page(props: {
+export function PageLayout(props: {
   title: string;
   lead?: ComponentChildren;
   actions?: ComponentChildren;

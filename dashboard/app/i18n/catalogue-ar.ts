@@ -20,11 +20,11 @@ import { researcherAr } from './ar/researcher.ts';
 import { sharingAr } from './ar/sharing.ts';
 import type { Catalogue } from './types.ts';
 
-export { manner } from './arabic-locale/locale.ts';
-export { recordDisplayAr as wording } from './ar/record-display.ts';
+export { arabicLocale } from './arabic-locale/locale.ts';
+export { recordDisplayAr } from './ar/record-display.ts';
 
 /** All Arabic texts of the pages, by key. This module is loaded when Arabic is chosen. */
-export const words: Catalogue = {
+export const arabicCatalogue: Catalogue = {
   ...accountAr,
   ...administratorAr,
   ...alertsAr,

@@ -6,7 +6,7 @@ import { language, translation } from './translate.ts';
 export function formatPhrase(phrase: Phrase): string {
   const text = renderPhrase(
     currentLocale().phrase(phrase),
-    translation()?.wording ?? ENGLISH_DISPLAY_MESSAGES,
+    translation()?.recordDisplayAr ?? ENGLISH_DISPLAY_MESSAGES,
   );
   // Ours around the record's own: tests look for texts that no translator was ever given.
   return language.value === 'pseudo' && text !== '' ? `⟦${text}⟧` : text;

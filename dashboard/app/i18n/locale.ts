@@ -11,7 +11,7 @@ const DEFAULT_LOCALE: Locale = {
 };
 
 /** That of the language of the page. */
-export const currentLocale = (): Locale => translation()?.manner ?? DEFAULT_LOCALE;
+export const currentLocale = (): Locale => translation()?.arabicLocale ?? DEFAULT_LOCALE;
 
 /** Whatever is joined for a person to read is joined here: else Latin pieces of an Arabic line change places. */
 export const listText: Locale['list'] = (pieces, between) => currentLocale().list(pieces, between);

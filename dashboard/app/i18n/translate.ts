@@ -34,7 +34,7 @@ export function hasTranslation(key: string): key is `error.${string}` | `refusal
 }
 
 function lookUpText(key: string): TranslationText | undefined {
-  return translation()?.words[key] ?? english[key];
+  return translation()?.arabicCatalogue[key] ?? english[key];
 }
 
 function pluralForm(message: TranslationText, facts: TranslationParams, chosen: Language): string {

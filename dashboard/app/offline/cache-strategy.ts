@@ -32,14 +32,14 @@ const HASHED = /^\/assets\/[\w-]+(\.[\w-]+)*\.[\w-]{7}\.(js|css|svg)$/;
 export function respondToFetch<R extends FetchRequest>(
   request: R,
   origin: string,
-  kept: ShellCache,
+  shellCache: ShellCache,
   network: NetworkFetcher<R>,
 ): Promise<Response> | undefined {
   const url = new URL(request.url);
   if (request.method !== 'GET' || url.origin !== origin) return undefined;
-  if (HASHED.test(url.pathname)) return serveAsset(request, url.pathname, kept, network);
+  if (HASHED.test(url.pathname)) return serveAsset(request, url.pathname, shellCache, network);
   if (request.mode === 'navigate' && !url.pathname.startsWith('/api/'))
-    return servePage(request, kept, network);
+    return servePage(request, shellCache, network);
   return undefined;
 }
 
@@ -64,28 +64,28 @@ async function fetchWithRetry<R extends FetchRequest>(
 async function serveAsset<R extends FetchRequest>(
   request: R,
   path: string,
-  kept: ShellCache,
+  shellCache: ShellCache,
   network: NetworkFetcher<R>,
 ): Promise<Response> {
-  const known = await kept.match(path);
+  const known = await shellCache.match(path);
   if (known !== undefined) return known;
   const response = await fetchWithRetry(request, network);
   // A refusal is not kept, nor what somebody answers under a name of ours without being asked for it.
   if (response.status === 200 && response.type === 'basic') {
-    await kept.put(path, response.clone()).catch(() => undefined);
+    await shellCache.put(path, response.clone()).catch(() => undefined);
   }
   return response;
 }
 
 async function servePage<R extends FetchRequest>(
   request: R,
-  kept: ShellCache,
+  shellCache: ShellCache,
   { ask }: NetworkFetcher<R>,
 ): Promise<Response> {
   try {
     return await ask(request);
   } catch (error) {
-    const page = await kept.match(PAGE);
+    const page = await shellCache.match(PAGE);
     if (page === undefined) throw error;
     return page;
   }

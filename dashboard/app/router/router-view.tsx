@@ -23,19 +23,19 @@ export function RouterView() {
   const now = session.value;
   const isSuspended = now.kind === 'signed-in' && now.person.state === 'suspended';
   const match = matchRoute(isSuspended ? ALERTS_PATH : currentPath.value, ALL_ROUTES);
-  const door = match === undefined ? 'open' : routeAccess(match.route);
-  const loaded = useLoaded(door === 'open' ? match?.route : undefined);
+  const access = match === undefined ? 'open' : routeAccess(match.route);
+  const loaded = useLoaded(access === 'open' ? match?.route : undefined);
   const { key } = useFocusOnNavigation(
     match !== undefined && loaded.kind === 'shown' && loaded.route === match.route,
   );
   useEffect(() => {
     if (match === undefined) setDocumentTitle(t('shell.not-found.title'));
-    else if (door !== 'open') setDocumentTitle(t('shell.sign-in'));
+    else if (access !== 'open') setDocumentTitle(t('shell.sign-in'));
   });
   if (match === undefined) return <NotFound />;
-  if (door === 'wait') return <Loading />;
-  if (door === 'sign-in') return <SignInRequired />;
-  if (door === 'other-role') return <WrongRole />;
+  if (access === 'wait') return <Loading />;
+  if (access === 'sign-in') return <SignInRequired />;
+  if (access === 'other-role') return <WrongRole />;
   if (loaded.kind !== 'shown' || loaded.route !== match.route) {
     if (loaded.kind !== 'failed' && connectionState.value !== 'lost') return <Loading />;
     return <ErrorMessage error={new CallError({ code: 'unreachable', facts: {} })} onRetry={loaded.retry} />;

@@ -1,4 +1,4 @@
-import { Button, Link, Page } from '../design/index.ts';
+import { Button, Link, PageLayout } from '../design/index.ts';
 import { currentPath, navigate } from '../router/location.ts';
 import { session } from '../state/session.ts';
 import { t } from '../i18n/translate.ts';
@@ -6,12 +6,12 @@ import { t } from '../i18n/translate.ts';
 /** No page has this path. */
 export function NotFound() {
   return (
-    <Page title={t('shell.not-found.title')}>
+    <PageLayout title={t('shell.not-found.title')}>
       <p>{t('shell.not-found.text')}</p>
       <p>
         <Link to="/">{t('shell.not-found.home')}</Link>
       </p>
-    </Page>
+    </PageLayout>
   );
 }
 
@@ -20,23 +20,23 @@ export function WrongRole() {
   const now = session.value;
   const role = now.kind === 'signed-in' ? t(`shell.role.${now.person.role}`) : '';
   return (
-    <Page title={t('shell.not-yours.title')}>
+    <PageLayout title={t('shell.not-yours.title')}>
       <p>{t('shell.not-yours.text', { role })}</p>
       <p>
         <Link to="/">{t('shell.not-found.home')}</Link>
       </p>
-    </Page>
+    </PageLayout>
   );
 }
 
 /** The page needs keys: after the sign-in the person comes back here. */
 export function SignInRequired() {
   return (
-    <Page title={t('shell.sign-in-first.title')}>
+    <PageLayout title={t('shell.sign-in-first.title')}>
       <p>{t('shell.sign-in-first.text')}</p>
       <Button onClick={() => navigate(`/?next=${encodeURIComponent(currentPath.value)}`)}>
         {t('shell.sign-in')}
       </Button>
-    </Page>
+    </PageLayout>
   );
 }

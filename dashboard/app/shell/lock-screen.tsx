@@ -33,8 +33,8 @@ export function LockScreen({ name, reason }: { name: string; reason: LockReason 
       <p>{t(`shell.locked.${reason}`)}</p>
       <UnlockForm
         submitLabel={t('shell.locked.action')}
-        onEntry={(entry) => {
-          if (entry.kind === 'in' && entry.person.name !== name) redirectAfterSignIn(entry);
+        onResult={(result) => {
+          if (result.kind === 'in' && result.person.name !== name) redirectAfterSignIn(result);
         }}
       />
       <Button kind="quiet" onClick={() => endSession('sign-out')}>

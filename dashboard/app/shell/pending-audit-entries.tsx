@@ -4,7 +4,7 @@ import { networkStatus } from '../state/network.ts';
 import { call } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 
-const LOOK_EVERY_MS = 2_000;
+const CHECK_INTERVAL_MS = 2_000;
 const RETRY_MS = 30_000;
 
 /**
@@ -17,14 +17,14 @@ export function PendingAuditNotice() {
   useEffect(() => {
     let timer: number | undefined;
     let isOver = false;
-    const look = async (): Promise<void> => {
+    const check = async (): Promise<void> => {
       const now = await call('record.pending-lines', { isSending: isWorking }).catch(() => undefined);
       if (isOver) return;
       if (now !== undefined)
         setPending((last) => (last.count === now.count && last.hasFailed === now.hasFailed ? last : now));
-      timer = window.setTimeout(() => void look(), now?.hasFailed === false ? LOOK_EVERY_MS : RETRY_MS);
+      timer = window.setTimeout(() => void check(), now?.hasFailed === false ? CHECK_INTERVAL_MS : RETRY_MS);
     };
-    void look();
+    void check();
     return () => {
       isOver = true;
       window.clearTimeout(timer);

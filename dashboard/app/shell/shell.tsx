@@ -17,10 +17,10 @@ import { watchTasks } from '../state/watch-tasks.ts';
 import { Notice } from '../design/index.ts';
 
 /** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
-const LOOK_MS = 250;
-const LOOKS_MAX = 60;
+const CHECK_INTERVAL_MS = 250;
+const CHECKS_MAX = 60;
 /** Before its first question a page is quiet too, while its scripts come. */
-const QUIET_LOOKS = 3;
+const QUIET_CHECKS = 3;
 
 /** The node says that the session is over: blurred at once, and the worker wipes the keys. */
 function onSessionEnded(isClosed: boolean): void {
@@ -58,13 +58,13 @@ export function Shell() {
   useEffect(() => {
     if (person === undefined) return;
     reconnectNetworkEvents();
-    let [looks, quiet] = [0, 0];
+    let [checks, quiet] = [0, 0];
     const timer = setInterval(() => {
       quiet = hasPendingCalls() ? 0 : quiet + 1;
-      if (quiet < QUIET_LOOKS && ++looks < LOOKS_MAX) return;
+      if (quiet < QUIET_CHECKS && ++checks < CHECKS_MAX) return;
       clearInterval(timer);
       watchTasks();
-    }, LOOK_MS);
+    }, CHECK_INTERVAL_MS);
     return () => clearInterval(timer);
   }, [person]);
   const isLocked = now.kind === 'locked';

@@ -13,7 +13,7 @@ export interface NodeEventListener {
   onStatus(status: NodeStatus): void;
   onBlock(block: BlockEvent): void;
   /** Something has come for the person of which no block tells. */
-  onAdvice(): void;
+  onConsult(): void;
   onConnection(state: 'connected' | 'lost'): void;
   /** The session that the stream was opened with is over. */
   onSessionEnded(isClosed: boolean): void;
@@ -32,7 +32,7 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
   const hear = ({ kind, data }: StreamMessage): void => {
     if (kind === 'session') listener.onSessionEnded(data.includes('closed'));
     else if (kind === 'block') listener.onBlock(JSON.parse(data) as BlockEvent);
-    else if (kind === 'advice') listener.onAdvice();
+    else if (kind === 'advice') listener.onConsult();
     else listener.onConnection(kind === 'lost' ? 'lost' : 'connected');
     if (kind === 'status') listener.onStatus(JSON.parse(data) as NodeStatus);
     window.clearTimeout(silence);
@@ -40,9 +40,9 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
   };
   const lead = (): Promise<never> => {
     window.clearTimeout(silence);
-    stream = openStream(url, (said) => {
-      hear(said);
-      channel.postMessage(said);
+    stream = openStream(url, (message) => {
+      hear(message);
+      channel.postMessage(message);
     });
     return new Promise(() => undefined);
   };
@@ -76,7 +76,7 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
  */
 function openStream(
   url: string,
-  say: (said: StreamMessage) => void,
+  say: (message: StreamMessage) => void,
 ): { reopen: () => void; close: () => void } {
   let retryMs = RETRY_FIRST_MS;
   let timer = 0;

@@ -26,7 +26,7 @@ export function watchNetwork(onSessionEnded: (isClosed: boolean) => void): void 
   if (stream !== undefined) return;
   stream = subscribeToNodeEvents('/api/v1/events', {
     onSessionEnded,
-    onAdvice: () => (consultRevision.value += 1),
+    onConsult: () => (consultRevision.value += 1),
     onStatus: (next) => {
       lastEventAtMs.value = Date.now();
       networkStatus.value = next;

@@ -12,7 +12,7 @@ export interface ConfirmationState<T> {
   onDone: (done: { height: number }) => void;
 }
 
-/** A list whose lines are changed after a question, and which is read again then. */
+/** State for a list whose rows are changed after a confirmation, and which is then reloaded. */
 export function useConfirmation<T>(reload: () => void): ConfirmationState<T> {
   const [asked, setAsked] = useState<T>();
   const [height, setHeight] = useState<number>();

@@ -11,7 +11,7 @@ export async function blockTimeAt(client: PhrClient, height: number, options: Ca
 /** A block keeps its time, and a list is read again whenever something is new. */
 const known = new WeakMap<PhrClient, Map<number, number>>();
 
-/** The state says in which block something happened, and people ask on which day: as `blockTimeAt`, for the lines of a list. */
+/** Like `blockTimeAt`, for the rows of a list: the state records heights, but people want dates. */
 export async function blockTimesAt(
   client: PhrClient,
   heights: readonly number[],

@@ -64,18 +64,18 @@ export async function findEmergencies(
   init: { isEverywhere?: boolean; limit: number },
   options: CallOptions,
 ): Promise<{ concerns: Concern[]; older: number }> {
-  const self = await client.people.myself(options);
-  if (self === undefined) throw new ClientError('not-found', { what: 'person' });
+  const chart = await client.people.myself(options);
+  if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
   const { entries, older } = await client.emergencies.newest({ ...options, ...init });
   const people = entries.flatMap(({ emergency: { doctor, patient } }) => [doctor, patient]);
   const { get } = await client.read(people.map(stateKeys.person), options);
   const concerns = entries.flatMap(({ emergency }) => {
     const [doctor, patient] = [readPerson(get, emergency.doctor), readPerson(get, emergency.patient)];
     if (doctor === undefined || patient === undefined) return [];
-    const may = allowedActions(self, emergency, { doctor, patient });
+    const may = allowedActions(chart, emergency, { doctor, patient });
     // One of a doctor and patient of the same institution waits for a review by any other.
     const isForUs = may.isOurs || (may.review && emergency.reviews.length === 0);
-    return init.isEverywhere === true || self.role === 'doctor' || isForUs
+    return init.isEverywhere === true || chart.role === 'doctor' || isForUs
       ? [{ emergency, doctor, patient, may }]
       : [];
   });
@@ -84,7 +84,7 @@ export async function findEmergencies(
 
 /** Emergencies as a list shows them. */
 export interface EmergencyRows {
-  lines: EmergencyRow[];
+  rows: EmergencyRow[];
   /** Older ones that were not looked at. */
   older: number;
 }
@@ -108,7 +108,7 @@ export async function emergencyRows(
   const ends = concerns.flatMap(({ emergency }) => emergency.endedHeight ?? []);
   const timeOf = await blockTimesAt(client, ends, options);
   const nameOf = (id: Uint8Array): string => who(toHex(id)).name;
-  const lines = concerns.map(({ emergency: one, doctor, patient, may }, i) => ({
+  const rows = concerns.map(({ emergency: one, doctor, patient, may }, i) => ({
     id: toHex(one.id),
     patient: toHex(one.patient),
     patientName: nameOf(one.patient),
@@ -130,7 +130,7 @@ export async function emergencyRows(
     reviewedBy: one.reviews.map(({ by }) => who(toHex(by))),
     may: { countersign: may.countersign, end: may.end, review: may.review },
   }));
-  return { lines, older };
+  return { rows, older };
 }
 
 /** A list must not fail for one reason that is damaged or out of reach. */
@@ -150,18 +150,18 @@ export async function tryOpenEmergencyReason(
 
 /** The ledger's rules (LEDGER.md, Kinds), so that no button is shown that it would refuse. */
 function allowedActions(
-  self: Person,
+  chart: Person,
   one: Emergency & { phase: EmergencyPhase },
   { doctor, patient }: { doctor: Person; patient: Person },
 ) {
-  const isAdministrator = self.role === 'administrator';
-  const isDoctorsHome = equalBytes(self.home, doctor.home);
-  const isOurs = isDoctorsHome || equalBytes(self.home, patient.home);
+  const isAdministrator = chart.role === 'administrator';
+  const isDoctorsHome = equalBytes(chart.home, doctor.home);
+  const isOurs = isDoctorsHome || equalBytes(chart.home, patient.home);
   return {
     isOurs,
     countersign: isAdministrator && isDoctorsHome && one.phase === 'waiting',
     end: isAdministrator && isOurs && (one.phase === 'waiting' || one.phase === 'open'),
-    review: mayReview(self, one, doctor),
+    review: mayReview(chart, one, doctor),
   };
 }
 

@@ -18,8 +18,8 @@ export function encodeEmergencyReason(about: PatientIdentityView | undefined, te
 }
 
 /** The counterpart. `about` is the doctor's word, which nobody has checked. */
-export function decodeEmergencyReason(said: string): { about: PatientIdentityView | null; text: string } {
-  const [, name, born = '?', text = ''] = NAMED.exec(said) ?? [];
-  if (name === undefined) return { about: null, text: said };
+export function decodeEmergencyReason(encoded: string): { about: PatientIdentityView | null; text: string } {
+  const [, name, born = '?', text = ''] = NAMED.exec(encoded) ?? [];
+  if (name === undefined) return { about: null, text: encoded };
   return { about: name === NOBODY ? null : { name, born: born === '?' ? '' : born }, text };
 }

@@ -38,17 +38,17 @@ export function guardianshipRows(
 /** The same with names where the reader may know them. */
 export async function withGuardianshipNames<L extends GuardianshipRow>(
   client: PhrClient,
-  lines: readonly L[],
+  rows: readonly L[],
   options: CallOptions,
 ): Promise<(L & { patientName: string; guardianName: string })[]> {
   const names = await lookUpNames(
     client,
-    lines.flatMap(({ patient, guardian }) => [patient, guardian]),
+    rows.flatMap(({ patient, guardian }) => [patient, guardian]),
     options,
   );
-  return lines.map((line) => ({
-    ...line,
-    patientName: names.get(line.patient) ?? '',
-    guardianName: names.get(line.guardian) ?? '',
+  return rows.map((row) => ({
+    ...row,
+    patientName: names.get(row.patient) ?? '',
+    guardianName: names.get(row.guardian) ?? '',
   }));
 }

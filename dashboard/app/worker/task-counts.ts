@@ -42,12 +42,14 @@ async function underShares(context: WorkerContext): Promise<Record<string, numbe
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
   // Her list has the shares of those of whom she is in charge now: another could never be read.
   const hers = answered.length === 0 ? [] : await doctorAssignments(context);
-  const wards = new Set(
+  const ownPatients = new Set(
     hers.filter(({ status }) => status === 'active').map(({ patient }) => toHex(patient)),
   );
   return {
     '/doctor/shared': fresh + countUnreadConsults(threads.filter(({ isIssuer }) => !isIssuer)),
-    '/doctor/delegations': countUnreadConsults(answered.filter(({ patient }) => wards.has(toHex(patient)))),
+    '/doctor/delegations': countUnreadConsults(
+      answered.filter(({ patient }) => ownPatients.has(toHex(patient))),
+    ),
   };
 }
 

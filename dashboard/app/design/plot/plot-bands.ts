@@ -19,25 +19,25 @@ export function plotResolution({ timesMs }: Pick<PlotSeries, 'timesMs'>): PlotRe
 
 /** Long rows as bands: the median of every day or week, between its lowest and its highest value. */
 export function aggregateIntoBands(series: PlotSeries): PlotSeries {
-  const grain = plotResolution(series);
-  if (grain === 'each') return series;
-  const stretches: { atMs: number; from: number; to: number }[] = [];
+  const resolution = plotResolution(series);
+  if (resolution === 'each') return series;
+  const buckets: { atMs: number; from: number; to: number }[] = [];
   for (const [i, timeMs] of series.timesMs.entries()) {
-    const atMs = bandMidpointMs(timeMs, grain);
-    const open = stretches.at(-1);
+    const atMs = bandMidpointMs(timeMs, resolution);
+    const open = buckets.at(-1);
     if (open?.atMs === atMs) open.to = i + 1;
-    else stretches.push({ atMs, from: i, to: i + 1 });
+    else buckets.push({ atMs, from: i, to: i + 1 });
   }
   return {
     ...series,
-    timesMs: stretches.map(({ atMs }) => atMs),
-    lines: series.lines.map((line) => bandOf(line, stretches)),
+    timesMs: buckets.map(({ atMs }) => atMs),
+    lines: series.lines.map((line) => bandOf(line, buckets)),
   };
 }
 
-function bandOf(whole: PlotLine, stretches: readonly { from: number; to: number }[]): PlotLine {
+function bandOf(whole: PlotLine, buckets: readonly { from: number; to: number }[]): PlotLine {
   const { isEntered: _, bounds: __, ...line } = whole;
-  const sorted = stretches.map(({ from, to }) =>
+  const sorted = buckets.map(({ from, to }) =>
     Array.from(line.values.slice(from, to))
       .filter((value) => !Number.isNaN(value))
       .toSorted((a, b) => a - b),
@@ -51,10 +51,10 @@ function bandOf(whole: PlotLine, stretches: readonly { from: number; to: number 
 }
 
 /** Noon of the day, or of the Thursday of its week, where the reader is. */
-function bandMidpointMs(atMs: number, grain: 'day' | 'week'): number {
+function bandMidpointMs(atMs: number, resolution: 'day' | 'week'): number {
   const date = new Date(atMs);
   date.setHours(12, 0, 0, 0);
-  if (grain === 'week') date.setDate(date.getDate() - ((date.getDay() + 6) % 7) + 3);
+  if (resolution === 'week') date.setDate(date.getDate() - ((date.getDay() + 6) % 7) + 3);
   return date.getTime();
 }
 

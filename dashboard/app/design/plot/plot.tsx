@@ -45,7 +45,7 @@ export function Plot({
   useEffect(() => setFrame(undefined), [series]);
   const part = useMemo(() => (frame === undefined ? series : zoomSeries(series, frame)), [series, frame]);
   const drawn = useMemo(() => aggregateIntoBands(part), [part]);
-  const grain = plotResolution(part);
+  const resolution = plotResolution(part);
   return (
     <figure class="plot">
       {isTable ? (
@@ -56,7 +56,8 @@ export function Plot({
         <Drawn.Canvas series={drawn} height={height} syncKey={syncKey} onFrame={setFrame} />
       )}
       <figcaption>
-        <PlotDescription series={part} /> {isTable || grain === 'each' ? null : t(`record.plot.${grain}`)}
+        <PlotDescription series={part} />{' '}
+        {isTable || resolution === 'each' ? null : t(`record.plot.${resolution}`)}
       </figcaption>
       <div class="actions">
         <Button kind="quiet" onClick={() => setTable(!isTable)}>
@@ -78,7 +79,7 @@ function PlotDescription({ series }: { series: PlotSeries }) {
   const [first, last] = [timesMs[0], timesMs.at(-1)];
   if (first === undefined || last === undefined) return null;
   const count = numberText(timesMs.length);
-  const said = lines.flatMap(({ label, values, reference }) => {
+  const sentences = lines.flatMap(({ label, values, reference }) => {
     const extremes = minMax(values);
     if (extremes === undefined) return [];
     const facts = { low: numberText(extremes.low), high: numberText(extremes.high), unit };
@@ -93,7 +94,7 @@ function PlotDescription({ series }: { series: PlotSeries }) {
     first: plotTimeText(series, first),
     last: plotTimeText(series, last),
   });
-  return [when, ...said].join(' ');
+  return [when, ...sentences].join(' ');
 }
 
 function referenceText({ low, high }: NonNullable<PlotLine['reference']>, unit: string): string {

@@ -1,6 +1,6 @@
 import type { DisplayMessages } from '#client/clinical';
 
-/** Our words around those of a record, as `ENGLISH` has them. */
+/** The Arabic counterpart of `ENGLISH_DISPLAY_MESSAGES`: the texts that surround a record's own values. */
 export const recordDisplayAr: DisplayMessages = {
   language: 'ar',
   months: 'يناير فبراير مارس أبريل مايو يونيو يوليو أغسطس سبتمبر أكتوبر نوفمبر ديسمبر',

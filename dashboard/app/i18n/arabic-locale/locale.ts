@@ -4,7 +4,7 @@ import { arabicPhrase } from './phrase.ts';
 import { arabicSpeciality } from './specialities.ts';
 import { arabicUnit } from './units.ts';
 
-export const manner: Locale = {
+export const arabicLocale: Locale = {
   list: arabicList,
   unit: (written) => arabicUnit(written) ?? written,
   speciality: (written) => arabicSpeciality(written) ?? written,

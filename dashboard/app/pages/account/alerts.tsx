@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { CommitNotice, EmptyState, Notice, Page as Frame, Time } from '../../design/index.ts';
+import { CommitNotice, EmptyState, Notice, PageLayout, Time } from '../../design/index.ts';
 import { refreshTaskCounts } from '../../state/watch-tasks.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -28,7 +28,7 @@ export function Page() {
   const now = session.value;
   const user = now.kind === 'signed-in' ? now.person : undefined;
   return (
-    <Frame title={t('alerts.title')} lead={t('alerts.lead')}>
+    <PageLayout title={t('alerts.title')} lead={t('alerts.lead')}>
       {user?.state === 'suspended' ? (
         <Notice tone="halt" title={t('alerts.suspended')}>
           <p>{t('alerts.suspended.text')}</p>
@@ -55,7 +55,7 @@ export function Page() {
         }
       </CallResult>
       {asked === undefined ? null : <DecisionQuestion proposal={asked} onClose={onClose} onDone={onDone} />}
-    </Frame>
+    </PageLayout>
   );
 }
 

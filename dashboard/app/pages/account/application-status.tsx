@@ -6,7 +6,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   SummaryList,
 } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
@@ -28,11 +28,11 @@ export function Page() {
   }, [newest, reload]);
   const isActive = application.kind === 'ready' && application.value.state === 'active';
   const go = async (): Promise<void> => {
-    const entry = await refresh.run(undefined);
-    if (entry?.kind === 'in') navigate(`/${entry.person.role}`, 'replace');
+    const result = await refresh.run(undefined);
+    if (result?.kind === 'in') navigate(`/${result.person.role}`, 'replace');
   };
   return (
-    <Frame
+    <PageLayout
       title={t('account.application.title')}
       lead={t(isActive ? 'account.application.approved' : 'account.application.lead')}
     >
@@ -66,6 +66,6 @@ export function Page() {
           </p>
         </Notice>
       )}
-    </Frame>
+    </PageLayout>
   );
 }

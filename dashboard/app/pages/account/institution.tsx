@@ -5,7 +5,7 @@ import {
   EmptyState,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
   Time,
@@ -26,9 +26,9 @@ export function Page() {
   if (now.kind !== 'signed-in') return null;
   const { role, state } = now.person;
   return (
-    <Frame title={t('account.institution.title')} lead={t('ties.moving.lead')}>
+    <PageLayout title={t('account.institution.title')} lead={t('ties.moving.lead')}>
       {role === 'patient' && state === 'active' ? <Patient /> : <Others isStaff={role !== 'patient'} />}
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -63,10 +63,10 @@ function Patient() {
         {(view) => (
           <>
             <Home view={view} />
-            {view.wish === null ? (
+            {view.pendingMove === null ? (
               <RequestMove view={view} onDone={done} />
             ) : (
-              <PendingMove wish={view.wish} onLook={state.reload} onDone={done} />
+              <PendingMove pendingMove={view.pendingMove} onRefresh={state.reload} onDone={done} />
             )}
             <MoveExplanation />
           </>
@@ -125,13 +125,13 @@ function RequestMove({ view, onDone }: { view: View; onDone: (height: number) =>
   );
 }
 
-/** The wish is on the ledger: what is waited for, and the way back. */
+/** A requested move: what it is waiting for, and how to cancel it. */
 function PendingMove(props: {
-  wish: NonNullable<View['wish']>;
-  onLook: () => void;
+  pendingMove: NonNullable<View['pendingMove']>;
+  onRefresh: () => void;
   onDone: (height: number) => void;
 }) {
-  const { name, askedMs, receiveFromMs, isDue } = props.wish;
+  const { name, askedMs, receiveFromMs, isDue } = props.pendingMove;
   const [isOpen, setOpen] = useState(false);
   return (
     <Panel title={t('ties.moving.waiting', { name })}>
@@ -146,7 +146,7 @@ function PendingMove(props: {
       />
       <p>{t('ties.moving.waiting.next', { name })}</p>
       <div class="actions">
-        <Button kind="secondary" onClick={props.onLook}>
+        <Button kind="secondary" onClick={props.onRefresh}>
           {t('ties.moving.look')}
         </Button>
         <Button kind="danger" onClick={() => setOpen(true)}>

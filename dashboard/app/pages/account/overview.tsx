@@ -1,4 +1,4 @@
-import { CopyCode, Link, Literal, Page as Frame, Panel, SummaryList, Tag } from '../../design/index.ts';
+import { CopyCode, Link, Literal, PageLayout, Panel, SummaryList, Tag } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { LanguageSwitcher } from '../../shell/language-switcher.tsx';
 import { t } from '../../i18n/translate.ts';
@@ -8,7 +8,7 @@ import { EmailNotificationsPanel } from './email-notifications.tsx';
 import { BrowserNotifications } from './browser-notifications.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
-const PLACES = [
+const SECTIONS = [
   ['/account/passkeys', 'passkeys'],
   ['/account/passphrase', 'passphrase'],
   ['/account/recovery', 'recovery'],
@@ -17,7 +17,7 @@ const PLACES = [
   ['/account/institution', 'institution'],
 ] as const;
 
-/** Who I am here, and every way into this account. */
+/** The account's details and links to its credentials. */
 export function Page() {
   const now = session.value;
   const { wraps, name } = useCredentials();
@@ -26,7 +26,7 @@ export function Page() {
   const list = wraps.kind === 'ready' ? wraps.value : [];
   const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind).length;
   return (
-    <Frame title={t('account.title')} lead={t('account.lead')}>
+    <PageLayout title={t('account.title')} lead={t('account.lead')}>
       <SummaryList
         rows={[
           { label: t('account.person'), value: <Literal>{person.name}</Literal> },
@@ -75,13 +75,13 @@ export function Page() {
       <BrowserNotifications />
       {person.state === 'active' ? <EmailNotificationsPanel /> : null}
       <LinkCards
-        doors={PLACES.map(([to, place]) => ({
+        links={SECTIONS.map(([to, section]) => ({
           to,
-          label: t(`account.${place}.title`),
-          about: t(`account.${place}.about`),
+          label: t(`account.${section}.title`),
+          about: t(`account.${section}.about`),
         }))}
       />
-    </Frame>
+    </PageLayout>
   );
 }
 

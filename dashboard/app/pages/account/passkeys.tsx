@@ -8,7 +8,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   Table,
   TextField,
@@ -32,7 +32,7 @@ export function Page() {
   const [removing, setRemoving] = useState<Wrap>();
   const [adding, setAdding] = useState<'no' | 'asked' | 'confirmed'>('no');
   return (
-    <Frame title={t('account.passkeys.title')} lead={t('account.passkeys.lead')}>
+    <PageLayout title={t('account.passkeys.title')} lead={t('account.passkeys.lead')}>
       <CallResult state={wraps}>
         {(all) => (
           <PasskeyTable
@@ -60,7 +60,7 @@ export function Page() {
           if (isRemoved) wraps.reload();
         }}
       />
-    </Frame>
+    </PageLayout>
   );
 }
 

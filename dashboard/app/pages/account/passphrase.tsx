@@ -6,7 +6,7 @@ import {
   Form,
   Loading,
   Notice,
-  Page as Frame,
+  PageLayout,
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -22,7 +22,7 @@ export function Page() {
   const { wraps, name } = useCredentials();
   const [isConfirmed, setConfirmed] = useState(false);
   return (
-    <Frame title={t('account.passphrase.title')} lead={t('account.passphrase.lead')}>
+    <PageLayout title={t('account.passphrase.title')} lead={t('account.passphrase.lead')}>
       <CallResult state={wraps}>
         {() =>
           isConfirmed ? (
@@ -38,11 +38,11 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
-/** After a way in without the passphrase: the name of the account stays, unless it had none. */
+/** Sets a passphrase after signing in with another credential. The account keeps its name, if it has one. */
 export function FirstPassphrase({ onDone }: { onDone: () => void }) {
   const { wraps, name } = useCredentials();
   return wraps.kind === 'loading' ? <Loading /> : <NewPassphrase name={name} onDone={onDone} />;

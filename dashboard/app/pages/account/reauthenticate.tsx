@@ -58,8 +58,8 @@ function useReauthentication(props: ReauthenticateProps) {
 }
 
 /**
- * Asks once more for a way into this account before something that changes or shows how it is opened: a window that was
- * left open is not enough. `name`: the account name, when it is known.
+ * Asks for a credential again before credentials are changed or shown, because an open window proves nothing.
+ * `name` is the account name, if known.
  */
 export function Reauthenticate(props: ReauthenticateProps) {
   const asked = useReauthentication(props);

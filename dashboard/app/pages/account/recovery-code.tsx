@@ -6,7 +6,7 @@ import {
   Form,
   Loading,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   TextField,
 } from '../../design/index.ts';
@@ -24,7 +24,7 @@ export function Page() {
   const show = useAction('account.recovery-code');
   const reveal = async (): Promise<void> => setShown(await show.run(undefined));
   return (
-    <Frame title={t('account.recovery.title')} lead={t('account.recovery.lead')}>
+    <PageLayout title={t('account.recovery.title')} lead={t('account.recovery.lead')}>
       {shown === undefined ? (
         <>
           <Practice />
@@ -47,7 +47,7 @@ export function Page() {
           />
         </FocusOnMount>
       )}
-    </Frame>
+    </PageLayout>
   );
 }
 

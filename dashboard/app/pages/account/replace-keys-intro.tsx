@@ -1,4 +1,4 @@
-import { ErrorMessage, Loading, Notice, Page as Frame, Panel } from '../../design/index.ts';
+import { ErrorMessage, Loading, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -16,7 +16,7 @@ export function Page() {
   if (now.kind !== 'signed-in') return null;
   const { role, state } = now.person;
   return (
-    <Frame title={t('account.keys.title')} lead={t('keys.lead')}>
+    <PageLayout title={t('account.keys.title')} lead={t('keys.lead')}>
       <CallResult state={status}>
         {({ obstacle, shares }) =>
           obstacle === null ? (
@@ -44,7 +44,7 @@ export function Page() {
         }
       </CallResult>
       {role === 'patient' && state === 'active' ? <AccessReviewPanel /> : null}
-    </Frame>
+    </PageLayout>
   );
 }
 

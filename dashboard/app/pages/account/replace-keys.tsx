@@ -6,7 +6,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   ProgressBar,
   type FieldError,
 } from '../../design/index.ts';
@@ -26,55 +26,62 @@ type Replaced = OutputOf<'account.replace-keys'>;
 
 /** The new recovery code, then a new passphrase, then the change. Nothing changes before the person has stored the code. */
 export function Page() {
-  const [begun, setBegun] = useState(takePendingReplacement);
+  const [replacement, setReplacement] = useState(takePendingReplacement);
   const [isStored, setStored] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [replaced, setReplaced] = useState<Replaced>();
   useEffect(() => {
     if (isBusy) return;
-    const timer = window.setTimeout(() => setBegun(undefined), ABANDONED_MS);
+    const timer = window.setTimeout(() => setReplacement(undefined), ABANDONED_MS);
     return () => window.clearTimeout(timer);
   }, [isStored, isBusy]);
   if (replaced !== undefined) return <Done {...replaced} />;
-  if (begun === undefined) {
+  if (replacement === undefined) {
     return (
-      <Frame title={t('account.keys.title')} lead={t('keys.interrupted')}>
+      <PageLayout title={t('account.keys.title')} lead={t('keys.interrupted')}>
         <p>{t('keys.interrupted.text')}</p>
         <p>
           <Link to="/account/keys">{t('keys.interrupted.link')}</Link>
         </p>
-      </Frame>
+      </PageLayout>
     );
   }
   if (!isStored) {
     return (
-      <Frame title={t('keys.code.title')} lead={t(begun.isByCode ? 'keys.code.by-code' : 'keys.code.lead')}>
-        {begun.isByCode ? <p>{t('keys.code.effects')}</p> : null}
+      <PageLayout
+        title={t('keys.code.title')}
+        lead={t(replacement.isByCode ? 'keys.code.by-code' : 'keys.code.lead')}
+      >
+        {replacement.isByCode ? <p>{t('keys.code.effects')}</p> : null}
         <p>{t('keys.code.text')}</p>
-        <RecoverySheet code={begun.newCode} person={begun.person} onDone={() => setStored(true)} />
-      </Frame>
+        <RecoverySheet
+          code={replacement.newCode}
+          person={replacement.person}
+          onDone={() => setStored(true)}
+        />
+      </PageLayout>
     );
   }
   const finish = (done: Replaced): void => {
     setReplaced(done);
-    setBegun(undefined);
+    setReplacement(undefined);
   };
   return (
     <FocusOnMount>
-      <Frame title={t('keys.passphrase.title')} lead={t('keys.passphrase.lead')}>
-        <PassphraseForm begun={begun} onBusy={setBusy} onDone={finish} />
-      </Frame>
+      <PageLayout title={t('keys.passphrase.title')} lead={t('keys.passphrase.lead')}>
+        <PassphraseForm replacement={replacement} onBusy={setBusy} onDone={finish} />
+      </PageLayout>
     </FocusOnMount>
   );
 }
 
 function PassphraseForm(props: {
-  begun: PendingReplacement;
+  replacement: PendingReplacement;
   onBusy: (isBusy: boolean) => void;
   onDone: (replaced: Replaced) => void;
 }) {
   const [values, setValues] = useState<NewAccountValues>({
-    name: props.begun.name,
+    name: props.replacement.name,
     passphrase: '',
     again: '',
   });
@@ -85,7 +92,11 @@ function PassphraseForm(props: {
     setProblems(found);
     if (found.length > 0 || replace.isRunning) return;
     props.onBusy(true);
-    const replaced = await replace.run({ ...props.begun, name: values.name, passphrase: values.passphrase });
+    const replaced = await replace.run({
+      ...props.replacement,
+      name: values.name,
+      passphrase: values.passphrase,
+    });
     props.onBusy(false);
     if (replaced !== undefined) props.onDone(replaced);
   };
@@ -107,7 +118,7 @@ function PassphraseForm(props: {
       {replace.isRunning ? <ProgressBar step={step} label={working} /> : null}
       {error === undefined || isReused ? null : (
         <div role="alert">
-          {/* Not `Failure`: its texts say that nothing was changed. */}
+          {/* Not `ErrorMessage`: its texts say that nothing was changed. */}
           <Notice tone="halt" title={t('keys.unfinished')}>
             <p>{error.what}</p>
             <p>{t('keys.unfinished.text')}</p>
@@ -124,10 +135,10 @@ function PassphraseForm(props: {
   );
 }
 
-function Done({ entry, isDepositWithdrawn, pending }: Replaced) {
+function Done({ result, isDepositWithdrawn, pending }: Replaced) {
   return (
     <FocusOnMount>
-      <Frame title={t('keys.done.title')} lead={t('keys.done.lead')}>
+      <PageLayout title={t('keys.done.title')} lead={t('keys.done.lead')}>
         <p>{t('keys.done.text')}</p>
         {isDepositWithdrawn ? <p>{t('keys.done.deposit')}</p> : null}
         {pending === 0 ? null : (
@@ -135,11 +146,11 @@ function Done({ entry, isDepositWithdrawn, pending }: Replaced) {
             <p>{t('keys.done.pending', { total: pending })}</p>
           </Notice>
         )}
-        {entry.kind === 'in' && entry.person.role === 'patient' ? <AccessReviewPanel /> : null}
+        {result.kind === 'in' && result.person.role === 'patient' ? <AccessReviewPanel /> : null}
         <div class="actions">
-          <Button onClick={() => redirectAfterSignIn(entry)}>{t('design.continue')}</Button>
+          <Button onClick={() => redirectAfterSignIn(result)}>{t('design.continue')}</Button>
         </div>
-      </Frame>
+      </PageLayout>
     </FocusOnMount>
   );
 }

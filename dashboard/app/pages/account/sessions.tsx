@@ -1,4 +1,4 @@
-import { Button, ErrorMessage, Link, Notice, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
+import { Button, ErrorMessage, Link, Notice, PageLayout, Table, Tag, Time } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -16,7 +16,7 @@ export function Page() {
   const end = useAction('account.end-session');
   const endOthers = useAction('account.end-other-sessions');
   return (
-    <Frame isWide title={t('account.sessions.title')} lead={t('account.sessions.lead')}>
+    <PageLayout isWide title={t('account.sessions.title')} lead={t('account.sessions.lead')}>
       <ErrorMessage error={end.error ?? endOthers.error} />
       <CallResult state={sessions}>
         {(all) => (
@@ -44,7 +44,7 @@ export function Page() {
           <Link to="/account/passkeys">{t('account.passkeys.title')}</Link>
         </p>
       </Notice>
-    </Frame>
+    </PageLayout>
   );
 }
 

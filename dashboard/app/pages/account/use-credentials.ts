@@ -3,7 +3,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 
 type Wraps = OutputOf<'account.wraps'>;
 
-/** The ways into the account, and the account name that its passphrase goes with; empty until it is known. */
+/** The account's credentials, and the account name that goes with its passphrase (empty until known). */
 export function useCredentials(): { wraps: CallState<Wraps>; name: string } {
   const wraps = useCall('account.wraps', undefined);
   const list = wraps.kind === 'ready' ? wraps.value : [];

@@ -56,14 +56,14 @@ export async function createPasskey(salt: Uint8Array, name: string): Promise<Pas
   return requestPasskey(salt, made.rawId);
 }
 
-/** A passkey as a way into an account. */
+/** Prompts for a passkey in order to sign in or to reauthenticate. */
 export function usePasskey(): PasskeyPrompt {
   const [trouble, setTrouble] = useState<PasskeyPrompt['trouble']>();
   const salt = useAction('account.passkey-salt');
   const ask: PasskeyPrompt['ask'] = async (use) => {
-    const asking = await salt.run(undefined);
-    if (asking === undefined) return;
-    const outcome = await requestPasskey(asking);
+    const saltBytes = await salt.run(undefined);
+    if (saltBytes === undefined) return;
+    const outcome = await requestPasskey(saltBytes);
     setTrouble(outcome.kind === 'done' ? undefined : outcome.kind);
     if (outcome.kind !== 'done') return;
     const used = use(outcome.prf);

@@ -1,12 +1,12 @@
 import '../common/common.css';
 import { Literal } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
-import type { DirectoryPerson as Known } from '../../worker/directory.ts';
+import type { DirectoryPerson } from '../../worker/directory.ts';
 import { t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 
 /** A home is left out where the page does not know it. */
-type Somebody = Omit<Known, 'home'> & { home?: string };
+type Somebody = Omit<DirectoryPerson, 'home'> & { home?: string };
 
 const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator', 'device', 'node'] as const;
 

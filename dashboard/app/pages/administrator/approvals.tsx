@@ -1,4 +1,4 @@
-import { EmptyState, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
+import { EmptyState, Link, PageLayout, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
@@ -12,7 +12,7 @@ type Applicant = OutputOf<'administrator.queue'>['people'][number];
 export function Page() {
   const queue = useCall('administrator.queue', undefined);
   return (
-    <Frame isWide title={t('administrator.approvals.title')} lead={t('administrator.approvals.lead')}>
+    <PageLayout isWide title={t('administrator.approvals.title')} lead={t('administrator.approvals.lead')}>
       <CallResult state={queue} what={t('administrator.reading')}>
         {({ people }) =>
           people.length === 0 ? (
@@ -24,7 +24,7 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

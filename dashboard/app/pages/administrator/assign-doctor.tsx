@@ -8,7 +8,7 @@ import {
   Form,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   RadiosField,
   TextField,
   type FieldError,
@@ -36,7 +36,7 @@ export function Page({ parameters }: PageProps) {
   const person = useCall('administrator.person', { id });
   const doctors = useCall('administrator.doctors', undefined);
   return (
-    <Frame title={t('administrator.assign.title')} lead={t('administrator.assign.lead')}>
+    <PageLayout title={t('administrator.assign.title')} lead={t('administrator.assign.lead')}>
       <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
@@ -62,7 +62,7 @@ export function Page({ parameters }: PageProps) {
       <p>
         <Link to={`/administrator/people/${id}`}>{t('administrator.assign.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -79,7 +79,7 @@ function Choice({
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [height, setHeight] = useState<number>();
   const act = useAction('administrator.assign');
-  const busy = new Set(detail.care.filter(({ state }) => state !== 'ended').map((line) => line.doctor.id));
+  const busy = new Set(detail.care.filter(({ state }) => state !== 'ended').map((row) => row.doctor.id));
   const away = ({ home }: Doctor): number => Number(home !== detail.home);
   const free = doctors
     .filter(({ id }) => !busy.has(id))

@@ -7,26 +7,26 @@ import { BlockTime } from '../common/block-time.tsx';
 import { StatusTag } from './status-tag.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
 
-type Line = OutputOf<'administrator.person'>['care'][number];
+type Row = OutputOf<'administrator.person'>['care'][number];
 
 /** Who treats whom, past ones too: the newest change first. */
 export function AssignmentsTable(props: {
-  care: readonly Line[];
+  care: readonly Row[];
   /** Whose list it is; the others are shown. */
   of: 'patient' | 'doctor';
   canEnd: boolean;
   onEnded: (height: number) => void;
 }) {
   const { care, of, canEnd } = props;
-  const [asked, ask] = useState<Line>();
+  const [asked, ask] = useState<Row>();
   const other = of === 'patient' ? 'doctor' : 'patient';
   if (care.length === 0) return <p class="soft">{t(`administrator.care.none.${of}`)}</p>;
-  const end = (line: Line) =>
-    line.state === 'ended' ? null : (
+  const end = (row: Row) =>
+    row.state === 'ended' ? null : (
       <Button
         kind="quiet"
-        label={`${t('administrator.care.end')}: ${actorLabel(line[other])}`}
-        onClick={() => ask(line)}
+        label={`${t('administrator.care.end')}: ${actorLabel(row[other])}`}
+        onClick={() => ask(row)}
       >
         {t('administrator.care.end')}
       </Button>
@@ -37,7 +37,7 @@ export function AssignmentsTable(props: {
         caption={t('administrator.care.caption')}
         isCaptionHidden
         rows={care}
-        keyOf={(line) => line[other].id}
+        keyOf={(row) => row[other].id}
         columns={[
           ...columnsOf(other),
           ...(canEnd ? [{ id: 'end', label: t('administrator.column.action'), cell: end }] : []),
@@ -62,22 +62,22 @@ export function AssignmentsTable(props: {
   );
 }
 
-const columnsOf = (other: 'patient' | 'doctor'): DataTableColumn<Line>[] => [
+const columnsOf = (other: 'patient' | 'doctor'): DataTableColumn<Row>[] => [
   {
     id: 'name',
     label: t(`shell.role.${other}`),
     isHead: true,
-    cell: (line) => <ActorName {...line[other]} />,
+    cell: (row) => <ActorName {...row[other]} />,
   },
   { id: 'state', label: t('administrator.column.state'), cell: ({ state }) => <StatusTag state={state} /> },
   {
     id: 'created',
     label: t('administrator.care.assigned'),
-    cell: (line) => <BlockTime atMs={line.createdMs} />,
+    cell: (row) => <BlockTime atMs={row.createdMs} />,
   },
   {
     id: 'changed',
     label: t('administrator.care.changed'),
-    cell: (line) => <BlockTime atMs={line.changedMs} />,
+    cell: (row) => <BlockTime atMs={row.changedMs} />,
   },
 ];

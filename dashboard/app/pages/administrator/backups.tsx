@@ -3,7 +3,7 @@ import {
   EmptyState,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   Table,
   Tag,
@@ -24,7 +24,7 @@ const OLD_MS = 7 * 86_400_000;
 export function Page() {
   const state = useCall('administrator.backups', undefined);
   return (
-    <Frame isWide title={t('administrator.backups.title')} lead={t('administrator.backups.lead')}>
+    <PageLayout isWide title={t('administrator.backups.title')} lead={t('administrator.backups.lead')}>
       <CallResult state={state} what={t('administrator.reading')}>
         {(view) => (
           <>
@@ -43,7 +43,7 @@ export function Page() {
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -24,20 +24,20 @@ const LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
 
 /** What is known so far of whether somebody is registered under another number. */
 export interface DuplicateCheckState {
-  readonly said: IdentityValues;
+  readonly values: IdentityValues;
   readonly found: Found | undefined;
   readonly action: ReturnType<typeof useAction<'administrator.look-for'>>;
   /** Nobody could be asked about what is said now. */
   readonly hasFailed: boolean;
   readonly problems: readonly FieldError[];
-  readonly change: (said: IdentityValues) => void;
+  readonly change: (values: IdentityValues) => void;
   readonly ask: () => Promise<Found | undefined>;
 }
 
 /** Asks all institutions, blinded, about the identity of a document. Its tags come with the answer: by them she is found later. */
 export function useDuplicateCheck({ id, profile }: Detail): DuplicateCheckState {
   const action = useAction('administrator.look-for');
-  const [said, setSaid] = useState<IdentityValues>({
+  const [values, setValues] = useState<IdentityValues>({
     family: profile?.family ?? '',
     given: profile?.given ?? '',
     birthDate: profile?.birthDate ?? '',
@@ -45,31 +45,37 @@ export function useDuplicateCheck({ id, profile }: Detail): DuplicateCheckState 
   const [answer, setAnswer] = useState<Found | 'failed'>();
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const change = (next: IdentityValues): void => {
-    setSaid(next);
+    setValues(next);
     setAnswer(undefined);
   };
   const ask = async (): Promise<Found | undefined> => {
-    const missing = missingIdentityErrors(said, t('administrator.move.missing'));
+    const missing = missingIdentityErrors(values, t('administrator.move.missing'));
     setProblems(missing);
-    const next = missing.length === 0 ? await action.run({ id, ...said }) : undefined;
+    const next = missing.length === 0 ? await action.run({ id, ...values }) : undefined;
     setAnswer(next ?? 'failed');
     return next;
   };
   const hasFailed = answer === 'failed';
-  return { said, found: hasFailed ? undefined : answer, action, hasFailed, problems, change, ask };
+  return { values, found: hasFailed ? undefined : answer, action, hasFailed, problems, change, ask };
 }
 
-/** `onBlind`: for a move, which goes on without an answer only when the administrator says so. */
-export function DuplicateCheck({ look, onBlind }: { look: DuplicateCheckState; onBlind?: () => void }) {
-  const { said, found, action, problems, change } = look;
+/** `onUnavailable` is for moves: if the check gets no answer, the administrator must choose to continue. */
+export function DuplicateCheck({
+  duplicateCheck,
+  onUnavailable,
+}: {
+  duplicateCheck: DuplicateCheckState;
+  onUnavailable?: () => void;
+}) {
+  const { values, found, action, problems, change } = duplicateCheck;
   return (
     <Panel title={t('administrator.move.document')}>
       <div class="stack">
         <p class="soft">{t('administrator.move.document.text')}</p>
-        <Form onSubmit={look.ask} problems={problems}>
+        <Form onSubmit={duplicateCheck.ask} problems={problems}>
           <IdentityFields
             labelOf={(field) => t(`administrator.profile.${LABELS[field]}`)}
-            said={said}
+            values={values}
             onChange={change}
             problems={problems}
           />
@@ -82,8 +88,10 @@ export function DuplicateCheck({ look, onBlind }: { look: DuplicateCheckState; o
             </Button>
           </div>
         </Form>
-        {found === undefined ? null : <Answer found={found} isMove={onBlind !== undefined} />}
-        {action.error === undefined ? null : <CheckUnavailable error={action.error} onChosen={onBlind} />}
+        {found === undefined ? null : <Answer found={found} isMove={onUnavailable !== undefined} />}
+        {action.error === undefined ? null : (
+          <CheckUnavailable error={action.error} onChosen={onUnavailable} />
+        )}
       </div>
     </Panel>
   );

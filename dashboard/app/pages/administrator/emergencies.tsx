@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Page as Frame } from '../../design/index.ts';
+import { PageLayout } from '../../design/index.ts';
 import { currentPath } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
@@ -14,15 +14,15 @@ export function Page() {
   const emergencies = useCall(`${role}.emergencies`, { limit });
   const action = role === 'auditor' ? 'auditor.review' : 'administrator.emergency-act';
   return (
-    <Frame isWide title={t(`${role}.emergencies.title`)} lead={t(`${role}.emergencies.lead`)}>
+    <PageLayout isWide title={t(`${role}.emergencies.title`)} lead={t(`${role}.emergencies.lead`)}>
       <CallResult state={emergencies} what={t('administrator.reading')}>
-        {({ lines, older }) => (
+        {({ rows, older }) => (
           <>
-            <EmergencyList lines={lines} action={action} onDone={emergencies.reload} />
+            <EmergencyList rows={rows} action={action} onDone={emergencies.reload} />
             <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }

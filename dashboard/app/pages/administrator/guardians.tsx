@@ -1,4 +1,4 @@
-import { Button, CommitNotice, Page as Frame, Panel, Table } from '../../design/index.ts';
+import { Button, CommitNotice, PageLayout, Panel, Table } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
@@ -11,10 +11,10 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
 
-type Line = OutputOf<'administrator.guardianships'>['lines'][number];
+type Row = OutputOf<'administrator.guardianships'>['rows'][number];
 interface PendingAction {
   act: 'confirm' | 'end';
-  line: Line;
+  row: Row;
 }
 
 /** Who acts for the institution's patients: proposed by one administrator, confirmed by another. */
@@ -22,30 +22,30 @@ export function Page() {
   const view = useCall('administrator.guardianships', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<PendingAction>(view.reload);
   return (
-    <Frame isWide title={t('ties.guardian.office.title')} lead={t('ties.guardian.office.lead')}>
+    <PageLayout isWide title={t('ties.guardian.office.title')} lead={t('ties.guardian.office.lead')}>
       <CommitNotice height={height} />
       <CallResult state={view} what={t('administrator.reading')}>
-        {({ lines, patients }) => (
+        {({ rows, patients }) => (
           <>
             <Panel title={t('ties.guardian.office.list')}>
-              <Guardianships lines={lines} onAsk={ask} />
+              <Guardianships rows={rows} onAsk={ask} />
             </Panel>
             <ProposeGuardian patients={patients} onDone={answer.onDone} />
           </>
         )}
       </CallResult>
       {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
-    </Frame>
+    </PageLayout>
   );
 }
 
-function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked: PendingAction) => void }) {
-  if (lines.length === 0) return <p class="soft">{t('ties.guardian.office.none')}</p>;
+function Guardianships({ rows, onAsk }: { rows: readonly Row[]; onAsk: (asked: PendingAction) => void }) {
+  if (rows.length === 0) return <p class="soft">{t('ties.guardian.office.none')}</p>;
   return (
     <Table
       caption={t('ties.guardian.office.list')}
       isCaptionHidden
-      rows={lines}
+      rows={rows}
       keyOf={({ patient, guardian }) => `${patient}/${guardian}`}
       columns={[
         {
@@ -81,7 +81,7 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
         {
           id: 'act',
           label: t('ties.guardian.office.action'),
-          cell: (line) => <GuardianshipActions line={line} onAsk={onAsk} />,
+          cell: (row) => <GuardianshipActions row={row} onAsk={onAsk} />,
         },
       ]}
     />
@@ -90,17 +90,17 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
 
 const called = (name: string, id: string): string => actorLabel({ id, name, role: 'patient' });
 
-function GuardianshipActions({ line, onAsk }: { line: Line; onAsk: (asked: PendingAction) => void }) {
-  const { state, isProposedByMe } = line;
+function GuardianshipActions({ row, onAsk }: { row: Row; onAsk: (asked: PendingAction) => void }) {
+  const { state, isProposedByMe } = row;
   if (state === 'ended' || state === 'over') return null;
-  const who = called(line.patientName, line.patient);
+  const who = called(row.patientName, row.patient);
   return (
     <>
       {state === 'proposed' && !isProposedByMe ? (
         <Button
           kind="secondary"
           label={`${t('ties.guardian.office.confirm')}: ${who}`}
-          onClick={() => onAsk({ act: 'confirm', line })}
+          onClick={() => onAsk({ act: 'confirm', row })}
         >
           {t('ties.guardian.office.confirm')}
         </Button>
@@ -108,7 +108,7 @@ function GuardianshipActions({ line, onAsk }: { line: Line; onAsk: (asked: Pendi
       <Button
         kind="quiet"
         label={`${t('ties.guardian.office.end')}: ${who}`}
-        onClick={() => onAsk({ act: 'end', line })}
+        onClick={() => onAsk({ act: 'end', row })}
       >
         {t('ties.guardian.office.end')}
       </Button>
@@ -120,16 +120,16 @@ function Confirm({
   asked,
   ...answer
 }: Pick<ConfirmationState<PendingAction>, 'onClose' | 'onDone'> & { asked: PendingAction }) {
-  const { act, line } = asked;
+  const { act, row } = asked;
   const facts = {
-    guardian: called(line.guardianName, line.guardian),
-    patient: called(line.patientName, line.patient),
+    guardian: called(row.guardianName, row.guardian),
+    patient: called(row.patientName, row.patient),
   };
   return (
     <ConfirmDialog
       title={t(`ties.guardian.office.${act}.title`)}
       call="administrator.guardian-act"
-      input={{ act, patient: line.patient, guardian: line.guardian }}
+      input={{ act, patient: row.patient, guardian: row.guardian }}
       action={t('ties.guardian.office.sign')}
       kind={act === 'end' ? 'danger' : 'primary'}
       {...answer}

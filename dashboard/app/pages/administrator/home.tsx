@@ -1,4 +1,4 @@
-import { Link, Literal, Notice, Page as Frame, Panel } from '../../design/index.ts';
+import { Link, Literal, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
@@ -23,7 +23,7 @@ interface StatTile {
 export function Page() {
   const home = useCall('administrator.home', undefined);
   return (
-    <Frame isWide title={t('administrator.home.title')} lead={t('administrator.home.lead')}>
+    <PageLayout isWide title={t('administrator.home.title')} lead={t('administrator.home.lead')}>
       <CallResult state={home} what={t('administrator.reading')}>
         {(now) => {
           const mine = now.waiting - now.waitingForOthers;
@@ -36,7 +36,7 @@ export function Page() {
                 </Notice>
               ) : null}
               <StatTiles
-                figures={[
+                tiles={[
                   {
                     label: t('administrator.home.waiting'),
                     value: mine,
@@ -71,7 +71,7 @@ export function Page() {
           );
         }}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -83,7 +83,7 @@ function People({ now }: { now: OutputOf<'administrator.home'> }) {
         {t('administrator.home.people.at')} <Literal>{now.institution}</Literal>
       </p>
       <StatTiles
-        figures={[
+        tiles={[
           ...ROLES.map((role) => ({
             label: t(`administrator.count.${role}`),
             value: now.active[role] ?? 0,
@@ -101,10 +101,10 @@ function People({ now }: { now: OutputOf<'administrator.home'> }) {
 }
 
 /** Numbers, each with what it counts. */
-function StatTiles({ figures }: { figures: readonly StatTile[] }) {
+function StatTiles({ tiles }: { tiles: readonly StatTile[] }) {
   return (
     <ul class="figures">
-      {figures.map(({ label, value, isWaiting, to, note }) => (
+      {tiles.map(({ label, value, isWaiting, to, note }) => (
         <li key={label} class={isWaiting === true ? 'is-waiting' : undefined}>
           <span class="value" translate={false}>
             {numberText(value)}

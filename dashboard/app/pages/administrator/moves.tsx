@@ -1,4 +1,4 @@
-import { Link, Literal, Page as Frame, Panel, Table, Time } from '../../design/index.ts';
+import { Link, Literal, PageLayout, Panel, Table, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -8,7 +8,7 @@ import { MovePage } from './review-move.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { ActorName } from './actor-name.tsx';
 
-type Line = OutputOf<'administrator.moves'>['coming'][number];
+type Row = OutputOf<'administrator.moves'>['coming'][number];
 
 /** All of them, or one. */
 export function Page({ parameters }: PageProps) {
@@ -20,32 +20,32 @@ export function Page({ parameters }: PageProps) {
 function MovesPage() {
   const moves = useCall('administrator.moves', undefined);
   return (
-    <Frame isWide title={t('administrator.moves.title')} lead={t('administrator.moves.lead')}>
+    <PageLayout isWide title={t('administrator.moves.title')} lead={t('administrator.moves.lead')}>
       <CallResult state={moves} what={t('administrator.reading')}>
         {({ coming, leaving }) => (
           <>
             <Panel title={t('administrator.moves.coming')}>
-              <Moves lines={coming} way="coming" />
+              <Moves rows={coming} direction="coming" />
             </Panel>
             <Panel title={t('administrator.moves.leaving')}>
-              <Moves lines={leaving} way="leaving" />
+              <Moves rows={leaving} direction="leaving" />
               <p class="soft">{t('administrator.moves.leaving.text')}</p>
             </Panel>
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
-function Moves({ lines, way }: { lines: readonly Line[]; way: 'coming' | 'leaving' }) {
-  const isComing = way === 'coming';
-  if (lines.length === 0) return <p class="soft">{t(`administrator.moves.${way}.none`)}</p>;
+function Moves({ rows, direction }: { rows: readonly Row[]; direction: 'coming' | 'leaving' }) {
+  const isComing = direction === 'coming';
+  if (rows.length === 0) return <p class="soft">{t(`administrator.moves.${direction}.none`)}</p>;
   return (
     <Table
-      caption={t(`administrator.moves.${way}`)}
+      caption={t(`administrator.moves.${direction}`)}
       isCaptionHidden
-      rows={lines}
+      rows={rows}
       keyOf={({ id }) => id}
       columns={[
         {

@@ -3,7 +3,7 @@ import {
   CopyCode,
   Link,
   Literal,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
   Table,
@@ -23,7 +23,7 @@ export function Page() {
   const settings = useCall('administrator.settings', undefined);
   const now = networkStatus.value;
   return (
-    <Frame
+    <PageLayout
       isWide
       title={t('administrator.node.title')}
       lead={t('administrator.node.lead')}
@@ -43,7 +43,7 @@ export function Page() {
       <CallResult state={settings} what={t('administrator.reading')}>
         {(agreed) => <Agreement agreed={agreed} />}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -5,17 +5,17 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActorName } from './actor-name.tsx';
 
-type Line = OutputOf<'administrator.recoveries'>[number];
+type Row = OutputOf<'administrator.recoveries'>[number];
 
 /** Recoveries that run at the institution. */
-export function OpenRecoveries({ lines, onDone }: { lines: readonly Line[]; onDone: () => void }) {
+export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone: () => void }) {
   const act = useAction('administrator.recovery-act');
   const [height, setHeight] = useState<number>();
-  const said = <CommitNotice height={height} />;
-  if (lines.length === 0) {
+  const notice = <CommitNotice height={height} />;
+  if (rows.length === 0) {
     return (
       <>
-        {said}
+        {notice}
         <p class="soft">{t('administrator.recovery.none')}</p>
       </>
     );
@@ -28,11 +28,11 @@ export function OpenRecoveries({ lines, onDone }: { lines: readonly Line[]; onDo
     });
   return (
     <>
-      {said}
+      {notice}
       <Table
         caption={t('administrator.recovery.open')}
         isCaptionHidden
-        rows={lines}
+        rows={rows}
         keyOf={({ person }) => person.id}
         columns={[
           {

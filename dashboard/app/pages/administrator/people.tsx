@@ -1,14 +1,6 @@
 import '../common/common.css';
 import { useState } from 'preact/hooks';
-import {
-  EmptyState,
-  Link,
-  Literal,
-  Page as Frame,
-  SelectField,
-  Table,
-  TextField,
-} from '../../design/index.ts';
+import { EmptyState, Link, Literal, PageLayout, SelectField, Table, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { matchesName } from '../../i18n/name-match.ts';
@@ -20,7 +12,7 @@ import { actorLabel, ActorName } from './actor-name.tsx';
 import { currentQuery } from '../../router/location.ts';
 import { dateText } from '../../i18n/format.ts';
 
-type Line = OutputOf<'administrator.people'>['people'][number];
+type Row = OutputOf<'administrator.people'>['people'][number];
 
 const ROLES = ['', 'patient', 'doctor', 'researcher', 'auditor', 'administrator'] as const;
 const STATES = ['', 'pending', 'active', 'suspended', 'refused'] as const;
@@ -38,7 +30,7 @@ export function Page() {
     limit: `${text.trim()}${state}` === '' ? limit : null,
   });
   return (
-    <Frame isWide title={t('administrator.people.title')} lead={t('administrator.people.lead')}>
+    <PageLayout isWide title={t('administrator.people.title')} lead={t('administrator.people.lead')}>
       <div class="filters" role="search">
         <TextField
           name="people-text"
@@ -73,15 +65,15 @@ export function Page() {
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
 /** Those without a name last. */
-const byName = (a: Line, b: Line): number =>
+const byName = (a: Row, b: Row): number =>
   Number(a.name === '') - Number(b.name === '') || a.name.localeCompare(b.name);
 
-function Found({ all, older, text }: { all: readonly Line[]; older: number; text: string }) {
+function Found({ all, older, text }: { all: readonly Row[]; older: number; text: string }) {
   const wanted = text.trim().toLowerCase();
   const found = all.filter((one) => matchesName(actorLabel(one), text) || one.id.startsWith(wanted));
   if (found.length === 0) {

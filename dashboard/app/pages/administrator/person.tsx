@@ -6,7 +6,7 @@ import {
   ErrorMessage,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   QrCode,
   SummaryList,
@@ -28,7 +28,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 type Detail = OutputOf<'administrator.person'>;
 
-type Entry = OutputOf<'administrator.person'>['history'][number];
+type HistoryEntry = OutputOf<'administrator.person'>['history'][number];
 
 /** One person of the institution: who she is, who treats whom, what was decided, and what can be. */
 export function Page({ parameters }: PageProps) {
@@ -40,7 +40,7 @@ export function Page({ parameters }: PageProps) {
     person.reload();
   };
   return (
-    <Frame
+    <PageLayout
       isWide
       title={personPageName(person) || t('administrator.person.title')}
       lead={t('administrator.person.lead')}
@@ -66,7 +66,7 @@ export function Page({ parameters }: PageProps) {
       <p>
         <Link to="/administrator/people">{t('administrator.person.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -161,7 +161,7 @@ function Care({ detail, onDone }: { detail: Detail; onDone: (height: number) => 
 }
 
 /** What was decided about a person or by her, newest first. */
-function DecisionHistory({ history }: { history: readonly Entry[] }) {
+function DecisionHistory({ history }: { history: readonly HistoryEntry[] }) {
   if (history.length === 0) return <p class="soft">{t('administrator.history.none')}</p>;
   return (
     <Table
@@ -214,7 +214,7 @@ function RecoveryLink({ id }: { id: string }) {
   );
 }
 
-/** Suspending takes effect within a block; reinstating a doctor takes two voices. */
+/** Suspending takes effect within a block; reinstating a doctor takes two votes. */
 function SuspensionDialog(props: {
   detail: OutputOf<'administrator.person'>;
   asked: 'suspend' | 'reinstate' | undefined;

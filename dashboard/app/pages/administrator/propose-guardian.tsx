@@ -35,9 +35,9 @@ interface Proposal {
 const guardianOf = ({ chosen, number }: Proposal): string =>
   chosen === ELSEWHERE ? parseAccountNumber(number) : chosen;
 
-function problemsOf(said: Proposal): FieldError[] {
-  const { patient, chosen, until } = said;
-  const guardian = guardianOf(said);
+function problemsOf(values: Proposal): FieldError[] {
+  const { patient, chosen, until } = values;
+  const guardian = guardianOf(values);
   const field = chosen === ELSEWHERE ? 'number' : 'guardian';
   return [
     ...fieldErrorIf(patient === '', 'patient', t('ties.guardian.office.patient.missing')),
@@ -65,22 +65,27 @@ export function ProposeGuardian({
   onDone: (done: { height: number }) => void;
 }) {
   const act = useAction('administrator.guardian-act');
-  const [said, setSaid] = useState<Proposal>({ patient: '', chosen: '', number: '', until: dayAfter(365) });
+  const [values, setValues] = useState<Proposal>({
+    patient: '',
+    chosen: '',
+    number: '',
+    until: dayAfter(365),
+  });
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const sign = async (): Promise<void> => {
-    const untilMs = Date.parse(said.until);
+    const untilMs = Date.parse(values.until);
     const done = await act.run({
       act: 'propose',
-      patient: said.patient,
-      guardian: guardianOf(said),
+      patient: values.patient,
+      guardian: guardianOf(values),
       untilMs,
     });
     if (done === undefined) return;
-    setSaid({ ...said, patient: '', chosen: '', number: '' });
+    setValues({ ...values, patient: '', chosen: '', number: '' });
     onDone(done);
   };
   const submit = (): void => {
-    const found = problemsOf(said);
+    const found = problemsOf(values);
     setProblems(found);
     if (found.length === 0) void sign();
   };
@@ -88,7 +93,11 @@ export function ProposeGuardian({
     <Panel title={t('ties.guardian.office.propose')}>
       <p class="soft">{t('ties.guardian.office.propose.text')}</p>
       <Form onSubmit={submit} problems={problems}>
-        <Fields said={said} set={(part) => setSaid({ ...said, ...part })} {...{ patients, problems }} />
+        <Fields
+          values={values}
+          set={(part) => setValues({ ...values, ...part })}
+          {...{ patients, problems }}
+        />
         <ErrorMessage error={act.error} />
         <div class="actions">
           <Button type="submit" isBusy={act.isRunning}>
@@ -101,12 +110,12 @@ export function ProposeGuardian({
 }
 
 function Fields(props: {
-  said: Proposal;
+  values: Proposal;
   set: (part: Partial<Proposal>) => void;
   patients: Patients;
   problems: readonly FieldError[];
 }) {
-  const { said, set, patients, problems } = props;
+  const { values, set, patients, problems } = props;
   const options = patients
     .map((one) => ({ value: one.id, label: actorLabel({ ...one, role: 'patient' }) }))
     .toSorted((a, b) => a.label.localeCompare(b.label));
@@ -116,7 +125,7 @@ function Fields(props: {
       <SelectField
         name="patient"
         label={t('ties.guardian.office.patient')}
-        value={said.patient}
+        value={values.patient}
         onChange={(patient) => set({ patient })}
         options={[none, ...options]}
         problems={problems}
@@ -124,17 +133,17 @@ function Fields(props: {
       <SelectField
         name="guardian"
         label={t('ties.guardian.office.guardian')}
-        value={said.chosen}
+        value={values.chosen}
         onChange={(chosen) => set({ chosen })}
         options={[none, ...options, { value: ELSEWHERE, label: t('ties.guardian.office.elsewhere') }]}
         problems={problems}
       />
-      {said.chosen === ELSEWHERE ? (
+      {values.chosen === ELSEWHERE ? (
         <TextField
           name="number"
           label={t('ties.guardian.office.number')}
           hint={t('ties.guardian.office.number.hint')}
-          value={said.number}
+          value={values.number}
           onInput={(number) => set({ number })}
           problems={problems}
           lengthMax={SCANNED_LENGTH_MAX}
@@ -144,7 +153,7 @@ function Fields(props: {
         name="until"
         label={t('ties.guardian.office.until')}
         hint={t('ties.guardian.office.until.hint')}
-        value={said.until}
+        value={values.until}
         onInput={(until) => set({ until })}
         min={dayAfter(1)}
         max={dayAfter(DAYS_MAX)}

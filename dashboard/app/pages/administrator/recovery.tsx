@@ -7,7 +7,7 @@ import {
   FocusOnMount,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
 } from '../../design/index.ts';
@@ -26,18 +26,18 @@ const FILE_BYTES_MAX = 64 * 1024;
 export function Page() {
   const open = useCall('administrator.recoveries', undefined);
   return (
-    <Frame isWide title={t('administrator.recovery.title')} lead={t('administrator.recovery.lead')}>
+    <PageLayout isWide title={t('administrator.recovery.title')} lead={t('administrator.recovery.lead')}>
       <Start onStarted={open.reload} />
       <Panel title={t('administrator.recovery.open')}>
         <CallResult state={open} what={t('administrator.reading')}>
-          {(lines) => <OpenRecoveries lines={lines} onDone={open.reload} />}
+          {(rows) => <OpenRecoveries rows={rows} onDone={open.reload} />}
         </CallResult>
       </Panel>
       <EndorseRecovery />
       <Notice title={t('administrator.recovery.limit')}>
         <p>{t('administrator.recovery.limit.text')}</p>
       </Notice>
-    </Frame>
+    </PageLayout>
   );
 }
 

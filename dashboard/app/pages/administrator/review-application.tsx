@@ -9,7 +9,7 @@ import {
   Form,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   RadiosField,
   SummaryList,
@@ -31,13 +31,13 @@ type Choice = 'approve' | 'refuse';
 
 const REASON_LENGTH_MAX = 1000;
 
-/** One application: what the person says, and the administrator's voice. */
+/** One application: the applicant's details and the administrator's vote. */
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const person = useCall('administrator.person', { id });
   const [decided, setDecided] = useState<Decided & { choice: Choice }>();
   return (
-    <Frame
+    <PageLayout
       title={personPageName(person) || t('administrator.decide.title')}
       lead={t('administrator.decide.lead')}
     >
@@ -65,7 +65,7 @@ export function Page({ parameters }: PageProps) {
       <p>
         <Link to="/administrator/approvals">{t('administrator.decide.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -112,12 +112,12 @@ interface VoteProps {
 /** A patient's application comes with the question whether she is registered already. */
 function Application(props: VoteProps) {
   const { detail } = props;
-  const look = useDuplicateCheck(detail);
+  const duplicateCheck = useDuplicateCheck(detail);
   const isPatient = detail.role === 'patient' && detail.state === 'pending';
   return (
     <>
-      {isPatient ? <DuplicateCheck look={look} /> : null}
-      <VoteForm {...props} look={isPatient ? look : undefined} />
+      {isPatient ? <DuplicateCheck duplicateCheck={duplicateCheck} /> : null}
+      <VoteForm {...props} duplicateCheck={isPatient ? duplicateCheck : undefined} />
     </>
   );
 }
@@ -127,10 +127,10 @@ function Application(props: VoteProps) {
  * be read before it is signed: another registration, or that nobody could be asked.
  */
 async function beforeApproval(
-  look: DuplicateCheckState,
+  duplicateCheck: DuplicateCheckState,
   home: string,
 ): Promise<{ identifiers?: Uint8Array[]; warning?: string }> {
-  const found = look.hasFailed ? undefined : (look.found ?? (await look.ask()));
+  const found = duplicateCheck.hasFailed ? undefined : (duplicateCheck.found ?? (await duplicateCheck.ask()));
   if (found === undefined) return { warning: t('administrator.decide.unasked') };
   const { matches, identifiers } = found;
   // An institution has each identity once: a namesake can only be approved without it.
@@ -139,7 +139,11 @@ async function beforeApproval(
   return { identifiers, ...(matches.length === 0 ? {} : { warning: t('administrator.decide.twice') }) };
 }
 
-function VoteForm({ detail, look, onDecided }: VoteProps & { look: DuplicateCheckState | undefined }) {
+function VoteForm({
+  detail,
+  duplicateCheck,
+  onDecided,
+}: VoteProps & { duplicateCheck: DuplicateCheckState | undefined }) {
   const [choice, setChoice] = useState<Choice>();
   const [reason, setReason] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
@@ -159,7 +163,9 @@ function VoteForm({ detail, look, onDecided }: VoteProps & { look: DuplicateChec
     setProblems(found);
     if (found.length > 0 || choice === undefined) return;
     const { warning, ...known } =
-      choice === 'approve' && look !== undefined ? await beforeApproval(look, detail.home) : {};
+      choice === 'approve' && duplicateCheck !== undefined
+        ? await beforeApproval(duplicateCheck, detail.home)
+        : {};
     if (warning !== undefined && !problems.some(({ text }) => text === warning))
       return setProblems([{ field: 'choice', text: warning }]);
     const done = await act.run({ id: detail.id, decision: choice, reason, ...known });
@@ -187,7 +193,7 @@ function VoteForm({ detail, look, onDecided }: VoteProps & { look: DuplicateChec
           <Button
             type="submit"
             kind={choice === 'refuse' ? 'danger' : 'primary'}
-            isBusy={act.isRunning || look?.action.isRunning === true}
+            isBusy={act.isRunning || duplicateCheck?.action.isRunning === true}
           >
             {t('administrator.decide.submit')}
           </Button>

@@ -7,7 +7,7 @@ import {
   FocusOnMount,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
   Time,
@@ -26,7 +26,7 @@ type Detail = OutputOf<'administrator.move'>;
 export function MovePage({ id }: { id: string }) {
   const [height, setHeight] = useState<number>();
   return (
-    <Frame title={t('administrator.move.title')} lead={t('administrator.move.lead')}>
+    <PageLayout title={t('administrator.move.title')} lead={t('administrator.move.lead')}>
       {height === undefined ? (
         <MoveRequestPanel id={id} onReceived={setHeight} />
       ) : (
@@ -37,7 +37,7 @@ export function MovePage({ id }: { id: string }) {
       <p>
         <Link to="/administrator/moves">{t('administrator.move.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -55,9 +55,9 @@ function Received({ id, height }: { id: string; height: number }) {
 }
 
 function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height: number) => void }) {
-  const wish = useCall('administrator.move', { id });
+  const pendingMove = useCall('administrator.move', { id });
   return (
-    <CallResult state={wish} what={t('administrator.reading')}>
+    <CallResult state={pendingMove} what={t('administrator.reading')}>
       {(detail) => (
         <>
           {detail.profile === null ? (
@@ -76,10 +76,11 @@ function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height:
 /** Whether somebody else with her identity is there, and the signature as soon as it counts. */
 function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height: number) => void }) {
   const act = useAction('administrator.receive');
-  const look = useDuplicateCheck(detail);
+  const duplicateCheck = useDuplicateCheck(detail);
   const [isBlind, setBlind] = useState(false);
   /** What the institutions said; none when they could not be asked and the administrator goes on without. */
-  const identifiers = look.found?.identifiers ?? (isBlind && look.hasFailed ? [] : undefined);
+  const identifiers =
+    duplicateCheck.found?.identifiers ?? (isBlind && duplicateCheck.hasFailed ? [] : undefined);
   const { id, isStopped, isDue, receiveFromMs } = detail;
   if (isStopped) {
     return (
@@ -95,7 +96,7 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
   };
   return (
     <>
-      <DuplicateCheck look={look} onBlind={() => setBlind(true)} />
+      <DuplicateCheck duplicateCheck={duplicateCheck} onUnavailable={() => setBlind(true)} />
       <Panel title={t('administrator.move.does')}>
         <p>{t('administrator.move.does.text')}</p>
         <p class="soft">{t('administrator.move.refuse')}</p>

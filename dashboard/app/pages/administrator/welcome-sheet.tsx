@@ -1,5 +1,5 @@
 import './welcome-sheet.css';
-import { Button, Literal, Notice, Page as Frame, QrCode } from '../../design/index.ts';
+import { Button, Literal, Notice, PageLayout, QrCode } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { networkStatus } from '../../state/network.ts';
@@ -17,7 +17,7 @@ export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const person = useCall('administrator.person', { id });
   return (
-    <Frame
+    <PageLayout
       title={t('administrator.slip.title')}
       lead={t('administrator.slip.lead')}
       actions={<Button onClick={() => window.print()}>{t('design.print')}</Button>}
@@ -33,7 +33,7 @@ export function Page({ parameters }: PageProps) {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -3,7 +3,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   ProofStatus,
   Table,
   Tag,
@@ -23,7 +23,7 @@ type Activity = OutputOf<'auditor.activity'>['people'][number];
 export function Page() {
   const state = useCall('auditor.activity', undefined);
   return (
-    <Frame isWide title={t('auditor.activity.title')} lead={t('auditor.activity.lead')}>
+    <PageLayout isWide title={t('auditor.activity.title')} lead={t('auditor.activity.lead')}>
       <CallResult state={state} what={t('administrator.reading')}>
         {({ people, sinceMs, proof }) =>
           sinceMs === null || people.length === 0 ? (
@@ -50,7 +50,7 @@ export function Page() {
       <Notice title={t('auditor.activity.next')}>
         <p>{t('auditor.activity.next.text')}</p>
       </Notice>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -4,7 +4,7 @@ import { t } from '../../i18n/translate.ts';
 
 type EventPage = OutputOf<'auditor.events'>;
 
-/** How many events fit, and what was not looked through. `older`: where this stretch begins, if not with the newest. */
+/** How many events match, and how many were not searched. `older` is where this batch begins, unless it is the newest. */
 export function EventCount({ page, older }: { page: EventPage; older: EventPage['next'] }) {
   const { found: count, next } = page;
   const sentences = [

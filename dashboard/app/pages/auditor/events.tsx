@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   EmptyState,
-  Page as Frame,
+  PageLayout,
   ProofStatus,
   Table,
   Time,
@@ -22,9 +22,9 @@ import { currentQuery, navigate } from '../../router/location.ts';
 
 type EventPage = OutputOf<'auditor.events'>;
 type Older = EventPage['next'];
-type Line = EventPage['lines'][number];
+type Row = EventPage['rows'][number];
 
-/** What happened on this ledger, newest first; what fits a filter is looked for a stretch at a time. */
+/** The ledger's events, newest first. Filters are applied to one batch at a time. */
 export function Page() {
   const [form, setForm] = useState(() => filterFormFromQuery(currentQuery.value));
   const [shown, setShown] = useState(SHOW_MORE_COUNT);
@@ -39,7 +39,7 @@ export function Page() {
     setShown(SHOW_MORE_COUNT);
   };
   return (
-    <Frame
+    <PageLayout
       isWide
       title={t('auditor.events.title')}
       lead={t('auditor.events.lead')}
@@ -68,7 +68,7 @@ export function Page() {
             <EventCount page={page} older={older} />
             <Found page={page} form={form} isWhole={older === null && page.next === null} />
             <ShowMore
-              older={page.found - page.lines.length}
+              older={page.found - page.rows.length}
               onMore={() => setShown(shown + SHOW_MORE_COUNT)}
             />
             {older === null && page.next === null ? null : (
@@ -89,12 +89,12 @@ export function Page() {
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
 function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isWhole: boolean }) {
-  if (page.lines.length === 0) {
+  if (page.rows.length === 0) {
     if (!isWhole) return null;
     return (
       <EmptyState title={t('auditor.events.empty')}>
@@ -107,7 +107,7 @@ function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isW
       caption={t('auditor.events.title')}
       isCaptionHidden
       pageSize={Number.MAX_SAFE_INTEGER}
-      rows={page.lines}
+      rows={page.rows}
       keyOf={({ transaction }) => transaction}
       columns={columns(form)}
     />
@@ -115,13 +115,13 @@ function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isW
 }
 
 /** The patient who was looked for by name has one here; the others are numbers. */
-const columns = ({ concerning, name }: FilterForm): DataTableColumn<Line>[] => [
+const columns = ({ concerning, name }: FilterForm): DataTableColumn<Row>[] => [
   { id: 'time', label: t('auditor.column.time'), cell: ({ timeMs }) => <Time atMs={timeMs} withSeconds /> },
   {
     id: 'what',
     label: t('auditor.column.what'),
     isHead: true,
-    cell: (line) => <EventDescription line={line} />,
+    cell: (row) => <EventDescription row={row} />,
   },
   {
     id: 'by',
@@ -150,8 +150,8 @@ const columns = ({ concerning, name }: FilterForm): DataTableColumn<Line>[] => [
   },
 ];
 
-function EventDescription({ line }: { line: Line }) {
-  const { kind, subject, sender, patient, records } = line;
+function EventDescription({ row }: { row: Row }) {
+  const { kind, subject, sender, patient, records } = row;
   const isOther =
     subject !== null && subject.role !== '' && subject.id !== sender.id && subject.id !== patient?.id;
   return (

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import {
   DownloadButton,
   ErrorMessage,
-  Page as Frame,
+  PageLayout,
   Panel,
   ProgressBar,
   TextField,
@@ -36,7 +36,7 @@ export function Page() {
   };
   const filter = toEventFilter(form);
   return (
-    <Frame isWide title={t('auditor.export.title')} lead={t('auditor.export.lead')}>
+    <PageLayout isWide title={t('auditor.export.title')} lead={t('auditor.export.lead')}>
       <Panel title={t('auditor.export.events')}>
         <FilterFields form={form} onChange={setForm} />
         <CallResult state={events} what={t('administrator.reading')}>
@@ -80,6 +80,6 @@ export function Page() {
           {t('auditor.export.made', { name: made.name, count: made.count, height: made.height })}
         </p>
       )}
-    </Frame>
+    </PageLayout>
   );
 }

@@ -1,4 +1,4 @@
-import { EmptyState, Literal, Notice, Page as Frame, Table, Time } from '../../design/index.ts';
+import { EmptyState, Literal, Notice, PageLayout, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -22,10 +22,10 @@ const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | '
 export function Page() {
   const refusals = useCall('auditor.refusals', undefined);
   return (
-    <Frame isWide title={t('auditor.refusals.title')} lead={t('auditor.refusals.lead')}>
+    <PageLayout isWide title={t('auditor.refusals.title')} lead={t('auditor.refusals.lead')}>
       <CallResult state={refusals} what={t('auditor.refusals.reading')}>
-        {(lines) =>
-          lines.length === 0 ? (
+        {(rows) =>
+          rows.length === 0 ? (
             <EmptyState title={t('auditor.refusals.empty')}>
               <p>{t('auditor.refusals.empty.text')}</p>
             </EmptyState>
@@ -33,7 +33,7 @@ export function Page() {
             <Table
               caption={t('auditor.refusals.title')}
               isCaptionHidden
-              rows={lines}
+              rows={rows}
               keyOf={({ access, code }) => `${access}/${code}`}
               columns={[
                 {
@@ -82,6 +82,6 @@ export function Page() {
       <Notice title={t('auditor.refusals.word')}>
         <p>{t('auditor.refusals.word.text')}</p>
       </Notice>
-    </Frame>
+    </PageLayout>
   );
 }

@@ -7,7 +7,7 @@ import {
   FocusOnMount,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   ProgressBar,
   SummaryList,
@@ -31,7 +31,7 @@ export function Page() {
     void verify.run(undefined).then(setReport);
   };
   return (
-    <Frame isWide title={t('auditor.chain.title')} lead={t('auditor.chain.lead')}>
+    <PageLayout isWide title={t('auditor.chain.title')} lead={t('auditor.chain.lead')}>
       <div class="actions">
         <Button isBusy={verify.isRunning} onClick={start}>
           {t('auditor.chain.start')}
@@ -57,7 +57,7 @@ export function Page() {
         </ul>
         <p class="soft">{t('auditor.chain.limit')}</p>
       </Panel>
-    </Frame>
+    </PageLayout>
   );
 }
 

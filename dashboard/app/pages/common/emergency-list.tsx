@@ -20,8 +20,8 @@ import { ConfirmDialog } from './confirm-dialog.tsx';
 import { dateText } from '../../i18n/format.ts';
 import { BlockTime } from './block-time.tsx';
 
-type Line = OutputOf<'administrator.emergencies'>['lines'][number];
-type Act = 'countersign' | 'end' | 'justified' | 'not-justified';
+type Row = OutputOf<'administrator.emergencies'>['rows'][number];
+type Action = 'countersign' | 'end' | 'justified' | 'not-justified';
 
 const PHASES = { waiting: 'busy', open: 'halt', lapsed: 'plain', over: 'plain' } as const satisfies Record<
   string,
@@ -30,17 +30,17 @@ const PHASES = { waiting: 'busy', open: 'halt', lapsed: 'plain', over: 'plain' }
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 const HOUR_MS = 3_600_000;
 
-const isUrgent = ({ phase }: Line): boolean => phase === 'waiting' || phase === 'open';
+const isUrgent = ({ phase }: Row): boolean => phase === 'waiting' || phase === 'open';
 
 /** Emergency accesses, what waits or is open first and then the newest, with what the reader may do about each. */
 export function EmergencyList(props: {
-  lines: readonly Line[];
+  rows: readonly Row[];
   action: 'administrator.emergency-act' | 'auditor.review';
   onDone: () => void;
 }) {
-  const { lines, onDone } = props;
-  const { asked, ask, height, ...answer } = useConfirmation<{ line: Line; act: Act }>(onDone);
-  if (lines.length === 0) {
+  const { rows, onDone } = props;
+  const { asked, ask, height, ...answer } = useConfirmation<{ row: Row; act: Action }>(onDone);
+  if (rows.length === 0) {
     return (
       <EmptyState title={t('administrator.emergencies.empty')}>
         <p>{t('administrator.emergencies.empty.text')}</p>
@@ -51,21 +51,21 @@ export function EmergencyList(props: {
     <>
       <CommitNotice height={height} />
       <div class="stack">
-        {[...lines.filter(isUrgent), ...lines.filter((line) => !isUrgent(line))].map((line) => (
-          <EmergencyItem key={line.id} line={line} onAsk={(what) => ask({ line, act: what })} />
+        {[...rows.filter(isUrgent), ...rows.filter((row) => !isUrgent(row))].map((row) => (
+          <EmergencyItem key={row.id} row={row} onAsk={(what) => ask({ row, act: what })} />
         ))}
       </div>
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t(`administrator.emergency.${asked.act}.title`)}
           call={props.action}
-          input={{ id: asked.line.id, act: asked.act }}
+          input={{ id: asked.row.id, act: asked.act }}
           action={t(`administrator.emergency.${asked.act}`)}
           kind={asked.act === 'end' || asked.act === 'not-justified' ? 'danger' : 'primary'}
           {...answer}
         >
           <p>
-            <Parties line={asked.line} />
+            <Parties row={asked.row} />
           </p>
           <p>{t(`administrator.emergency.${asked.act}.text`)}</p>
         </ConfirmDialog>
@@ -74,41 +74,41 @@ export function EmergencyList(props: {
   );
 }
 
-function EmergencyItem({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
-  const { may, phase } = line;
+function EmergencyItem({ row, onAsk }: { row: Row; onAsk: (act: Action) => void }) {
+  const { may, phase } = row;
   const known = (Object.keys(PHASES) as (keyof typeof PHASES)[]).find((each) => each === phase) ?? 'over';
   return (
     <Panel>
       <div class="panel-head">
         <h2>
-          <Parties line={line} />
+          <Parties row={row} />
         </h2>
         <Tag tone={PHASES[known]}>{t(`administrator.emergency.phase.${known}`)}</Tag>
       </div>
-      <SummaryList rows={rowsOf(line)} />
+      <SummaryList rows={rowsOf(row)} />
       <EmergencyActions may={may} onAsk={onAsk} />
     </Panel>
   );
 }
 
 /** A patient of another institution has no name here but that which the doctor gave. */
-function Parties({ line }: { line: Line }) {
+function Parties({ row }: { row: Row }) {
   return (
     <>
-      <ActorName name={line.doctorName} id={line.doctor} role="doctor" home={line.doctorHome} />{' '}
+      <ActorName name={row.doctorName} id={row.doctor} role="doctor" home={row.doctorHome} />{' '}
       <span class="arrow" aria-hidden="true" />
       <span class="hidden">{t('administrator.emergency.for')}</span>{' '}
       <ActorName
-        name={line.patientName || (line.about?.name ?? '')}
-        id={line.patient}
+        name={row.patientName || (row.about?.name ?? '')}
+        id={row.patient}
         role="patient"
-        home={line.patientHome}
+        home={row.patientHome}
       />
     </>
   );
 }
 
-function aboutRows({ about }: Line): SummaryRow[] {
+function aboutRows({ about }: Row): SummaryRow[] {
   if (about === null) return [];
   const bornMs = Date.parse(about.born);
   const born = Number.isNaN(bornMs) ? [] : [dateText(bornMs, 'UTC')];
@@ -120,7 +120,7 @@ function aboutRows({ about }: Line): SummaryRow[] {
   ];
 }
 
-function EmergencyActions({ may, onAsk }: { may: Line['may']; onAsk: (act: Act) => void }) {
+function EmergencyActions({ may, onAsk }: { may: Row['may']; onAsk: (act: Action) => void }) {
   if (!may.countersign && !may.end && !may.review) return null;
   return (
     <div class="actions">
@@ -144,63 +144,63 @@ function EmergencyActions({ may, onAsk }: { may: Line['may']; onAsk: (act: Act) 
   );
 }
 
-function rowsOf(line: Line): SummaryRow[] {
-  const reason = REASONS.find((each) => each === line.reason);
-  const isJudged = line.verdict !== null;
+function rowsOf(row: Row): SummaryRow[] {
+  const reason = REASONS.find((each) => each === row.reason);
+  const isJudged = row.verdict !== null;
   return [
-    ...aboutRows(line),
+    ...aboutRows(row),
     {
       label: t('administrator.emergency.reason'),
-      value: reason === undefined ? line.reason : t(`administrator.emergency.reason.${reason}`),
+      value: reason === undefined ? row.reason : t(`administrator.emergency.reason.${reason}`),
     },
     {
       label: t('administrator.emergency.text'),
-      value: line.text === null ? t('administrator.emergency.text.sealed') : <Literal>{line.text}</Literal>,
+      value: row.text === null ? t('administrator.emergency.text.sealed') : <Literal>{row.text}</Literal>,
     },
     {
       label: t('administrator.emergency.requested'),
-      value: <Time atMs={line.requestedAtMs} />,
+      value: <Time atMs={row.requestedAtMs} />,
     },
     {
       label: t('administrator.emergency.homes'),
       value: t('administrator.emergency.homes.text', {
-        doctor: line.doctorHome,
-        patient: line.patientHome,
+        doctor: row.doctorHome,
+        patient: row.patientHome,
       }),
     },
     {
       label: t('administrator.emergency.countersigned'),
       value:
-        line.countersignedBy === null ? (
+        row.countersignedBy === null ? (
           t('administrator.emergency.nobody')
         ) : (
-          <ActorName {...line.countersignedBy} />
+          <ActorName {...row.countersignedBy} />
         ),
     },
     {
       label: t('administrator.emergency.until'),
       value:
-        line.expiresAtMs === null ? (
-          t('administrator.emergency.hours', { count: Math.round(line.lifetimeMs / HOUR_MS) })
+        row.expiresAtMs === null ? (
+          t('administrator.emergency.hours', { count: Math.round(row.lifetimeMs / HOUR_MS) })
         ) : (
-          <Time atMs={line.expiresAtMs} />
+          <Time atMs={row.expiresAtMs} />
         ),
     },
-    ...(line.endedAtMs === null
+    ...(row.endedAtMs === null
       ? []
       : [
           {
             label: t('administrator.emergency.ended'),
-            value: <BlockTime atMs={line.endedAtMs} />,
+            value: <BlockTime atMs={row.endedAtMs} />,
           },
         ]),
     {
       label: t('administrator.emergency.verdict'),
       value: isJudged
         ? t(
-            `administrator.emergency.verdict.${line.verdict === 'justified' ? 'justified' : 'not-justified'}`,
+            `administrator.emergency.verdict.${row.verdict === 'justified' ? 'justified' : 'not-justified'}`,
             {
-              name: listText(line.reviewedBy.map(actorLabel)),
+              name: listText(row.reviewedBy.map(actorLabel)),
             },
           )
         : t('administrator.emergency.verdict.none'),

@@ -7,12 +7,12 @@ type Field = (typeof FIELDS)[number];
 export type IdentityValues = Record<Field, string>;
 
 /** The same `text` at every field that is empty. */
-export const missingIdentityErrors = (said: IdentityValues, text: string): FieldError[] =>
-  FIELDS.filter((field) => said[field].trim() === '').map((field) => ({ field: `find-${field}`, text }));
+export const missingIdentityErrors = (values: IdentityValues, text: string): FieldError[] =>
+  FIELDS.filter((field) => values[field].trim() === '').map((field) => ({ field: `find-${field}`, text }));
 
 export function IdentityFields(props: {
-  said: IdentityValues;
-  onChange: (said: IdentityValues) => void;
+  values: IdentityValues;
+  onChange: (values: IdentityValues) => void;
   labelOf: (field: Field) => string;
   problems: readonly FieldError[];
 }) {
@@ -23,8 +23,8 @@ export function IdentityFields(props: {
         key={field}
         name={`find-${field}`}
         label={props.labelOf(field)}
-        value={props.said[field]}
-        onInput={(text) => props.onChange({ ...props.said, [field]: text })}
+        value={props.values[field]}
+        onInput={(text) => props.onChange({ ...props.values, [field]: text })}
         problems={props.problems}
       />
     );

@@ -17,26 +17,26 @@ import { IdentityFields, missingIdentityErrors, type IdentityValues } from './id
 
 /** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
 export function PatientSearch({ onFound }: { onFound: (patient: { id: string; name: string }) => void }) {
-  const [said, setSaid] = useState<IdentityValues>();
+  const [values, setValues] = useState<IdentityValues>();
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
-  const look = useAction('doctor.find-patient');
+  const findPatient = useAction('doctor.find-patient');
   // The form around it is filled in while the institutions are asked.
   const newest = useRef(onFound);
   newest.current = onFound;
-  if (said === undefined)
+  if (values === undefined)
     return (
-      <Button kind="quiet" onClick={() => setSaid({ family: '', given: '', birthDate: '' })}>
+      <Button kind="quiet" onClick={() => setValues({ family: '', given: '', birthDate: '' })}>
         {t('doctor.find.open')}
       </Button>
     );
-  const name = `${said.given} ${said.family}`.trim();
+  const name = `${values.given} ${values.family}`.trim();
   const find = async (): Promise<void> => {
-    const missing = missingIdentityErrors(said, t('doctor.find.missing'));
+    const missing = missingIdentityErrors(values, t('doctor.find.missing'));
     setProblems(missing);
     setAnswer(undefined);
     if (missing.length > 0) return;
-    const next = await look.run(said);
+    const next = await findPatient.run(values);
     setAnswer(next);
     // Nobody in a hurry presses the only name once more.
     const [only, ...others] = next?.found ?? [];
@@ -55,21 +55,23 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
       <Panel title={t('doctor.find.open')}>
         <div class="stack">
           <IdentityFields
-            said={said}
+            values={values}
             onChange={(next) => {
-              setSaid(next);
+              setValues(next);
               setAnswer(undefined);
             }}
             labelOf={(field) => t(`doctor.find.${field}`)}
             problems={problems}
           />
           <div class="actions">
-            <Button kind="secondary" isBusy={look.isRunning} onClick={() => void find()}>
+            <Button kind="secondary" isBusy={findPatient.isRunning} onClick={() => void find()}>
               {t('doctor.find.action')}
             </Button>
           </div>
-          {look.isRunning ? <ProgressBar step={look.step} label={t('doctor.find.looking')} /> : null}
-          <ErrorMessage error={look.error} />
+          {findPatient.isRunning ? (
+            <ProgressBar step={findPatient.step} label={t('doctor.find.looking')} />
+          ) : null}
+          <ErrorMessage error={findPatient.error} />
           {answer === undefined ? null : <Answer answer={answer} name={name} onFound={onFound} />}
         </div>
       </Panel>

@@ -4,7 +4,7 @@ import {
   CommitStatus,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   PatientBanner,
   TextArea,
   TextField,
@@ -26,8 +26,8 @@ export function Page({ parameters }: PageProps) {
   const [written, setWritten] = useState<WriteResult>();
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
-    <Frame title={t('doctor.note.title')} lead={t('doctor.note.lead')}>
-      <RecordAccessGuard state={state} place={chartLocation({ patient })}>
+    <PageLayout title={t('doctor.note.title')} lead={t('doctor.note.lead')}>
+      <RecordAccessGuard state={state} chart={chartLocation({ patient })}>
         {({ banner }) => <PatientBanner banner={banner} />}
       </RecordAccessGuard>
       {isRefused ? null : written === undefined ? (
@@ -43,7 +43,7 @@ export function Page({ parameters }: PageProps) {
       <p>
         <Link to={`/doctor/patients/${patient}`}>{t('doctor.record.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 

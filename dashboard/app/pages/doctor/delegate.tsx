@@ -6,7 +6,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   SelectField,
   type WizardStep,
 } from '../../design/index.ts';
@@ -32,7 +32,7 @@ export function Page() {
   const recipients = useCall('doctor.recipients', undefined);
   const patients = useCall('doctor.patients', undefined);
   return (
-    <Frame title={t('doctor.delegate.title')} lead={t('doctor.delegate.lead')}>
+    <PageLayout title={t('doctor.delegate.title')} lead={t('doctor.delegate.lead')}>
       <CallResult state={recipients}>
         {(others) => (
           <CallResult state={patients}>
@@ -49,7 +49,7 @@ export function Page() {
           </CallResult>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -80,13 +80,13 @@ function Wizard({
   if (done !== undefined) return <Signed {...done} />;
   // The steps of a share know nothing of a patient: they see and set their own answers only.
   const steps = shareSteps(recipients, nowMs) as unknown as WizardStep<Values>[];
-  const whose = patients.find(({ id }) => id === patient);
+  const patientRow = patients.find(({ id }) => id === patient);
   return (
     <>
-      {whose === undefined ? null : (
+      {patientRow === undefined ? null : (
         <p>
           <strong>
-            <Literal>{patientNameText(whose.person, whose.id)}</Literal>
+            <Literal>{patientNameText(patientRow.person, patientRow.id)}</Literal>
           </strong>
         </p>
       )}

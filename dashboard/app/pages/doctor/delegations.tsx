@@ -5,7 +5,7 @@ import {
   EmptyState,
   Link,
   Literal,
-  Page as Frame,
+  PageLayout,
   Panel,
   Tag,
   Time,
@@ -26,7 +26,7 @@ export function Page() {
   const unread = useUnreadConsults();
   const { asked, ask, height, changed, ...answer } = useConfirmation<Delegation>(state.reload);
   return (
-    <Frame
+    <PageLayout
       title={t('doctor.delegations.title')}
       lead={t('doctor.delegations.lead')}
       isWide
@@ -65,7 +65,7 @@ export function Page() {
           {...answer}
         />
       )}
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -80,14 +80,14 @@ function List(props: {
     <Panel title={props.title}>
       <ul class="lines">
         {props.delegations.map((one) => (
-          <Line key={one.id} one={one} unread={props.unread[one.id]} onEnd={props.onEnd} />
+          <DelegationItem key={one.id} one={one} unread={props.unread[one.id]} onEnd={props.onEnd} />
         ))}
       </ul>
     </Panel>
   );
 }
 
-function Line(props: {
+function DelegationItem(props: {
   one: Delegation;
   unread: number | undefined;
   onEnd: ((delegation: Delegation) => void) | undefined;

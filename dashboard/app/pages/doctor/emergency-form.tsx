@@ -96,7 +96,7 @@ interface Asked {
 function Questions({ values, onChange, onChecked }: Asked) {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [isAbsent, setAbsent] = useState(false);
-  const look = useAction('doctor.emergency-place');
+  const checkAvailability = useAction('doctor.emergency-place');
   const hint = t('doctor.emergency.name.hint');
   const set = (part: Partial<Values>): void => {
     setProblems((now) => now.filter(({ field }) => !(field in part)));
@@ -109,9 +109,9 @@ function Questions({ values, onChange, onChecked }: Asked) {
     setAbsent(false);
     if (found.length > 0) return;
     // Without a deposit there is nothing that could be opened: said before anybody is asked to vouch.
-    const place = await look.run({ patient: values.patient });
-    if (place?.isShared === true) onChecked(aboutText(place.person, values));
-    setAbsent(place?.isShared === false);
+    const availability = await checkAvailability.run({ patient: values.patient });
+    if (availability?.isShared === true) onChecked(aboutText(availability.person, values));
+    setAbsent(availability?.isShared === false);
   };
   return (
     <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
@@ -154,9 +154,9 @@ function Questions({ values, onChange, onChecked }: Asked) {
           label: t('doctor.emergency.hours.count', { count: Number(value) }),
         }))}
       />
-      <ActionStatus of={look} />
+      <ActionStatus of={checkAvailability} />
       <div class="actions">
-        <Button type="submit" isBusy={look.isRunning}>
+        <Button type="submit" isBusy={checkAvailability.isRunning}>
           {t('design.continue')}
         </Button>
       </div>

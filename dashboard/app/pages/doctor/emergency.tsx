@@ -9,7 +9,7 @@ import {
   Literal,
   Loading,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   Tag,
   Time,
@@ -39,17 +39,22 @@ export function Page() {
   const state = useCall('doctor.emergencies', { limit });
   const [height, setHeight] = useState<number>();
   const [endedHeight, setEndedHeight] = useState<number>();
-  const lines = state.kind === 'ready' ? state.value.lines : [];
-  useNewsOf(lines.some(isMoving), state.reload);
+  const rows = state.kind === 'ready' ? state.value.rows : [];
+  useNewsOf(rows.some(isMoving), state.reload);
   const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
-  const mine = lines.filter(({ doctor }) => doctor === me);
-  const asked = lines.find(({ requestedHeight }) => requestedHeight === height);
+  const mine = rows.filter(({ doctor }) => doctor === me);
+  const asked = rows.find(({ requestedHeight }) => requestedHeight === height);
   const list = (title: string, some: readonly EmergencyRow[]) =>
     some.length === 0 ? null : (
       <Panel title={title}>
         <ul class="lines">
-          {some.map((line) => (
-            <Line key={line.id} line={line} isMine={line.doctor === me} onEnded={noting(setEndedHeight)} />
+          {some.map((row) => (
+            <EmergencyItem
+              key={row.id}
+              row={row}
+              isMine={row.doctor === me}
+              onEnded={noting(setEndedHeight)}
+            />
           ))}
         </ul>
       </Panel>
@@ -59,7 +64,11 @@ export function Page() {
     state.reload();
   };
   return (
-    <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')} isWide={mine.some(isOpen)}>
+    <PageLayout
+      title={t('doctor.emergency.title')}
+      lead={t('doctor.emergency.lead')}
+      isWide={mine.some(isOpen)}
+    >
       {height === undefined || (asked?.phase ?? 'waiting') !== 'waiting' ? null : (
         <Notice tone="good" title={t('doctor.emergency.done')}>
           <CommitStatus height={height} />
@@ -83,22 +92,22 @@ export function Page() {
           <>
             {list(
               t('doctor.emergency.mine'),
-              mine.filter((line) => !isMoving(line)),
+              mine.filter((row) => !isMoving(row)),
             )}
             {list(
               t('doctor.emergency.others'),
-              lines.filter((line) => !mine.includes(line)),
+              rows.filter((row) => !mine.includes(row)),
             )}
             <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
 const isOpen = ({ phase }: EmergencyRow): boolean => phase === 'open';
-const isMoving = (line: EmergencyRow): boolean => line.phase === 'waiting' || isOpen(line);
+const isMoving = (row: EmergencyRow): boolean => row.phase === 'waiting' || isOpen(row);
 
 /** Somebody vouches, ends or judges it elsewhere: the list follows the blocks while one of them waits or runs. */
 function useNewsOf(isFollowed: boolean, reload: () => void): void {
@@ -110,50 +119,50 @@ function useNewsOf(isFollowed: boolean, reload: () => void): void {
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 
-function Line(props: { line: EmergencyRow; isMine: boolean; onEnded: (height?: number) => void }) {
-  const { line, isMine, onEnded } = props;
+function EmergencyItem(props: { row: EmergencyRow; isMine: boolean; onEnded: (height?: number) => void }) {
+  const { row, isMine, onEnded } = props;
   const end = useAction('doctor.end-emergency');
   const open = useAction('doctor.open-emergency');
   const [opened, setOpened] = useState<EmergencyOpened>();
-  const show = async (): Promise<void> => setOpened(await open.run({ id: line.id }));
-  const phase = PHASES.find((each) => each === line.phase);
+  const show = async (): Promise<void> => setOpened(await open.run({ id: row.id }));
+  const phase = PHASES.find((each) => each === row.phase);
   const stop = async (): Promise<void> => {
-    const done = await end.run({ id: line.id });
+    const done = await end.run({ id: row.id });
     if (done !== undefined) onEnded(done.height);
   };
   return (
     <li>
       <span class="line-title">
-        <Literal>{personNameText(line.patientName, line.patient)}</Literal>
+        <Literal>{personNameText(row.patientName, row.patient)}</Literal>
       </span>
       <span class="line-end">
         <Tag tone={phase === 'open' ? 'halt' : phase === 'waiting' ? 'wait' : 'plain'}>
-          {phase === undefined ? <Literal>{line.phase}</Literal> : t(`sharing.emergency.phase.${phase}`)}
+          {phase === undefined ? <Literal>{row.phase}</Literal> : t(`sharing.emergency.phase.${phase}`)}
         </Tag>
       </span>
       <span class="line-facts">
-        <span>{purposeName(line.reason)}</span>
-        <Time atMs={line.requestedAtMs} />
-        {line.expiresAtMs === null ? null : (
+        <span>{purposeName(row.reason)}</span>
+        <Time atMs={row.requestedAtMs} />
+        {row.expiresAtMs === null ? null : (
           <span>
-            {t('doctor.granted.until')} <Time atMs={line.endedAtMs || line.expiresAtMs} />
+            {t('doctor.granted.until')} <Time atMs={row.endedAtMs || row.expiresAtMs} />
           </span>
         )}
-        {line.verdict === 'justified' || line.verdict === 'not-justified' ? (
-          <span>{t(`sharing.emergency.verdict.${line.verdict}`)}</span>
+        {row.verdict === 'justified' || row.verdict === 'not-justified' ? (
+          <span>{t(`sharing.emergency.verdict.${row.verdict}`)}</span>
         ) : null}
       </span>
       {isMine ? null : (
         <p>
-          {t('doctor.emergency.by')} <Literal>{personNameText(line.doctorName, line.doctor)}</Literal>
+          {t('doctor.emergency.by')} <Literal>{personNameText(row.doctorName, row.doctor)}</Literal>
           {t('design.comma')}
-          <Literal>{line.doctorHome}</Literal>
+          <Literal>{row.doctorHome}</Literal>
         </p>
       )}
-      <EmergencyReasonQuote text={line.text} />
+      <EmergencyReasonQuote text={row.text} />
       {phase === 'open' && isMine ? (
         <div class="stack sheet">
-          {line.expiresAtMs === null ? null : <Countdown untilMs={line.expiresAtMs} onOver={onEnded} />}
+          {row.expiresAtMs === null ? null : <Countdown untilMs={row.expiresAtMs} onOver={onEnded} />}
           <ActionStatus of={end} />
           <ActionStatus of={open} />
           {open.isRunning ? <Loading what={t('doctor.emergency.opening')} /> : null}
@@ -218,7 +227,7 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
 const TICK_MS = 1_000;
 const MINUTE_MS = 60_000;
 /** Above this nobody counts minutes. */
-const MINUTES_SAID_MAX = 120;
+const MINUTES_SHOWN_MAX = 120;
 
 /** Says all the time that this is an emergency access and when it ends by itself. */
 function Countdown({ untilMs, onOver }: { untilMs: number; onOver: () => void }) {
@@ -235,7 +244,7 @@ function Countdown({ untilMs, onOver }: { untilMs: number; onOver: () => void })
   return (
     <Notice tone="halt" title={t('doctor.emergency.running')}>
       <p>
-        {minutes > MINUTES_SAID_MAX
+        {minutes > MINUTES_SHOWN_MAX
           ? t('doctor.emergency.left.hours', { count: Math.round(minutes / 60) })
           : t('doctor.emergency.left', { count: minutes })}
       </p>

@@ -4,7 +4,7 @@ import {
   Link,
   Literal,
   Loading,
-  Page as Frame,
+  PageLayout,
   Panel,
   ProofStatus,
   Table,
@@ -24,11 +24,11 @@ import { patientNameText } from '../common/person-name.tsx';
 export function Page() {
   const home = useCall('doctor.home', undefined);
   return (
-    <Frame title={t('doctor.home.hello')} lead={t('doctor.home.lead')} isWide>
+    <PageLayout title={t('doctor.home.hello')} lead={t('doctor.home.lead')} isWide>
       <CallResult state={home}>
         {(view) => (
           <>
-            <Waiting view={view} />
+            <Tasks view={view} />
             {view.work === null ? (
               <Loading what={t('doctor.home.looking')} />
             ) : (
@@ -46,11 +46,11 @@ export function Page() {
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
-function Waiting({ view }: { view: DoctorHome }) {
+function Tasks({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
   const messages = taskCounts.value['/doctor/messages'] ?? 0;
   const answers = taskCounts.value['/doctor/delegations'] ?? 0;

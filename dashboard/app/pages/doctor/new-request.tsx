@@ -4,7 +4,7 @@ import {
   EmptyState,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   RadiosField,
   TextArea,
   type FieldError,
@@ -26,18 +26,18 @@ export function Page() {
   const [height, setHeight] = useState<number>();
   if (height !== undefined) {
     return (
-      <Frame title={t('doctor.request.title')}>
+      <PageLayout title={t('doctor.request.title')}>
         <Notice tone="good" title={t('doctor.request.done')}>
           <CommitStatus height={height} />
           <p>
             <Link to="/doctor/requests">{t('doctor.requests.title')}</Link>
           </p>
         </Notice>
-      </Frame>
+      </PageLayout>
     );
   }
   return (
-    <Frame title={t('doctor.request.title')} lead={t('doctor.request.lead')}>
+    <PageLayout title={t('doctor.request.title')} lead={t('doctor.request.lead')}>
       <PatientPicker
         patient={patient}
         onChange={(next) => {
@@ -47,7 +47,7 @@ export function Page() {
         naming={{ value: name, onInput: setName, hint: t('doctor.request.name.hint') }}
       />
       {patient === '' ? null : <Asked key={patient} patient={patient} name={name} onSent={setHeight} />}
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -1,4 +1,4 @@
-import { Link, Page as Frame, PatientBanner } from '../../design/index.ts';
+import { Link, PageLayout, PatientBanner } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
@@ -7,13 +7,13 @@ import { chartLocation } from '../record/chart-location.ts';
 
 /** The record of one patient: who she is, how she is, and everything that was written. */
 export function Page({ parameters }: PageProps) {
-  const place = chartLocation(parameters);
-  const { patient } = place.whose;
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
   // Who she is stands at once, however long her record is. What fails here fails there too, and is said there.
-  const whose = useCall('doctor.whose', { patient });
+  const banner = useCall('doctor.whose', { patient });
   const actions = (
     <>
-      <Link to={`${place.base}/search`} kind="secondary">
+      <Link to={`${chart.base}/search`} kind="secondary">
         {t('doctor.patient.search')}
       </Link>
       <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary">
@@ -22,16 +22,20 @@ export function Page({ parameters }: PageProps) {
       <Link to={`/doctor/messages/${patient}`} kind="secondary">
         {t('doctor.patient.message')}
       </Link>
-      <Link to={`${place.base}/note`} kind="primary">
+      <Link to={`${chart.base}/note`} kind="primary">
         {t('doctor.patient.note')}
       </Link>
     </>
   );
   return (
-    <Frame title={t('doctor.patient.title')} isWide actions={whose.kind === 'failed' ? undefined : actions}>
-      <PatientChart place={place}>
-        {whose.kind === 'ready' ? <PatientBanner banner={whose.value} /> : null}
+    <PageLayout
+      title={t('doctor.patient.title')}
+      isWide
+      actions={banner.kind === 'failed' ? undefined : actions}
+    >
+      <PatientChart chart={chart}>
+        {banner.kind === 'ready' ? <PatientBanner banner={banner.value} /> : null}
       </PatientChart>
-    </Frame>
+    </PageLayout>
   );
 }

@@ -6,7 +6,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Table,
   Tag,
   TextField,
@@ -30,7 +30,7 @@ export function Page() {
     patients.reload();
   };
   return (
-    <Frame
+    <PageLayout
       title={t('doctor.patients.title')}
       lead={t('doctor.patients.lead')}
       isWide
@@ -51,8 +51,8 @@ export function Page() {
             <>
               {list
                 .filter(({ isSealedOut }) => isSealedOut)
-                .map((line) => (
-                  <GiveKeys key={line.id} line={line} onDone={onDone} />
+                .map((row) => (
+                  <GiveKeys key={row.id} row={row} onDone={onDone} />
                 ))}
               <div class="filters" role="search">
                 <TextField
@@ -70,14 +70,14 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
 /** A patient's account was recovered: the doctor decides whether its new holder gets the record. */
-function GiveKeys({ line, onDone }: { line: PatientRow; onDone: (done: { height: number }) => void }) {
+function GiveKeys({ row, onDone }: { row: PatientRow; onDone: (done: { height: number }) => void }) {
   const [isAsked, setAsked] = useState(false);
-  const name = patientNameText(line.person, line.id);
+  const name = patientNameText(row.person, row.id);
   return (
     <Notice tone="wait" title={t('doctor.seal.title', { name })}>
       <p>{t('doctor.seal.text')}</p>
@@ -90,7 +90,7 @@ function GiveKeys({ line, onDone }: { line: PatientRow; onDone: (done: { height:
         <ConfirmDialog
           title={t('doctor.seal.action')}
           call="doctor.give-keys"
-          input={{ patient: line.id }}
+          input={{ patient: row.id }}
           action={t('doctor.seal.confirm')}
           kind="primary"
           onClose={() => setAsked(false)}

@@ -5,7 +5,7 @@ import {
   CommitNotice,
   Link,
   Literal,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
   Tag,
@@ -27,7 +27,7 @@ export function Page() {
   const state = useCall('doctor.requests', { limit });
   const { asked, ask, height, ...answer } = useConfirmation<DoctorRequest>(state.reload);
   return (
-    <Frame
+    <PageLayout
       title={t('doctor.requests.title')}
       lead={t('doctor.requests.lead')}
       isWide
@@ -39,7 +39,7 @@ export function Page() {
     >
       <CommitNotice height={height} />
       <CallResult state={state}>
-        {({ lines: requests, older }) => (
+        {({ rows: requests, older }) => (
           <>
             <List
               title={t('doctor.requests.to-me')}
@@ -70,7 +70,7 @@ export function Page() {
           {...answer}
         />
       )}
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -87,7 +87,7 @@ function List(props: {
       ) : (
         <ul class="lines">
           {props.requests.map((request) => (
-            <Line key={request.id} request={request} onRefuse={props.onRefuse} />
+            <RequestItem key={request.id} request={request} onRefuse={props.onRefuse} />
           ))}
         </ul>
       )}
@@ -97,7 +97,7 @@ function List(props: {
 
 const TONES = { open: 'wait', granted: 'good', refused: 'halt' } as const;
 
-function Line({
+function RequestItem({
   request,
   onRefuse,
 }: {

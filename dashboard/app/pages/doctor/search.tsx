@@ -1,4 +1,4 @@
-import { Page as Frame } from '../../design/index.ts';
+import { PageLayout } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { t } from '../../i18n/translate.ts';
 import { BackLink } from '../record/back-link.tsx';
@@ -8,12 +8,12 @@ import { RecordList } from '../record/record-list.tsx';
 
 /** Words over sealed records, compared on this device, with a proof that nothing was left out. */
 export function Page({ parameters }: PageProps) {
-  const place = chartLocation(parameters);
+  const chart = chartLocation(parameters);
   return (
-    <Frame title={t('doctor.search.title')} lead={t('doctor.search.lead')} isWide>
-      <RecordBanner patient={place.whose.patient} />
-      <RecordList place={place} isSearch />
-      <BackLink place={place} />
-    </Frame>
+    <PageLayout title={t('doctor.search.title')} lead={t('doctor.search.lead')} isWide>
+      <RecordBanner patient={chart.chartRef.patient} />
+      <RecordList chart={chart} isSearch />
+      <BackLink chart={chart} />
+    </PageLayout>
   );
 }

@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Literal, Page as Frame, Panel, Time } from '../../design/index.ts';
+import { Literal, PageLayout, Panel, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
@@ -19,14 +19,14 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('doctor.shared-grant', { grant: parameters['grant'] ?? '' });
   const share = state.kind === 'ready' ? state.value : undefined;
   return (
-    <Frame
+    <PageLayout
       title={share === undefined ? t('doctor.granted.title') : patientNameText(share.person, share.patient)}
       lead={t('doctor.granted.lead')}
       isWide
       actions={share?.state === 'running' ? <PrintButton /> : undefined}
     >
       <CallResult state={state}>{(ready) => <Share share={ready} />}</CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -34,7 +34,7 @@ function Share({ share }: { share: SharedGrant }) {
   const { id: grant, categories } = share;
   const isRunning = share.state === 'running';
   const count = useUnreadConsults()[grant] ?? 0;
-  const advice = () => <ConsultPanel grant={grant} name={issuerText(share)} isRunning={isRunning} />;
+  const consultPanel = () => <ConsultPanel grant={grant} name={issuerText(share)} isRunning={isRunning} />;
   const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
   return (
     <>
@@ -42,16 +42,16 @@ function Share({ share }: { share: SharedGrant }) {
       {isRunning ? (
         <>
           <PatientChart
-            place={chartLocation({ grant })}
+            chart={chartLocation({ grant })}
             categories={categories}
-            tabs={[{ id: 'advice', label, content: advice }]}
+            tabs={[{ id: 'advice', label, content: consultPanel }]}
           />
           <ShareReceipts grant={grant} />
         </>
       ) : (
         <>
           <ShareEndedNotice />
-          {advice()}
+          {consultPanel()}
         </>
       )}
     </>

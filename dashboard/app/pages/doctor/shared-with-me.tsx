@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { EmptyState, Link, Literal, Page as Frame, Panel, Time } from '../../design/index.ts';
+import { EmptyState, Link, Literal, PageLayout, Panel, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
@@ -15,7 +15,7 @@ export function Page() {
   const state = useCall('doctor.shared', undefined);
   const unread = useUnreadConsults();
   return (
-    <Frame title={t('doctor.shared.title')} lead={t('doctor.shared.lead')} isWide>
+    <PageLayout title={t('doctor.shared.title')} lead={t('doctor.shared.lead')} isWide>
       <CallResult state={state}>
         {(grants) =>
           grants.length === 0 ? (
@@ -27,18 +27,18 @@ export function Page() {
             <Panel>
               <ul class="lines">
                 {grants.map((grant) => (
-                  <Line key={grant.id} grant={grant} unread={unread[grant.id]} />
+                  <ShareItem key={grant.id} grant={grant} unread={unread[grant.id]} />
                 ))}
               </ul>
             </Panel>
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
-function Line({ grant, unread }: { grant: SharedGrant; unread: number | undefined }) {
+function ShareItem({ grant, unread }: { grant: SharedGrant; unread: number | undefined }) {
   const { id, issuer, issuerName, home, patient, person, message, purpose, categories, expiresAtMs, state } =
     grant;
   const name = <Literal>{patientNameText(person, patient)}</Literal>;

@@ -9,11 +9,11 @@ import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
 type Entry = OutputOf<'entry.appointment'>;
-type Written = OutputOf<'entry.save-appointment'>;
+type SaveResult = OutputOf<'entry.save-appointment'>;
 
-interface Place {
-  place: InputOf<'entry.appointment'>;
-  onWritten: (written: Written) => void;
+interface AppointmentFormProps {
+  locator: InputOf<'entry.appointment'>;
+  onWritten: (written: SaveResult) => void;
 }
 
 /** As it is typed: the start without a zone, where the person is. */
@@ -22,19 +22,19 @@ type Typed = Record<keyof Entry, string>;
 const MINUTES_MAX = 24 * 60;
 
 /** A new appointment, or one that is changed. */
-export function AppointmentForm(props: Place) {
+export function AppointmentForm(props: AppointmentFormProps) {
   const now = session.value;
   // Most write down their own.
   const who = now.kind === 'signed-in' && now.person.role === 'doctor' ? now.person.name : '';
-  return props.place.record === '' ? (
+  return props.locator.record === '' ? (
     <Form {...props} initial={{ what: '', start: '', minutes: '30', who, place: '', note: '' }} />
   ) : (
     <Change {...props} />
   );
 }
 
-function Change(props: Place) {
-  const state = useCall('entry.appointment', props.place);
+function Change(props: AppointmentFormProps) {
+  const state = useCall('entry.appointment', props.locator);
   return (
     <CallResult state={state}>
       {(entry) => <Form {...props} initial={typedOf(entry)} stored={entry.start} />}
@@ -65,20 +65,25 @@ function problemsOf({ what, start, minutes }: Typed, before: string): FieldError
 }
 
 /** `stored`: the start as it was written, which stays when nobody changes it. */
-function Form({ place, initial, stored, onWritten }: Place & { initial: Typed; stored?: string }) {
+function Form({
+  locator,
+  initial,
+  stored,
+  onWritten,
+}: AppointmentFormProps & { initial: Typed; stored?: string }) {
   const [typed, setTyped] = useState(initial);
   const isTyped = Object.entries(initial).some(([field, text]) => typed[field as keyof Typed] !== text);
   const input = () => {
     const isMoved = stored === undefined || typed.start !== initial.start;
     const start = isMoved ? withLocalOffset(typed.start) : stored;
-    return { ...place, entry: { ...typed, start, minutes: parseTypedNumber(typed.minutes) } };
+    return { ...locator, entry: { ...typed, start, minutes: parseTypedNumber(typed.minutes) } };
   };
   return (
     <DraftForm
       call="entry.save-appointment"
-      draft={`appointment:${place.patient}:${place.record}`}
+      draft={`appointment:${locator.patient}:${locator.record}`}
       typed={isTyped ? typed : { what: '', start: '', minutes: '', who: '', place: '', note: '' }}
-      restore={(kept) => setTyped({ ...initial, ...kept })}
+      restore={(draft) => setTyped({ ...initial, ...draft })}
       check={() => problemsOf(typed, initial.start)}
       input={input}
       onSent={onWritten}

@@ -4,7 +4,7 @@ import {
   CommitStatus,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   RadiosField,
   TextArea,
   TextField,
@@ -22,8 +22,8 @@ import { RecordBanner } from '../record/record-banner.tsx';
 
 type Entry = OutputOf<'entry.read'>;
 type Kind = Entry['kind'];
-type Place = InputOf<'entry.read'>;
-type Written = OutputOf<'entry.save'>;
+type EntryLocator = InputOf<'entry.read'>;
+type SaveResult = OutputOf<'entry.save'>;
 
 const KINDS: readonly Kind[] = ['allergy', 'condition', 'drug'];
 const SEVERITIES = ['', 'mild', 'moderate', 'severe'] as const;
@@ -42,36 +42,36 @@ export function Page({ parameters }: PageProps) {
   const isAppointment = parameters['kind'] === 'appointment';
   const kind = KINDS.find((one) => one === parameters['kind']) ?? 'condition';
   const record = new URLSearchParams(currentQuery.value).get('record') ?? '';
-  const place = { patient: parameters['patient'] ?? '', record };
+  const locator = { patient: parameters['patient'] ?? '', record };
   const base = currentPath.value.split('/entries/')[0] ?? '';
-  const [written, setWritten] = useState<Written>();
+  const [written, setWritten] = useState<SaveResult>();
   const isNew = record === '';
   return (
-    <Frame
+    <PageLayout
       title={t(isNew ? `entry.${isAppointment ? 'appointment' : kind}.title` : 'entry.correct.title')}
       lead={t(isNew ? 'entry.lead' : 'entry.correct.lead')}
     >
-      {currentPath.value.startsWith('/doctor/') ? <RecordBanner patient={place.patient} /> : null}
+      {currentPath.value.startsWith('/doctor/') ? <RecordBanner patient={locator.patient} /> : null}
       {written === undefined ? (
         isAppointment ? (
-          <AppointmentForm place={place} onWritten={setWritten} />
+          <AppointmentForm locator={locator} onWritten={setWritten} />
         ) : isNew ? (
-          <Form place={place} initial={{ ...EMPTY, kind }} onWritten={setWritten} />
+          <Form locator={locator} initial={{ ...EMPTY, kind }} onWritten={setWritten} />
         ) : (
-          <Correction place={place} onWritten={setWritten} />
+          <Correction locator={locator} onWritten={setWritten} />
         )
       ) : (
         <div role="status">
           <Notice tone="good" title={t('entry.done')}>
             <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
           </Notice>
-          {isAppointment ? null : <MissedSummary patient={place.patient} />}
+          {isAppointment ? null : <MissedSummary patient={locator.patient} />}
         </div>
       )}
       <p>
         <Link to={base}>{t('entry.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -85,11 +85,17 @@ function MissedSummary({ patient }: { patient: string }) {
   ) : null;
 }
 
-function Correction({ place, onWritten }: { place: Place; onWritten: (written: Written) => void }) {
-  const state = useCall('entry.read', place);
+function Correction({
+  locator,
+  onWritten,
+}: {
+  locator: EntryLocator;
+  onWritten: (written: SaveResult) => void;
+}) {
+  const state = useCall('entry.read', locator);
   return (
     <CallResult state={state}>
-      {(entry) => <Form place={place} initial={entry} onWritten={onWritten} />}
+      {(entry) => <Form locator={locator} initial={entry} onWritten={onWritten} />}
     </CallResult>
   );
 }
@@ -110,23 +116,23 @@ function problemsOf({ name, since, isNone }: Entry): FieldError[] {
   ];
 }
 
-function Form(props: { place: Place; initial: Entry; onWritten: (written: Written) => void }) {
-  const { place, initial } = props;
+function Form(props: { locator: EntryLocator; initial: Entry; onWritten: (written: SaveResult) => void }) {
+  const { locator, initial } = props;
   const [entry, setEntry] = useState(initial);
   const set = (part: Partial<Entry>): void => setEntry((before) => ({ ...before, ...part }));
   const { name, detail, since, note } = entry;
   const isTyped = name !== initial.name || detail !== initial.detail || note !== initial.note;
-  const said = entry.isNone
+  const summary = entry.isNone
     ? { ...EMPTY, kind: entry.kind, isNone: true }
     : { ...entry, since: plainDate(since) };
   return (
     <DraftForm
       call="entry.save"
-      draft={`entry:${place.patient}:${place.record}:${initial.kind}`}
+      draft={`entry:${locator.patient}:${locator.record}:${initial.kind}`}
       typed={isTyped ? { name, detail, since, note } : { name: '', detail: '', since: '', note: '' }}
       restore={(typed) => setEntry({ ...initial, ...typed })}
       check={() => problemsOf(entry)}
-      input={() => ({ ...place, entry: said })}
+      input={() => ({ ...locator, entry: summary })}
       onSent={props.onWritten}
       action={t('entry.save')}
       working={t('design.commit.waiting')}
@@ -134,8 +140,8 @@ function Form(props: { place: Place; initial: Entry; onWritten: (written: Writte
       {(problems) => (
         <>
           {entry.isNone ? null : <Fields entry={entry} set={set} problems={problems} />}
-          {place.record === '' && !isTyped ? (
-            <NoneKnown patient={place.patient} entry={entry} set={set} />
+          {locator.record === '' && !isTyped ? (
+            <NoneKnown patient={locator.patient} entry={entry} set={set} />
           ) : null}
         </>
       )}

@@ -32,11 +32,11 @@ export function UpcomingAppointments(props: {
       </p>
     );
   // What takes place stands before what was called off.
-  const lines = state.value.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
+  const rows = state.value.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
   return (
     <Panel title={title} actions={add}>
       <ul class="lines">
-        {lines.map((one) => (
+        {rows.map((one) => (
           <Appointment key={one.id} one={one} base={base} />
         ))}
       </ul>

@@ -31,15 +31,15 @@ export function useUnreadConsults(): UnreadByShare {
 }
 
 /** Under a share that one gave: nothing until the doctor who has it answered. `unread`: undefined until then. */
-export function ConsultReplies({ unread, ...advice }: ConsultProps & { unread: number | undefined }) {
+export function ConsultReplies({ unread, ...consult }: ConsultProps & { unread: number | undefined }) {
   const [isOpen, setOpen] = useState(false);
   if (unread === undefined) return null;
   return (
     <details class="answers" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
-        {t('contact.advice.answers', { name: advice.name })} <UnreadTag unread={unread} />
+        {t('contact.advice.answers', { name: consult.name })} <UnreadTag unread={unread} />
       </summary>
-      {isOpen ? <ConsultPanel {...advice} /> : null}
+      {isOpen ? <ConsultPanel {...consult} /> : null}
     </details>
   );
 }
@@ -56,13 +56,13 @@ export function ConsultPanel({ grant, name, isRunning, record }: ConsultProps) {
     if (newest !== undefined) void refreshTaskCounts();
   }, [newest]);
   const below = (one: ThreadMessage) =>
-    record === undefined || one.isOwn ? null : <SaveToRecord patient={record} name={name} said={one} />;
+    record === undefined || one.isOwn ? null : <SaveToRecord patient={record} name={name} message={one} />;
   return (
     <div class="stack advice no-print">
       <CallResult state={state}>
         {({ notes, unopened }) => (
           <>
-            {notes.length === 0 ? null : <MessageThread said={notes} name={name} below={below} />}
+            {notes.length === 0 ? null : <MessageThread messages={notes} name={name} below={below} />}
             {unopened === 0 ? null : <p>{t('contact.advice.unopened', { count: unopened })}</p>}
           </>
         )}
@@ -113,12 +113,12 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
 }
 
 /** As a note of the doctor in charge, which says whose words they are. */
-function SaveToRecord({ patient, name, said }: { patient: string; name: string; said: ThreadMessage }) {
+function SaveToRecord({ patient, name, message }: { patient: string; name: string; message: ThreadMessage }) {
   const add = useAction('doctor.add-note');
   const [isAdded, setAdded] = useState(false);
   const run = async (): Promise<void> => {
-    const title = t('doctor.advice.title', { name, time: minuteText(said.timeMs) });
-    setAdded((await add.run({ patient, title, text: said.text })) !== undefined);
+    const title = t('doctor.advice.title', { name, time: minuteText(message.timeMs) });
+    setAdded((await add.run({ patient, title, text: message.text })) !== undefined);
   };
   return (
     <div class="soft" role="status">

@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { EmptyState, Link, Literal, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
+import { EmptyState, Link, Literal, PageLayout, Panel, Tag, Time } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -7,7 +7,7 @@ import { t } from '../../i18n/translate.ts';
 import { personNameText } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
-type Line = OutputOf<'contact.people'>[number];
+type Row = OutputOf<'contact.people'>[number];
 
 /** With whom somebody writes. */
 export function ContactsPage() {
@@ -15,7 +15,7 @@ export function ContactsPage() {
   const role = now.kind === 'signed-in' && now.person.role === 'doctor' ? 'doctor' : 'patient';
   const state = useCall('contact.people', undefined);
   return (
-    <Frame title={t('contact.title')} lead={t(`contact.lead.${role}`)}>
+    <PageLayout title={t('contact.title')} lead={t(`contact.lead.${role}`)}>
       <CallResult state={state}>
         {(people) =>
           people.length === 0 ? (
@@ -28,20 +28,20 @@ export function ContactsPage() {
           ) : (
             <Panel>
               <ul class="lines">
-                {people.map((line) => (
-                  <Person key={line.id} line={line} to={`/${role}/messages/${line.id}`} />
+                {people.map((row) => (
+                  <Person key={row.id} row={row} to={`/${role}/messages/${row.id}`} />
                 ))}
               </ul>
             </Panel>
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
-function Person({ line, to }: { line: Line; to: string }) {
-  const { name, id, unread, newestMs, isOpen } = line;
+function Person({ row, to }: { row: Row; to: string }) {
+  const { name, id, unread, newestMs, isOpen } = row;
   return (
     <li>
       <a class="line-title" href={to}>

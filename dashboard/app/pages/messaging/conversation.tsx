@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, EmptyState, Link, Notice, Page as Frame } from '../../design/index.ts';
+import { Button, EmptyState, Link, Notice, PageLayout } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import { call } from '../../worker/rpc/call.ts';
@@ -24,11 +24,11 @@ export function ConversationPage({ person }: { person: string }) {
   const isDoctor = now.kind === 'signed-in' && now.person.role === 'doctor';
   const state = useCall('contact.conversation', { person, count });
   useMarkRead(person, state);
-  const talk = state.kind === 'ready' ? state.value : undefined;
-  const name = personNameText(talk?.name ?? '', person);
+  const conversation = state.kind === 'ready' ? state.value : undefined;
+  const name = personNameText(conversation?.name ?? '', person);
   return (
-    <Frame
-      title={talk === undefined ? t('contact.title') : t('contact.with', { name })}
+    <PageLayout
+      title={conversation === undefined ? t('contact.title') : t('contact.with', { name })}
       lead={isDoctor ? undefined : t('contact.urgent.patient')}
     >
       {isDoctor ? <RecordBanner patient={person} /> : null}
@@ -36,16 +36,16 @@ export function ConversationPage({ person }: { person: string }) {
         <CallResult state={state}>
           {(ready) =>
             ready.messages.length === 0 && state.kind === 'ready' && state.isReloading ? null : (
-              <Messages talk={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
+              <Messages conversation={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
             )
           }
         </CallResult>
       )}
-      {talk === undefined ? null : talk.isOpen ? (
+      {conversation === undefined ? null : conversation.isOpen ? (
         <MessageForm
           person={person}
           role={isDoctor ? 'doctor' : 'patient'}
-          answers={answeredBy(talk)}
+          answers={answeredBy(conversation)}
           onSent={state.reload}
         />
       ) : (
@@ -56,7 +56,7 @@ export function ConversationPage({ person }: { person: string }) {
       <p>
         <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('contact.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -83,9 +83,9 @@ function useMarkRead(person: string, state: CallState<Conversation>): void {
   }, [person, height]);
 }
 
-function Messages(props: { talk: Conversation; name: string; onOlder: () => void }) {
-  const { talk, name, onOlder } = props;
-  if (talk.messages.length === 0) {
+function Messages(props: { conversation: Conversation; name: string; onOlder: () => void }) {
+  const { conversation, name, onOlder } = props;
+  if (conversation.messages.length === 0) {
     return (
       <EmptyState title={t('contact.empty')}>
         <p>{t('contact.empty.text')}</p>
@@ -94,12 +94,12 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
   }
   return (
     <>
-      {talk.left === 0 ? null : (
+      {conversation.left === 0 ? null : (
         <Button kind="secondary" onClick={onOlder}>
-          {t('contact.older', { count: talk.left })}
+          {t('contact.older', { count: conversation.left })}
         </Button>
       )}
-      <MessageThread said={talk.messages} name={name} />
+      <MessageThread messages={conversation.messages} name={name} />
     </>
   );
 }

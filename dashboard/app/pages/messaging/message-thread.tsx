@@ -13,20 +13,20 @@ export interface ThreadMessage {
 
 /** What two people wrote to each other, with the newest in sight. `name`: of the other; `below`: what can be done with one. */
 export function MessageThread(props: {
-  said: readonly ThreadMessage[];
+  messages: readonly ThreadMessage[];
   name: string;
   below?: (one: ThreadMessage) => ComponentChildren;
 }) {
-  const { said, name } = props;
+  const { messages, name } = props;
   const list = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (list.current !== null) list.current.scrollTop = list.current.scrollHeight;
-  }, [said.at(-1)?.id]);
+  }, [messages.at(-1)?.id]);
   return (
     // It scrolls by itself, so the keyboard must get to it; what comes is read aloud.
     <div class="talk" ref={list} role="log" tabIndex={0} aria-label={t('contact.with', { name })}>
       <ol>
-        {said.map((one) => (
+        {messages.map((one) => (
           <li key={one.id} class={one.isOwn ? 'is-own' : undefined}>
             <span class="talk-by">
               {one.isOwn ? <span>{t('contact.you')}</span> : <Literal>{name}</Literal>}

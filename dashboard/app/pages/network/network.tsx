@@ -18,14 +18,14 @@ import {
 export function Page() {
   const now = networkStatus.value;
   const isLost = connectionState.value === 'lost';
-  const condition = isLost
+  const health = isLost
     ? healthWhenDisconnected(now)
     : now === undefined
       ? ({ tone: 'waiting', headline: t('network.asking'), detail: t('network.asking.detail') } as const)
       : networkHealth(now);
   useEffect(() => {
-    document.title = `${condition.headline} · ${now?.name ?? t('network.this')} · ${t('shell.name')}`;
-  }, [condition.headline, now?.name]);
+    document.title = `${health.headline} · ${now?.name ?? t('network.this')} · ${t('shell.name')}`;
+  }, [health.headline, now?.name]);
   return (
     <div class="network-page">
       <header class="network-head">
@@ -35,8 +35,8 @@ export function Page() {
         </h1>
         <p class="network-name">{now === undefined ? null : <Literal>{now.network}</Literal>}</p>
       </header>
-      <HealthPanel condition={condition} status={now} />
-      <Figures status={now} />
+      <HealthPanel health={health} status={now} />
+      <NetworkStats status={now} />
       <div class="columns">
         <InstitutionList status={now} />
         <BlocksTable blocks={recentBlocks.value} status={now} />
@@ -47,27 +47,21 @@ export function Page() {
   );
 }
 
-function HealthPanel({
-  condition,
-  status: now,
-}: {
-  condition: NetworkHealth;
-  status: NodeStatus | undefined;
-}) {
+function HealthPanel({ health, status: now }: { health: NetworkHealth; status: NodeStatus | undefined }) {
   const inReach = (now?.validators ?? [])
     .map(({ self, connected }) => self || connected)
     .toSorted((a, b) => Number(b) - Number(a));
   return (
-    <section class="condition" id="condition" data-tone={condition.tone} aria-labelledby="condition-title">
+    <section class="condition" id="condition" data-tone={health.tone} aria-labelledby="condition-title">
       <h2 id="condition-title" class="hidden">
         {t('network.condition')}
       </h2>
       <div role="status" aria-live="polite">
         <p id="headline" class="headline">
-          {condition.headline}
+          {health.headline}
         </p>
         <p id="detail" class="detail">
-          {condition.detail}
+          {health.detail}
         </p>
       </div>
       <div class="quorum" aria-hidden="true">
@@ -84,8 +78,8 @@ function HealthPanel({
   );
 }
 
-function Figures({ status: now }: { status: NodeStatus | undefined }) {
-  const figure = (id: string, label: string, value: number | undefined, note: string) => (
+function NetworkStats({ status: now }: { status: NodeStatus | undefined }) {
+  const stat = (id: string, label: string, value: number | undefined, note: string) => (
     <div>
       <dt>{label}</dt>
       <dd>
@@ -102,8 +96,8 @@ function Figures({ status: now }: { status: NodeStatus | undefined }) {
         {t('network.figures')}
       </h2>
       <dl>
-        {figure('height', t('network.height'), now?.height, t('network.height.note'))}
-        {figure(
+        {stat('height', t('network.height'), now?.height, t('network.height.note'))}
+        {stat(
           'round',
           t('network.round'),
           now?.round,
@@ -115,7 +109,7 @@ function Figures({ status: now }: { status: NodeStatus | undefined }) {
             <LastBlock status={now} />
           </dd>
         </div>
-        {figure('waiting', t('network.waiting'), now?.mempool, t('network.waiting.note'))}
+        {stat('waiting', t('network.waiting'), now?.mempool, t('network.waiting.note'))}
       </dl>
     </section>
   );
@@ -167,7 +161,7 @@ function Guarantees() {
 }
 
 /** The version of the ledger's rules, and the one that was decided to follow. */
-function rulesLine({ inForce, next }: NonNullable<NodeStatus['rules']>): string {
+function rulesText({ inForce, next }: NonNullable<NodeStatus['rules']>): string {
   return next === null
     ? t('network.rules.now', { version: inForce })
     : t('network.rules.next', { version: inForce, next: next.version, height: next.fromHeight });
@@ -176,7 +170,7 @@ function rulesLine({ inForce, next }: NonNullable<NodeStatus['rules']>): string 
 function Identity({ status: now }: { status: NodeStatus | undefined }) {
   const rows = [
     ['version', now?.version],
-    ['rules', now?.rules === undefined ? undefined : rulesLine(now.rules)],
+    ['rules', now?.rules === undefined ? undefined : rulesText(now.rules)],
     ['since', now === undefined ? undefined : timeText(now.startedAtMs)],
     ['node', now?.node],
     ['chain', now?.chainId],

@@ -20,7 +20,7 @@ const TITLE_LENGTH_MAX = 120;
 
 const dayOf = (timeMs: number): string => localNow(timeMs).slice(0, 10);
 const titleOf = ({ name }: File): string => name.slice(0, TITLE_LENGTH_MAX);
-const fieldOf = (place: number): string => (place === 0 ? 'title' : `title-${place}`);
+const fieldOf = (index: number): string => (index === 0 ? 'title' : `title-${index}`);
 
 export function AddDocument() {
   const form = useRef<HTMLFormElement>(null);
@@ -35,8 +35,8 @@ export function AddDocument() {
     setProblems([]);
     // Each begins with its own name, unless the person has said what the only one is.
     const [typed = ''] = titles;
-    const isSaid = chosen.length === 1 && typed !== '' && (only === undefined || typed !== titleOf(only));
-    setTitles(isSaid || chosen.length === 0 ? [typed] : chosen.map(titleOf));
+    const isTyped = chosen.length === 1 && typed !== '' && (only === undefined || typed !== titleOf(only));
+    setTitles(isTyped || chosen.length === 0 ? [typed] : chosen.map(titleOf));
     // The same each time that the file is chosen: an upload that was broken off is found again in its month.
     if (chosen[0] !== undefined) setDate(dayOf(chosen[0].lastModified));
   };

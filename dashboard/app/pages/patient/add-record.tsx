@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Link, Page as Frame, Tabs } from '../../design/index.ts';
+import { Link, PageLayout, Tabs } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { AddDocument } from './add-document.tsx';
 import { AddMeasurement } from './add-measurement.tsx';
@@ -7,7 +7,7 @@ import { ImportFile } from './import/import-file.tsx';
 
 export function Page() {
   return (
-    <Frame title={t('patient.add.title')} lead={t('patient.add.lead')}>
+    <PageLayout title={t('patient.add.title')} lead={t('patient.add.lead')}>
       <Tabs
         label={t('patient.add.ways')}
         tabs={[
@@ -17,7 +17,7 @@ export function Page() {
           { id: 'import', label: t('patient.add.import'), content: () => <ImportFile /> },
         ]}
       />
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Link, Literal, Notice, Page as Frame, Panel, SummaryList, Time } from '../../design/index.ts';
+import { Link, Literal, Notice, PageLayout, Panel, SummaryList, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
@@ -11,8 +11,8 @@ import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/person-name.tsx';
 
-interface LineView {
-  line: AuditEntryView;
+interface AuditEntryProof {
+  row: AuditEntryView;
   signers: string[];
   blockHash: string;
 }
@@ -22,30 +22,30 @@ const RECORDS_SHOWN_MAX = 64;
 export function Page({ parameters }: PageProps) {
   const state = useCall('patient.line', { position: Number(parameters['position']) });
   return (
-    <Frame title={t('patient.line.title')}>
-      <CallResult state={state}>{(view) => <Line {...view} />}</CallResult>
+    <PageLayout title={t('patient.line.title')}>
+      <CallResult state={state}>{(view) => <AuditEntryDetails {...view} />}</CallResult>
       <p>
         <Link to="/patient/accesses">{t('design.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 
-function Line({ line, signers, blockHash }: LineView) {
+function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
   return (
     <>
-      <Panel title={auditEntryText(line)}>
+      <Panel title={auditEntryText(row)}>
         <SummaryList
           rows={[
-            { label: t('patient.line.who'), value: <Literal>{actorText(line)}</Literal> },
-            ...(line.subject === ''
+            { label: t('patient.line.who'), value: <Literal>{actorText(row)}</Literal> },
+            ...(row.subject === ''
               ? []
-              : [{ label: t('patient.line.whom'), value: personNameText(line.subjectName, line.subject) }]),
-            { label: t('patient.line.when'), value: <Time atMs={line.timeMs} withSeconds /> },
-            { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${line.certainty}`) },
-            ...(line.records.length === 0
+              : [{ label: t('patient.line.whom'), value: personNameText(row.subjectName, row.subject) }]),
+            { label: t('patient.line.when'), value: <Time atMs={row.timeMs} withSeconds /> },
+            { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${row.assurance}`) },
+            ...(row.records.length === 0
               ? []
-              : [{ label: t('patient.line.records'), value: <Records ids={line.records} /> }]),
+              : [{ label: t('patient.line.records'), value: <Records ids={row.records} /> }]),
           ]}
         />
         <details>
@@ -56,20 +56,20 @@ function Line({ line, signers, blockHash }: LineView) {
                 label: t('patient.line.block'),
                 value: (
                   <>
-                    <Literal>{line.height}</Literal> <Literal isCode>{blockHash}</Literal>
+                    <Literal>{row.height}</Literal> <Literal isCode>{blockHash}</Literal>
                   </>
                 ),
               },
-              { label: t('patient.line.transaction'), value: <Literal isCode>{line.transaction}</Literal> },
+              { label: t('patient.line.transaction'), value: <Literal isCode>{row.transaction}</Literal> },
               { label: t('patient.line.signed'), value: <Literal>{listText(signers)}</Literal> },
             ]}
           />
         </details>
       </Panel>
-      {line.isOwn ? null : (
+      {row.isOwn ? null : (
         <Notice title={t('patient.line.unknown')}>
           <p>{t('patient.line.unknown.text')}</p>
-          {line.kind.startsWith('emergency.') ? (
+          {row.kind.startsWith('emergency.') ? (
             <Link to="/patient/emergency">{t('patient.home.emergency.look')}</Link>
           ) : (
             <Link to="/patient/sharing">{t('patient.line.unknown.revoke')}</Link>
@@ -85,9 +85,9 @@ function Records({ ids }: { ids: readonly string[] }) {
   const state = useCall('record.some', { patient: '', ids: ids.slice(0, RECORDS_SHOWN_MAX) });
   return (
     <CallResult state={state}>
-      {(lines) => (
+      {(rows) => (
         <ul class="lines">
-          {lines.map(({ id, read }) => (
+          {rows.map(({ id, read }) => (
             <li key={id}>
               {read === null ? (
                 <a href={`/patient/records/${id}`}>{t('clinical.untitled')}</a>
@@ -99,8 +99,8 @@ function Records({ ids }: { ids: readonly string[] }) {
               )}
             </li>
           ))}
-          {lines.length < ids.length ? (
-            <li>{t('patient.line.others', { count: ids.length - lines.length })}</li>
+          {rows.length < ids.length ? (
+            <li>{t('patient.line.others', { count: ids.length - rows.length })}</li>
           ) : null}
         </ul>
       )}

@@ -5,7 +5,7 @@ import {
   EmptyState,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   ProofStatus,
   RadiosField,
@@ -33,7 +33,7 @@ export function Page() {
   const state = useCall('patient.audit', { limit });
   const [filter, setFilter] = useState<Filter>('others');
   return (
-    <Frame title={t('patient.accesses.title')} lead={t('patient.accesses.lead')} isWide>
+    <PageLayout title={t('patient.accesses.title')} lead={t('patient.accesses.lead')} isWide>
       <RadiosField<Filter>
         name="filter"
         label={t('patient.accesses.filter')}
@@ -49,10 +49,10 @@ export function Page() {
         {(view) => (
           <>
             <AuditEntryList
-              lines={view.lines.filter((line) => isShown(line, filter))}
+              rows={view.rows.filter((row) => isShown(row, filter))}
               isWhole={view.older === 0}
             />
-            <ShowMore older={view.older} onMore={() => setLimit(2 * view.lines.length)} />
+            <ShowMore older={view.older} onMore={() => setLimit(2 * view.rows.length)} />
             {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
             <Refused refusals={view.refusals} />
             <DownloadAuditLog />
@@ -62,16 +62,16 @@ export function Page() {
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
-const isShown = (line: AuditEntryView, filter: Filter): boolean =>
-  filter === 'all' || (!line.isOwn && (filter === 'others' || isViewingEntry(line)));
+const isShown = (row: AuditEntryView, filter: Filter): boolean =>
+  filter === 'all' || (!row.isOwn && (filter === 'others' || isViewingEntry(row)));
 
-function AuditEntryList({ lines: all, isWhole }: { lines: readonly AuditEntryView[]; isWhole: boolean }) {
-  const lines = groupIntoVisits(all);
-  if (lines.length === 0) {
+function AuditEntryList({ rows: all, isWhole }: { rows: readonly AuditEntryView[]; isWhole: boolean }) {
+  const rows = groupIntoVisits(all);
+  if (rows.length === 0) {
     if (!isWhole) return null;
     return (
       <EmptyState title={t('patient.accesses.empty')}>
@@ -82,8 +82,8 @@ function AuditEntryList({ lines: all, isWhole }: { lines: readonly AuditEntryVie
   return (
     <section class="panel" aria-label={t('patient.accesses.list')}>
       <ul class="lines">
-        {lines.map((visit) => (
-          <Visit key={visit.at(-1)?.position} lines={visit} />
+        {rows.map((visit) => (
+          <Visit key={visit.at(-1)?.position} rows={visit} />
         ))}
       </ul>
     </section>
@@ -93,15 +93,15 @@ function AuditEntryList({ lines: all, isWhole }: { lines: readonly AuditEntryVie
 /** Whose name does not say where they work. */
 const ROLES = ['doctor', 'researcher', 'auditor'] as const;
 
-/** One line, or all of a visit under what they come to. */
-function Visit({ lines }: { lines: readonly AuditEntryView[] }) {
-  const [newest] = lines;
+/** One audit entry, or a visit's entries under their summary. */
+function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
+  const [newest] = rows;
   if (newest === undefined) return null;
   const role = ROLES.find((one) => one === newest.actorRole);
-  const records = distinctRecords(lines);
+  const records = distinctRecords(rows);
   return (
     <li>
-      {lines.length === 1 ? (
+      {rows.length === 1 ? (
         <a class="line-title" href={`/patient/accesses/${newest.position}`}>
           {auditEntryText(newest)}
         </a>
@@ -109,10 +109,10 @@ function Visit({ lines }: { lines: readonly AuditEntryView[] }) {
         <details>
           <summary class="line-title">{auditEntryText({ ...newest, records })}</summary>
           <ul class="lines">
-            {lines.map((line) => (
-              <li key={line.position}>
-                <a href={`/patient/accesses/${line.position}`}>{auditEntryText(line)}</a>
-                <Time atMs={line.timeMs} />
+            {rows.map((row) => (
+              <li key={row.position}>
+                <a href={`/patient/accesses/${row.position}`}>{auditEntryText(row)}</a>
+                <Time atMs={row.timeMs} />
               </li>
             ))}
           </ul>
@@ -127,8 +127,8 @@ function Visit({ lines }: { lines: readonly AuditEntryView[] }) {
             <Literal>{newest.actorHome}</Literal>
           </span>
         )}
-        <Tag tone={newest.certainty === 'word' ? 'busy' : 'plain'}>
-          {t(`patient.accesses.certainty.${newest.certainty}`)}
+        <Tag tone={newest.assurance === 'word' ? 'busy' : 'plain'}>
+          {t(`patient.accesses.certainty.${newest.assurance}`)}
         </Tag>
       </span>
     </li>

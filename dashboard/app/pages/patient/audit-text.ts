@@ -19,11 +19,11 @@ export function actorText({ actorName, actorRole, actorHome, actor, isOwn }: Aud
   return personNameText('', actor);
 }
 
-/** A line as a sentence. */
-export function auditEntryText(line: AuditEntryView): string {
-  const name = actorText(line);
-  const subject = line.subject === '' ? '' : personNameText(line.subjectName, line.subject);
-  const key = `patient.act.${line.kind}${line.action === '' ? '' : `.${line.action}`}`;
-  const facts = { name, subject, kind: line.kind, count: line.records.length };
+/** An audit entry as a sentence. */
+export function auditEntryText(row: AuditEntryView): string {
+  const name = actorText(row);
+  const subject = row.subject === '' ? '' : personNameText(row.subjectName, row.subject);
+  const key = `patient.act.${row.kind}${row.action === '' ? '' : `.${row.action}`}`;
+  const facts = { name, subject, kind: row.kind, count: row.records.length };
   return t(hasTranslation(key) ? (key as string as ActKey) : 'patient.act.other', facts);
 }

@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Button, CommitNotice, EmptyState, Literal, Page as Frame, Panel, Tag } from '../../design/index.ts';
+import { Button, CommitNotice, EmptyState, Literal, PageLayout, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceRow } from '../../worker/patient/devices.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
@@ -15,7 +15,7 @@ export function Page() {
   const state = useCall('patient.devices', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
   return (
-    <Frame title={t('patient.devices.title')} lead={t('patient.devices.lead')}>
+    <PageLayout title={t('patient.devices.title')} lead={t('patient.devices.lead')}>
       <CommitNotice height={height} />
       <CallResult state={state}>
         {(devices) => (
@@ -46,7 +46,7 @@ export function Page() {
           <p>{t('patient.devices.revoke.does')}</p>
         </ConfirmDialog>
       )}
-    </Frame>
+    </PageLayout>
   );
 }
 

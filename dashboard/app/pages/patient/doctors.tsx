@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Button, CommitNotice, EmptyState, Literal, Page as Frame, Panel } from '../../design/index.ts';
+import { Button, CommitNotice, EmptyState, Literal, PageLayout, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorRow } from '../../worker/patient/doctors.ts';
 import { dateText } from '../../i18n/format.ts';
@@ -26,7 +26,7 @@ export function Page() {
   const state = useCall('patient.doctors', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<Asked>(state.reload);
   return (
-    <Frame title={t('patient.doctors.title')} lead={t('patient.doctors.lead')}>
+    <PageLayout title={t('patient.doctors.title')} lead={t('patient.doctors.lead')}>
       <CommitNotice height={height} what={t('patient.doctors.done')} />
       <CallResult state={state}>
         {(doctors) =>
@@ -49,7 +49,7 @@ export function Page() {
         }
       </CallResult>
       {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -3,7 +3,7 @@ import {
   DownloadButton,
   ErrorMessage,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   ProgressBar,
 } from '../../design/index.ts';
@@ -22,7 +22,7 @@ export function Page() {
       ? t('patient.download.years', { done: step.done, total: step.total })
       : t('patient.download.running');
   return (
-    <Frame title={t('patient.download.title')} lead={t('patient.download.lead')}>
+    <PageLayout title={t('patient.download.title')} lead={t('patient.download.lead')}>
       <Notice tone="halt">
         <p>{t('patient.download.warning')}</p>
       </Notice>
@@ -44,7 +44,7 @@ export function Page() {
           <Ready made={made} />
         )}
       </Panel>
-    </Frame>
+    </PageLayout>
   );
 }
 

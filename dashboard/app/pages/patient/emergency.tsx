@@ -5,7 +5,7 @@ import {
   CommitNotice,
   ErrorMessage,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   ProgressBar,
   Tag,
@@ -29,7 +29,7 @@ const VERDICTS = ['justified', 'not-justified'] as const;
 export function Page() {
   const state = useCall('patient.emergency', undefined);
   return (
-    <Frame title={t('patient.emergency.title')} lead={t('patient.emergency.lead')}>
+    <PageLayout title={t('patient.emergency.title')} lead={t('patient.emergency.lead')}>
       <CallResult state={state}>
         {(view) => (
           <>
@@ -44,7 +44,7 @@ export function Page() {
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Button, CommitNotice, Link, Page as Frame, Panel } from '../../design/index.ts';
+import { Button, CommitNotice, Link, PageLayout, Panel } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -24,7 +24,7 @@ export function Page() {
   const state = useCall('patient.guardians', undefined);
   const { asked, ask, height, ...answer } = useConfirmation<PendingAction>(state.reload);
   return (
-    <Frame title={t('ties.guardian.title')} lead={t('ties.guardian.lead')}>
+    <PageLayout title={t('ties.guardian.title')} lead={t('ties.guardian.lead')}>
       <CommitNotice height={height} />
       <CallResult state={state}>
         {({ guardians, wards, hasObjections }) => (
@@ -35,7 +35,7 @@ export function Page() {
         )}
       </CallResult>
       {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -56,17 +56,17 @@ function MyGuardians(props: {
     <Panel title={t('ties.guardian.mine')}>
       {guardians.length === 0 ? <p class="soft">{t('ties.guardian.mine.none')}</p> : null}
       <ul class="lines">
-        {guardians.map((line) => (
-          <li key={line.guardian}>
+        {guardians.map((row) => (
+          <li key={row.guardian}>
             <span class="line-title">
-              <PersonName name={line.guardianName} id={line.guardian} />
+              <PersonName name={row.guardianName} id={row.guardian} />
             </span>
-            <Facts line={line} />
-            {lacksKeys(line) ? <p>{t('ties.guardian.keys.none')}</p> : null}
-            {wantsRenewal(line) ? (
-              <p>{t(`ties.guardian.keys.${line.state === 'active' ? 'older' : 'left'}`)}</p>
+            <Facts row={row} />
+            {lacksKeys(row) ? <p>{t('ties.guardian.keys.none')}</p> : null}
+            {wantsRenewal(row) ? (
+              <p>{t(`ties.guardian.keys.${row.state === 'active' ? 'older' : 'left'}`)}</p>
             ) : null}
-            <GuardianActions line={line} onAsk={props.onAsk} />
+            <GuardianActions row={row} onAsk={props.onAsk} />
           </li>
         ))}
       </ul>
@@ -79,32 +79,32 @@ function MyGuardians(props: {
   );
 }
 
-function GuardianActions({ line, onAsk }: { line: Guardian; onAsk: (asked: PendingAction) => void }) {
-  const pair = { person: line.patient, guardian: line.guardian };
-  const shared = { name: line.guardianName || shortId(line.guardian), onAsk };
+function GuardianActions({ row, onAsk }: { row: Guardian; onAsk: (asked: PendingAction) => void }) {
+  const pair = { person: row.patient, guardian: row.guardian };
+  const shared = { name: row.guardianName || shortId(row.guardian), onAsk };
   return (
     <span class="actions">
-      {lacksKeys(line) ? <DecisionButton decision={{ act: 'accept-guardian', ...pair }} {...shared} /> : null}
-      {line.mayEnd ? <DecisionButton decision={{ act: 'end-guardian', ...pair }} {...shared} /> : null}
+      {lacksKeys(row) ? <DecisionButton decision={{ act: 'accept-guardian', ...pair }} {...shared} /> : null}
+      {row.mayEnd ? <DecisionButton decision={{ act: 'end-guardian', ...pair }} {...shared} /> : null}
     </span>
   );
 }
 
-function ErasureAction({ line, onAsk }: { line: Dependant; onAsk: (asked: PendingAction) => void }) {
-  if (line.isErasureRequested) return <Link to={ALERTS_PATH}>{t('ties.guardian.ward.erasure')}</Link>;
-  const name = line.patientName || shortId(line.patient);
+function ErasureAction({ row, onAsk }: { row: Dependant; onAsk: (asked: PendingAction) => void }) {
+  if (row.isErasureRequested) return <Link to={ALERTS_PATH}>{t('ties.guardian.ward.erasure')}</Link>;
+  const name = row.patientName || shortId(row.patient);
   return (
-    <DecisionButton decision={{ act: 'request-erasure', person: line.patient }} name={name} onAsk={onAsk} />
+    <DecisionButton decision={{ act: 'request-erasure', person: row.patient }} name={name} onAsk={onAsk} />
   );
 }
 
-function Facts({ line }: { line: Guardian | Dependant }) {
+function Facts({ row }: { row: Guardian | Dependant }) {
   return (
     <span class="line-facts">
-      <GuardianshipTag state={line.state} fromMs={line.fromMs} />
-      <span>{guardianshipEndText(line.untilMs)}</span>
-      {line.changedMs === 0 ? null : (
-        <span>{t('ties.guardian.since', { date: dateText(line.changedMs) })}</span>
+      <GuardianshipTag state={row.state} fromMs={row.fromMs} />
+      <span>{guardianshipEndText(row.untilMs)}</span>
+      {row.changedMs === 0 ? null : (
+        <span>{t('ties.guardian.since', { date: dateText(row.changedMs) })}</span>
       )}
     </span>
   );
@@ -139,31 +139,31 @@ function Dependants(props: {
     <Panel title={t('ties.guardian.wards')}>
       {wards.length === 0 ? <p class="soft">{t('ties.guardian.wards.none')}</p> : null}
       <ul class="lines">
-        {wards.map((line) => (
-          <li key={line.patient}>
+        {wards.map((row) => (
+          <li key={row.patient}>
             <span class="line-title">
-              <PersonName name={line.patientName} id={line.patient} />
+              <PersonName name={row.patientName} id={row.patient} />
             </span>
-            <Facts line={line} />
-            {(line.state === 'active' || line.state === 'waiting') && !line.hasKeys ? (
+            <Facts row={row} />
+            {(row.state === 'active' || row.state === 'waiting') && !row.hasKeys ? (
               <p>{t('ties.guardian.ward.keys')}</p>
             ) : null}
-            {line.state !== 'ended' && line.state !== 'over' ? (
+            {row.state !== 'ended' && row.state !== 'over' ? (
               <span class="actions">
-                {line.state === 'active' && line.hasKeys ? (
-                  <Link to={`/patient/wards/${line.patient}`} kind="primary">
+                {row.state === 'active' && row.hasKeys ? (
+                  <Link to={`/patient/wards/${row.patient}`} kind="primary">
                     {t('ties.guardian.ward.open')}
                   </Link>
                 ) : null}
                 <Button
                   kind="danger"
-                  label={`${t('ties.guardian.lay-down')}: ${line.patientName || shortId(line.patient)}`}
-                  onClick={() => onAsk({ layDown: line.patient })}
+                  label={`${t('ties.guardian.lay-down')}: ${row.patientName || shortId(row.patient)}`}
+                  onClick={() => onAsk({ layDown: row.patient })}
                 >
                   {t('ties.guardian.lay-down')}
                 </Button>
-                {line.state === 'active' && mayRequestErasure ? (
-                  <ErasureAction line={line} onAsk={onAsk} />
+                {row.state === 'active' && mayRequestErasure ? (
+                  <ErasureAction row={row} onAsk={onAsk} />
                 ) : null}
               </span>
             ) : null}

@@ -3,7 +3,7 @@ import {
   GapNotice,
   Link,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   PatientBanner,
   ProofStatus,
@@ -30,19 +30,19 @@ export function Page() {
     </>
   );
   return (
-    <Frame title={t('patient.home.hello')} isWide actions={actions}>
+    <PageLayout title={t('patient.home.hello')} isWide actions={actions}>
       <CallResult state={home}>
         {(view) => (
           <>
             <EmergencyAccessNotice count={view.emergencies} />
-            <Waiting view={view} />
+            <Tasks view={view} />
             <HomeRecord />
             <Accesses view={view} />
             <ProofStatus {...view.proof} />
           </>
         )}
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
@@ -57,7 +57,7 @@ export function EmergencyAccessNotice({ count }: { count: number }) {
   );
 }
 
-function Waiting({ view }: { view: PatientHome }) {
+function Tasks({ view }: { view: PatientHome }) {
   const { requests, assignments } = view;
   const messages = taskCounts.value['/patient/messages'] ?? 0;
   return (
@@ -92,11 +92,11 @@ function Accesses({ view }: { view: PatientHome }) {
         view.isWhole && <p class="soft">{t('patient.home.accesses.none')}</p>
       ) : (
         <ul class="lines">
-          {view.accesses.map((line) => (
-            <li key={line.position}>
-              <a href={`/patient/accesses/${line.position}`}>{auditEntryText(line)}</a>
+          {view.accesses.map((row) => (
+            <li key={row.position}>
+              <a href={`/patient/accesses/${row.position}`}>{auditEntryText(row)}</a>
               <span class="soft small">
-                <Time atMs={line.timeMs} />
+                <Time atMs={row.timeMs} />
               </span>
             </li>
           ))}
@@ -111,10 +111,10 @@ function Accesses({ view }: { view: PatientHome }) {
 
 /** What the record says on the home page: whose it is, and what lies ahead. */
 function HomeRecord() {
-  const holds = useCall('record.holds', { patient: '' });
+  const keyInformation = useCall('record.holds', { patient: '' });
   return (
     <>
-      <CallResult state={holds}>
+      <CallResult state={keyInformation}>
         {({ banner, proof }) => (
           <>
             <PatientBanner banner={banner} />
@@ -123,8 +123,8 @@ function HomeRecord() {
         )}
       </CallResult>
       {/* They take the whole log: who she is and what she does not bear go first. */}
-      {holds.kind === 'ready' && holds.value.banner.gap !== 'coming' ? (
-        <UpcomingAppointments base="/patient" isAlone isComplete={holds.value.banner.gap === null} />
+      {keyInformation.kind === 'ready' && keyInformation.value.banner.gap !== 'coming' ? (
+        <UpcomingAppointments base="/patient" isAlone isComplete={keyInformation.value.banner.gap === null} />
       ) : null}
     </>
   );

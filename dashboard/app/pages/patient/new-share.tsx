@@ -1,6 +1,6 @@
 import '../record/record.css';
 import { useMemo, useState } from 'preact/hooks';
-import { CommitStatus, EmptyState, FormWizard, Link, Notice, Page as Frame } from '../../design/index.ts';
+import { CommitStatus, EmptyState, FormWizard, Link, Notice, PageLayout } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -17,13 +17,13 @@ import { ActionStatus } from '../common/action-status.tsx';
 export function Page() {
   const recipients = useCall('patient.recipients', undefined);
   return (
-    <Frame title={t('patient.share.title')}>
+    <PageLayout title={t('patient.share.title')}>
       <CallResult state={recipients}>
         {(list) =>
           list.length === 0 ? <EmptyState title={t('sharing.new.who.wrong')} /> : <Wizard recipients={list} />
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

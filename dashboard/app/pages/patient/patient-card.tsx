@@ -1,5 +1,5 @@
 import '../account/recovery-sheet.css';
-import { Button, Literal, Page as Frame, QrCode } from '../../design/index.ts';
+import { Button, Literal, PageLayout, QrCode } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 
@@ -9,7 +9,7 @@ export function Page() {
   if (now.kind !== 'signed-in') return null;
   const { id, name } = now.person;
   return (
-    <Frame title={t('account.card')} lead={t('account.card.text')}>
+    <PageLayout title={t('account.card')} lead={t('account.card.text')}>
       <section class="recovery-sheet recovery-columns" aria-label={t('account.card')}>
         <div>
           <h2>
@@ -25,6 +25,6 @@ export function Page() {
       <div class="actions">
         <Button onClick={() => window.print()}>{t('design.print')}</Button>
       </div>
-    </Frame>
+    </PageLayout>
   );
 }

@@ -1,4 +1,4 @@
-import { Link, Page as Frame } from '../../design/index.ts';
+import { Link, PageLayout } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { t } from '../../i18n/translate.ts';
 import { PatientChart } from '../record/patient-chart.tsx';
@@ -6,8 +6,8 @@ import { chartLocation } from '../record/chart-location.ts';
 
 /** One's own record, or that of somebody for whom the reader acts: as their doctors see it. */
 export function Page({ parameters }: PageProps) {
-  const place = chartLocation(parameters);
-  const isOwn = place.reader === 'patient';
+  const chart = chartLocation(parameters);
+  const isOwn = chart.reader === 'patient';
   const words = isOwn ? 'patient.records' : 'ties.guardian.ward';
   const action = (
     <Link to={isOwn ? '/patient/add' : '/patient/guardians'} kind="secondary">
@@ -15,8 +15,8 @@ export function Page({ parameters }: PageProps) {
     </Link>
   );
   return (
-    <Frame title={t(`${words}.title`)} lead={t(`${words}.lead`)} isWide actions={action}>
-      <PatientChart place={place} />
-    </Frame>
+    <PageLayout title={t(`${words}.title`)} lead={t(`${words}.lead`)} isWide actions={action}>
+      <PatientChart chart={chart} />
+    </PageLayout>
   );
 }

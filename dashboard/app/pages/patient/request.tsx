@@ -4,7 +4,7 @@ import {
   CommitNotice,
   Link,
   Literal,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
   TextArea,
@@ -31,7 +31,7 @@ export function Page({ parameters }: PageProps) {
     state.reload();
   };
   return (
-    <Frame title={t('patient.request.title')}>
+    <PageLayout title={t('patient.request.title')}>
       <CommitNotice height={height} what={t('patient.request.refused')} />
       <CallResult state={state}>
         {(request) => (
@@ -46,7 +46,7 @@ export function Page({ parameters }: PageProps) {
       <p>
         <Link to="/patient/requests">{t('design.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -1,6 +1,6 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { EmptyState, Page as Frame, Panel, Tag } from '../../design/index.ts';
+import { EmptyState, PageLayout, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RequestRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
@@ -14,9 +14,9 @@ export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const state = useCall('patient.requests', { limit });
   return (
-    <Frame title={t('patient.requests.title')} lead={t('patient.requests.lead')}>
+    <PageLayout title={t('patient.requests.title')} lead={t('patient.requests.lead')}>
       <CallResult state={state}>
-        {({ lines: requests, older }) =>
+        {({ rows: requests, older }) =>
           requests.length === 0 ? (
             <EmptyState title={t('patient.requests.empty')}>
               <p>{t('patient.requests.empty.text')}</p>
@@ -33,7 +33,7 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -4,7 +4,7 @@ import {
   CommitNotice,
   EmptyState,
   Link,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
   Tag,
@@ -34,7 +34,7 @@ export function Page() {
     </Link>
   );
   return (
-    <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
+    <PageLayout title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
       <CommitNotice height={height} what={t('sharing.revoked')} />
       <EmergencyAccessNotice count={taskCounts.value['/patient/emergency'] ?? 0} />
       <CallResult state={state}>
@@ -62,7 +62,7 @@ export function Page() {
           {...answer}
         />
       )}
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -6,7 +6,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   TextField,
 } from '../../design/index.ts';
@@ -33,7 +33,7 @@ export function Page() {
     state.reload();
   };
   return (
-    <Frame title={t('sealed.title')} lead={t('sealed.lead')}>
+    <PageLayout title={t('sealed.title')} lead={t('sealed.lead')}>
       <div role="status">
         {isDone ? (
           <Notice tone="good" title={t('sealed.done')}>
@@ -45,7 +45,7 @@ export function Page() {
       <CallResult state={state}>
         {(view) =>
           view.isSealed ? (
-            <UnsealOptions view={view} onDone={done} onLook={state.reload} />
+            <UnsealOptions view={view} onDone={done} onRefresh={state.reload} />
           ) : isDone ? null : (
             <Notice tone="good" title={t('sealed.open')}>
               <p>{t('sealed.open.text')}</p>
@@ -54,12 +54,12 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 
-function UnsealOptions(props: { view: SealedView; onDone: Done; onLook: () => void }) {
-  const { view, onDone, onLook } = props;
+function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () => void }) {
+  const { view, onDone, onRefresh } = props;
   const { recoveredMs, shares } = view;
   return (
     <>
@@ -71,14 +71,14 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onLook: () => vo
         {shares === 0 ? null : <p>{t('sealed.shares', { count: shares })}</p>}
       </Notice>
       {view.hasDeposit ? <Deposit onDone={onDone} /> : null}
-      <Helpers view={view} onLook={onLook} />
+      <Helpers view={view} onRefresh={onRefresh} />
       <OldCode onDone={onDone} />
       {view.helpers.length === 0 ? <StartNewRecord onDone={onDone} /> : null}
     </>
   );
 }
 
-function Helpers({ view, onLook }: { view: SealedView; onLook: () => void }) {
+function Helpers({ view, onRefresh }: { view: SealedView; onRefresh: () => void }) {
   if (view.helpers.length === 0) {
     return (
       <Panel title={t('sealed.helpers')}>
@@ -100,7 +100,7 @@ function Helpers({ view, onLook }: { view: SealedView; onLook: () => void }) {
         ))}
       </ul>
       <div class="actions">
-        <Button onClick={onLook}>{t('sealed.look')}</Button>
+        <Button onClick={onRefresh}>{t('sealed.look')}</Button>
       </div>
     </Panel>
   );

@@ -29,13 +29,13 @@ export function UploadList() {
   return (
     <div class="stack">
       {uploads.value.map((upload) => (
-        <UploadLine key={upload.id} upload={upload} />
+        <UploadItem key={upload.id} upload={upload} />
       ))}
     </div>
   );
 }
 
-function UploadLine({ upload }: { upload: DocumentUpload }) {
+function UploadItem({ upload }: { upload: DocumentUpload }) {
   const { state, title, step, error, written, erasedHeight } = upload;
   if (state === 'done' && written !== undefined) {
     return (
@@ -64,7 +64,7 @@ function UploadLine({ upload }: { upload: DocumentUpload }) {
   }
   return (
     <Panel title={title}>
-      <Line step={step} label={title} />
+      <UploadProgress step={step} label={title} />
       <p role="status">{stateText(upload)}</p>
       {step?.holders === undefined || step.institutions === undefined ? null : (
         <p class="soft">{t('design.commit.stored', { stored: step.holders, total: step.institutions })}</p>
@@ -76,7 +76,7 @@ function UploadLine({ upload }: { upload: DocumentUpload }) {
   );
 }
 
-function Line({ step, label }: { step: ProgressStep | undefined; label: string }) {
+function UploadProgress({ step, label }: { step: ProgressStep | undefined; label: string }) {
   return (
     <div class="progress">
       {step === undefined || step.total === 0 ? (

@@ -1,4 +1,4 @@
-import { CopyCode, Heading, Link, Literal, Page as Frame, SummaryList } from '../../design/index.ts';
+import { CopyCode, Heading, Link, Literal, PageLayout, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -8,10 +8,10 @@ const PROMISES = ['keys', 'stores', 'reads', 'code', 'habit'] as const;
 
 /** What this node is, what it can do with what it holds, and what it can not be trusted with. */
 export function Page() {
-  const place = useCall('account.place', undefined);
+  const node = useCall('account.place', undefined);
   const agreed = useCall('account.agreed', undefined);
   return (
-    <Frame title={t('public.about.title')} lead={t('public.about.lead')}>
+    <PageLayout title={t('public.about.title')} lead={t('public.about.lead')}>
       {PROMISES.map((each) => (
         <section key={each}>
           <Heading>{t(`public.about.${each}`)}</Heading>
@@ -19,7 +19,7 @@ export function Page() {
         </section>
       ))}
       <Heading>{t('public.about.facts')}</Heading>
-      <CallResult state={place}>
+      <CallResult state={node}>
         {({ name, institutions, quorum, version, chainId }) => (
           <CallResult state={agreed}>
             {({ grantThresholdMin }) => (
@@ -52,6 +52,6 @@ export function Page() {
       <p>
         <Link to="/network">{t('public.start.network')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }

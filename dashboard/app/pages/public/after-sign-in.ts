@@ -3,9 +3,9 @@ import { homePath } from '../../state/session.ts';
 import type { UnlockFormResult } from './unlock-form.tsx';
 
 /** Where to go after the sign-in: back to where the person wanted to go, else to the home of her role. */
-export function redirectAfterSignIn(entry: UnlockFormResult): void {
-  if (entry.kind !== 'in') return;
-  const { person } = entry;
+export function redirectAfterSignIn(result: UnlockFormResult): void {
+  if (result.kind !== 'in') return;
+  const { person } = result;
   const next = person.state === 'pending' ? undefined : safeNextPath(currentQuery.value);
   navigate(next ?? homePath(person), 'replace');
 }

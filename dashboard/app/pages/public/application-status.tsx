@@ -1,4 +1,4 @@
-import { Page as Frame, Panel } from '../../design/index.ts';
+import { PageLayout, Panel } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { t } from '../../i18n/translate.ts';
 import { UnlockForm } from './unlock-form.tsx';
@@ -6,15 +6,15 @@ import { UnlockForm } from './unlock-form.tsx';
 /** How far an application has come: whoever made it signs in, an account that is closed says so here. */
 export function Page() {
   return (
-    <Frame title={t('public.application.title')} lead={t('public.application.lead')}>
+    <PageLayout title={t('public.application.title')} lead={t('public.application.lead')}>
       <Panel title={t('public.sign-in.title')}>
         <UnlockForm
           submitLabel={t('public.application.action')}
-          onEntry={(entry) => {
-            if (entry.kind === 'in') navigate('/account/application');
+          onResult={(result) => {
+            if (result.kind === 'in') navigate('/account/application');
           }}
         />
       </Panel>
-    </Frame>
+    </PageLayout>
   );
 }

@@ -63,9 +63,10 @@ export async function newAccountProblems({
 }: NewAccountValues): Promise<FieldError[]> {
   const missing =
     name.trim() === '' ? [{ field: 'new-account-name', text: t('public.sign-in.name.missing') }] : [];
-  const place = [networkStatus.value?.name ?? ''];
+  const institutionNames = [networkStatus.value?.name ?? ''];
   const problem =
-    passphraseProblem(passphrase, name, place) ?? (await knownProblem(passphrase, [name, ...place]));
+    passphraseProblem(passphrase, name, institutionNames) ??
+    (await knownProblem(passphrase, [name, ...institutionNames]));
   if (problem !== undefined)
     return [...missing, { field: 'new-passphrase', text: t(`public.passphrase.${problem}`) }];
   return passphrase === again

@@ -11,7 +11,7 @@ import {
   Literal,
   Loading,
   Notice,
-  Page as Frame,
+  PageLayout,
   SummaryList,
   TextField,
   type FieldError,
@@ -29,7 +29,7 @@ export function Page() {
   const [made, setMade] = useState<NewKeys>();
   const linked = useLinkedNumber();
   return (
-    <Frame title={t('public.recover.clinic')} lead={t('public.recover.clinic.lead')}>
+    <PageLayout title={t('public.recover.clinic')} lead={t('public.recover.clinic.lead')}>
       <ol class="numbered">
         {(['link', 'one', 'two', 'three', 'four', 'five'] as const).map((step) => (
           <li key={step}>{t(`public.recover.clinic.${step}`)}</li>
@@ -42,7 +42,7 @@ export function Page() {
           <RecoveryRequestReady made={made} />
         </FocusOnMount>
       )}
-    </Frame>
+    </PageLayout>
   );
 }
 

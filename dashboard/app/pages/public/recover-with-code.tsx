@@ -7,7 +7,7 @@ import {
   Form,
   Loading,
   Notice,
-  Page as Frame,
+  PageLayout,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -20,33 +20,39 @@ import { openReplaceKeysPage } from '../account/pending-replacement.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 
-type Entry = Exclude<RecoveryCodeResult, { kind: 'replace' }>;
+type CodeResult = Exclude<RecoveryCodeResult, { kind: 'replace' }>;
 
 /** Back in with the recovery code alone; then a new passphrase, or new keys for a patient. */
 export function Page() {
-  const [entry, setEntry] = useState<Entry>();
-  if (entry?.kind === 'in') {
+  const [result, setResult] = useState<CodeResult>();
+  if (result?.kind === 'in') {
     return (
       <FocusOnMount>
-        <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
-          {entry.obstacle === 'too-many-changes' ? (
+        <PageLayout title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
+          {result.obstacle === 'too-many-changes' ? (
             <Notice tone="halt">
               <p>{t('keys.obstacle.too-many-changes')}</p>
             </Notice>
           ) : null}
-          <FirstPassphrase onDone={() => redirectAfterSignIn(entry)} />
-        </Frame>
+          <FirstPassphrase onDone={() => redirectAfterSignIn(result)} />
+        </PageLayout>
       </FocusOnMount>
     );
   }
   return (
-    <Frame title={t('public.recover.code')} lead={t('public.recover.code.lead')}>
-      <CodeForm entry={entry} onEntry={setEntry} />
-    </Frame>
+    <PageLayout title={t('public.recover.code')} lead={t('public.recover.code.lead')}>
+      <CodeForm result={result} onResult={setResult} />
+    </PageLayout>
   );
 }
 
-function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entry?: Entry) => void }) {
+function CodeForm({
+  result,
+  onResult,
+}: {
+  result: CodeResult | undefined;
+  onResult: (result?: CodeResult) => void;
+}) {
   const [code, setCode] = useState('');
   const [person, setPerson] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
@@ -63,7 +69,7 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
     if (opened?.kind === 'replace') openReplaceKeysPage({ ...opened.replacement, isByCode: true });
     // No passphrase for an applicant: it would let her go on with the keys of this code after the approval.
     else if (opened?.obstacle === 'not-active') redirectAfterSignIn(opened);
-    else onEntry(opened);
+    else onResult(opened);
   };
   return (
     <Form onSubmit={submit} problems={problems}>
@@ -77,7 +83,7 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
         lengthMax={120}
       />
       {/* Only where the institution does not know to whom a recovery gave these keys. */}
-      {entry?.kind !== 'unknown' && person === '' ? null : (
+      {result?.kind !== 'unknown' && person === '' ? null : (
         <TextField
           name="number"
           label={t('public.recover.number')}
@@ -91,9 +97,9 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
       )}
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
       <ErrorMessage error={unlock.error} />
-      {entry === undefined || entry.kind === 'in' ? null : (
+      {result === undefined || result.kind === 'in' ? null : (
         <Notice tone="halt" title={t('public.recover.unknown')}>
-          <p>{t(entry.kind === 'closed' ? 'public.recover.closed.text' : 'public.recover.unknown.text')}</p>
+          <p>{t(result.kind === 'closed' ? 'public.recover.closed.text' : 'public.recover.unknown.text')}</p>
         </Notice>
       )}
       <div class="actions">

@@ -7,7 +7,7 @@ import {
   Literal,
   Loading,
   Notice,
-  Page as Frame,
+  PageLayout,
   ProgressBar,
 } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
@@ -32,30 +32,30 @@ import {
 import { RecoverySheet } from '../account/recovery-sheet.tsx';
 
 export type RegistrationKind = 'patient' | 'professional';
-type Place = OutputOf<'account.place'>;
+type NodeInfo = OutputOf<'account.place'>;
 
 const follow = (): void => navigate('/account/application', 'replace');
 
 /** Applies for an account. Keys are made in this browser; the institution decides about the application. */
 export function RegisterPage({ kind }: { kind: RegistrationKind }) {
-  const place = useCall('account.place', undefined);
+  const node = useCall('account.place', undefined);
   const beginning = useRegistrationStart(kind);
-  if (place.kind === 'failed') return <ErrorMessage error={place.error} onRetry={place.reload} />;
-  if (place.kind === 'loading' || beginning === undefined) return <Loading />;
-  return <Questions kind={kind} place={place.value} beginning={beginning} />;
+  if (node.kind === 'failed') return <ErrorMessage error={node.error} onRetry={node.reload} />;
+  if (node.kind === 'loading' || beginning === undefined) return <Loading />;
+  return <Questions kind={kind} node={node.value} beginning={beginning} />;
 }
 
 /** Who has applied keeps the recovery code, before anything else. */
 export function Registered({ made }: { made: OutputOf<'account.register'> }) {
   return (
     <FocusOnMount>
-      <Frame title={t('public.registered.title')} lead={t('public.registered.lead')}>
+      <PageLayout title={t('public.registered.title')} lead={t('public.registered.lead')}>
         <RecoverySheet
           code={made.recoveryCode}
           person={made.person}
           onDone={() => navigate('/account/application', 'replace')}
         />
-      </Frame>
+      </PageLayout>
     </FocusOnMount>
   );
 }
@@ -76,11 +76,11 @@ function useRegistrationStart(kind: RegistrationKind): RegistrationStart | undef
 
 function Questions({
   kind,
-  place,
+  node,
   beginning,
 }: {
   kind: RegistrationKind;
-  place: Place;
+  node: NodeInfo;
   beginning: RegistrationStart;
 }) {
   const register = useAction('account.register');
@@ -90,7 +90,7 @@ function Questions({
     const profile = registrationProfile(values);
     const made = await register.run({
       role: registrationRole(kind, values),
-      home: place.node,
+      home: node.node,
       profile,
       name,
       passphrase,
@@ -102,7 +102,7 @@ function Questions({
   if (done !== undefined) return done;
   return (
     <FocusOnMount>
-      <Frame title={t(`public.register.${kind}.title`)} lead={t(`public.register.${kind}.lead`)}>
+      <PageLayout title={t(`public.register.${kind}.title`)} lead={t(`public.register.${kind}.lead`)}>
         <FormWizard
           steps={registrationSteps(kind)}
           {...beginning}
@@ -116,7 +116,7 @@ function Questions({
           }}
           beforeSubmit={() => (
             <Notice>
-              <p>{t(`public.register.${kind}.who-sees`, { name: place.name })}</p>
+              <p>{t(`public.register.${kind}.who-sees`, { name: node.name })}</p>
             </Notice>
           )}
           outcome={
@@ -129,9 +129,9 @@ function Questions({
           }
         />
         <p class="soft">
-          {t('public.register.at')} <Literal>{place.name}</Literal>
+          {t('public.register.at')} <Literal>{node.name}</Literal>
         </p>
-      </Frame>
+      </PageLayout>
     </FocusOnMount>
   );
 }

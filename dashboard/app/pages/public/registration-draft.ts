@@ -32,10 +32,10 @@ export function saveRegistrationDraft(kind: RegistrationKind, application: Regis
   const { name: _, passphrase: __, again: ___, ...answers } = application;
   // By its step a page knows after a reload that it stands in the middle of the form.
   if (history.state === null) history.replaceState({ step: 0 }, '');
-  const kept: StoredDraft = { kind, answers, savedAtMs: Date.now() };
+  const stored: StoredDraft = { kind, answers, savedAtMs: Date.now() };
   serialized(async () => {
     const iv = crypto.getRandomValues(new Uint8Array(IV_BYTES));
-    const text = new TextEncoder().encode(JSON.stringify(kept));
+    const text = new TextEncoder().encode(JSON.stringify(stored));
     const key = await keyFrom(keyText() ?? newKeyText());
     const box = new Uint8Array(await crypto.subtle.encrypt({ name: 'AES-GCM', iv }, key, text));
     sessionStorage.setItem(BOX, textOf(new Uint8Array([...iv, ...box])));
@@ -53,12 +53,12 @@ export function clearRegistrationDraft(): void {
 /** What was answered before a reload or on the way back into the form, at the first question that is still open. */
 export async function loadRegistrationDraft(kind: RegistrationKind): Promise<RegistrationStart> {
   const { step } = (history.state as { step?: number } | null) ?? {};
-  const kept = step === undefined ? undefined : await openBox().catch(() => undefined);
-  if (step === undefined || kept?.kind !== kind || Date.now() - kept.savedAtMs >= AGE_MAX_MS) {
+  const stored = step === undefined ? undefined : await openBox().catch(() => undefined);
+  if (step === undefined || stored?.kind !== kind || Date.now() - stored.savedAtMs >= AGE_MAX_MS) {
     sessionStorage.removeItem(BOX);
     return { initial: emptyRegistration, startAt: 0 };
   }
-  const initial = { ...emptyRegistration, ...kept.answers };
+  const initial = { ...emptyRegistration, ...stored.answers };
   const steps = registrationSteps(kind);
   let startAt = 0;
   // The passphrase is asked for again, so that nobody gets past its question.

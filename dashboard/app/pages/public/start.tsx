@@ -1,11 +1,11 @@
-import { Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
+import { Link, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { homePath, session } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
 import { LinkCards } from '../common/link-cards.tsx';
 import { UnlockForm } from './unlock-form.tsx';
 
-const DOORS = [
+const LINKS = [
   ['/register/patient', 'patient'],
   ['/register/professional', 'professional'],
   ['/application', 'application'],
@@ -14,11 +14,11 @@ const DOORS = [
   ['/about', 'about'],
 ] as const;
 
-/** The door of the node. */
+/** The node's start page, with the sign-in form. */
 export function Page() {
   const now = session.value;
   return (
-    <Frame title={t('public.start.title')} lead={t('public.start.lead')}>
+    <PageLayout title={t('public.start.title')} lead={t('public.start.lead')}>
       {now.kind === 'signed-in' ? (
         <Notice tone="good" title={t('public.start.inside', { name: now.person.name })}>
           <p>
@@ -27,11 +27,11 @@ export function Page() {
         </Notice>
       ) : (
         <Panel title={t('public.sign-in.title')}>
-          <UnlockForm onEntry={redirectAfterSignIn} />
+          <UnlockForm onResult={redirectAfterSignIn} />
         </Panel>
       )}
       <LinkCards
-        doors={DOORS.map(([to, name]) => ({
+        links={LINKS.map(([to, name]) => ({
           to,
           label: t(`public.start.${name}`),
           about: t(`public.start.${name}.about`),
@@ -40,6 +40,6 @@ export function Page() {
       <p>
         <Link to="/network">{t('public.start.network')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }

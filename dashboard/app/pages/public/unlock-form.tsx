@@ -17,17 +17,17 @@ import { supportsPasskeys, usePasskey } from '../account/webauthn.ts';
 
 export type UnlockFormResult = OutputOf<'account.unlock'>;
 
-/** The way in of the form: what was typed, and what came of it. */
-function useUnlock(name: string, onEntry: (entry: UnlockFormResult) => void) {
+/** The state of the sign-in form: the credential that was entered, and the result. */
+function useUnlock(name: string, onResult: (result: UnlockFormResult) => void) {
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const [entry, setEntry] = useState<UnlockFormResult>();
+  const [result, setResult] = useState<UnlockFormResult>();
   const passkey = usePasskey();
   const unlock = useAction('account.unlock');
   const done = (next: UnlockFormResult | undefined): void => {
     setPassphrase('');
-    setEntry(next);
-    if (next !== undefined) onEntry(next);
+    setResult(next);
+    if (next !== undefined) onResult(next);
   };
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -45,14 +45,14 @@ function useUnlock(name: string, onEntry: (entry: UnlockFormResult) => void) {
   };
   const passkeyTrouble = passkey.trouble;
   const error = unlock.error ?? passkey.error;
-  return { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, byPasskey };
+  return { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, result, submit, byPasskey };
 }
 
 /** Account name and passphrase, or a passkey. */
-export function UnlockForm(props: { onEntry: (entry: UnlockFormResult) => void; submitLabel?: string }) {
+export function UnlockForm(props: { onResult: (result: UnlockFormResult) => void; submitLabel?: string }) {
   const [name, setName] = useState('');
-  const { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, byPasskey } =
-    useUnlock(name, props.onEntry);
+  const { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, result, submit, byPasskey } =
+    useUnlock(name, props.onResult);
   // The worker loads while the person types, after the form has been painted.
   useEffect(() => void startWorker(), []);
   return (
@@ -79,7 +79,7 @@ export function UnlockForm(props: { onEntry: (entry: UnlockFormResult) => void; 
       />
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
       <ErrorMessage error={error} />
-      {entry === undefined ? null : <Closed entry={entry} />}
+      {result === undefined ? null : <Closed result={result} />}
       {passkeyTrouble === undefined ? null : (
         <Notice tone="wait">
           <p>{t(`public.passkey.${passkeyTrouble}`)}</p>
@@ -100,9 +100,9 @@ export function UnlockForm(props: { onEntry: (entry: UnlockFormResult) => void; 
 }
 
 /** The keys are right, and the account is closed. */
-function Closed({ entry }: { entry: UnlockFormResult }) {
-  if (entry.kind === 'in') return null;
-  const state = entry.kind === 'closed' ? entry.state : 'unknown';
+function Closed({ result }: { result: UnlockFormResult }) {
+  if (result.kind === 'in') return null;
+  const state = result.kind === 'closed' ? result.state : 'unknown';
   const known = (['refused', 'revoked', 'unknown'] as const).find((each) => each === state);
   return (
     <Notice tone="halt" title={t(`public.closed.${known ?? 'other'}.title`)}>

@@ -5,7 +5,7 @@ import {
   Literal,
   Loading,
   Notice,
-  Page as Frame,
+  PageLayout,
   SummaryList,
   Time,
   type SummaryRow,
@@ -28,7 +28,7 @@ export function Page() {
     if (found !== undefined) setProven({ name: file.name, proven: found });
   };
   return (
-    <Frame title={t('public.verify.title')} lead={t('public.verify.lead')}>
+    <PageLayout title={t('public.verify.title')} lead={t('public.verify.lead')}>
       <FileField
         name="proof"
         label={t('public.verify.file')}
@@ -49,7 +49,7 @@ export function Page() {
         </Notice>
       )}
       <p class="soft">{t('public.verify.trust')}</p>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -6,17 +6,18 @@ import { t } from '../../i18n/translate.ts';
 import type { ChartLocation } from './chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 
-/** As `Ready`; who may not read this record is told which ways there are, the one for an emergency among them. */
+/** Like `CallResult`, but a reader without access sees how to get it, including emergency access. */
 export function RecordAccessGuard<T>(props: {
   state: CallState<T>;
-  place: ChartLocation;
+  chart: ChartLocation;
   children: (value: T) => ComponentChildren;
 }) {
-  const { state, place, children } = props;
+  const { state, chart, children } = props;
   if (state.kind === 'failed' && state.error.code === 'no-access') {
-    if (place.reader === 'doctor') return <NotInCharge error={state.error} patient={place.whose.patient} />;
-    if (place.reader === 'guardian') return <NotTheGuardian />;
-    if (place.reader === 'colleague') return <ShareEndedNotice />;
+    if (chart.reader === 'doctor')
+      return <NotInCharge error={state.error} patient={chart.chartRef.patient} />;
+    if (chart.reader === 'guardian') return <NotTheGuardian />;
+    if (chart.reader === 'colleague') return <ShareEndedNotice />;
   }
   return <CallResult state={state}>{children}</CallResult>;
 }
@@ -38,7 +39,7 @@ function NotTheGuardian() {
   );
 }
 
-/** A record that is refused, and the doors beside it. */
+/** Explains that access was refused, with links to request it. */
 function NotInCharge({ error, patient }: { error: CallError; patient: string }) {
   return (
     <>

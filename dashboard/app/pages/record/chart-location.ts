@@ -5,17 +5,17 @@ import type { ChartRef } from '../../worker/record/resolve-access.ts';
 /** Whose record a page shows, to whom, and where the other pages of it are. A colleague reads under a share. */
 export interface ChartLocation {
   readonly reader: 'patient' | 'guardian' | 'doctor' | 'colleague';
-  readonly whose: ChartRef;
+  readonly chartRef: ChartRef;
   readonly base: string;
 }
 
 export function chartLocation({ patient = '', grant }: PageProps['parameters']): ChartLocation {
   if (grant !== undefined)
-    return { reader: 'colleague', whose: { patient, grant }, base: `/doctor/shared/${grant}` };
-  const whose = { patient };
+    return { reader: 'colleague', chartRef: { patient, grant }, base: `/doctor/shared/${grant}` };
+  const chartRef = { patient };
   if (currentPath.value.startsWith('/doctor/'))
-    return { reader: 'doctor', whose, base: `/doctor/patients/${patient}` };
+    return { reader: 'doctor', chartRef, base: `/doctor/patients/${patient}` };
   return patient === ''
-    ? { reader: 'patient', whose, base: '/patient' }
-    : { reader: 'guardian', whose, base: `/patient/wards/${patient}` };
+    ? { reader: 'patient', chartRef, base: '/patient' }
+    : { reader: 'guardian', chartRef, base: `/patient/wards/${patient}` };
 }

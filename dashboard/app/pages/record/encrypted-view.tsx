@@ -1,5 +1,5 @@
 import './document.css';
-import { Link, Literal, Page as Frame, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
+import { Link, Literal, PageLayout, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { EncryptedView } from '../../worker/record/record-view.ts';
@@ -11,18 +11,18 @@ import { RecordAccessGuard } from './access-guard.tsx';
 
 /** The encrypted medical record: what lies at the institutions, beside what people read. */
 export function Page({ parameters }: PageProps) {
-  const place = chartLocation(parameters);
+  const chart = chartLocation(parameters);
   const id = parameters['id'] ?? '';
-  const state = useCall('record.node-view', { ...place.whose, record: id });
+  const state = useCall('record.node-view', { ...chart.chartRef, record: id });
   return (
-    <Frame title={t('record.node.title')} lead={t('record.node.lead')} isWide>
-      <RecordAccessGuard state={state} place={place}>
+    <PageLayout title={t('record.node.title')} lead={t('record.node.lead')} isWide>
+      <RecordAccessGuard state={state} chart={chart}>
         {(view) => <Sealed view={view} />}
       </RecordAccessGuard>
       <p>
-        <Link to={`${place.base}/records/${id}`}>{t('design.back')}</Link>
+        <Link to={`${chart.base}/records/${id}`}>{t('design.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 

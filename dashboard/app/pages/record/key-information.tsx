@@ -26,7 +26,7 @@ interface KeyInformationProps {
 }
 
 /** The key information, whatever its date, under the name of its section. */
-export function KeyInformationSections({ sections, gap = null, ...place }: KeyInformationProps) {
+export function KeyInformationSections({ sections, gap = null, ...sectionProps }: KeyInformationProps) {
   // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
@@ -35,7 +35,9 @@ export function KeyInformationSections({ sections, gap = null, ...place }: KeyIn
     <div class="holds">
       {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}
       {sections.map((section) =>
-        unshared.includes(section) ? null : <Section key={section.section} holding={section} {...place} />,
+        unshared.includes(section) ? null : (
+          <Section key={section.section} view={section} {...sectionProps} />
+        ),
       )}
       {names === '' ? null : <p class="holds-gap">{t('record.unshared', { names })}</p>}
     </div>
@@ -43,11 +45,11 @@ export function KeyInformationSections({ sections, gap = null, ...place }: KeyIn
 }
 
 function Section({
-  holding,
+  view,
   base,
   isReadOnly,
-}: Pick<KeyInformationProps, 'base' | 'isReadOnly'> & { holding: KeyInformationSectionView }) {
-  const { section, lines, gap } = holding;
+}: Pick<KeyInformationProps, 'base' | 'isReadOnly'> & { view: KeyInformationSectionView }) {
+  const { section, lines, gap } = view;
   const [shown, setShown] = useState(SHOWN_FIRST);
   const left = lines.length - shown;
   const title = formatPhrase({ word: `section.${section}` });

@@ -20,7 +20,7 @@ export function useIsReadingLongLog(
   return isLong.current;
 }
 
-/** The newest lines, for as long as the rest is being read. What fails here fails there too, and is said there. */
+/** The newest rows, shown while the full list loads. Errors are left for the full list to report. */
 export function NewestRecords({ input, base }: { input: InputOf<'record.newest'>; base: string }) {
   const state = useCall('record.newest', input);
   if (state.kind !== 'ready' || state.value.length === 0) return null;
@@ -29,7 +29,7 @@ export function NewestRecords({ input, base }: { input: InputOf<'record.newest'>
       <Notice>
         <p>{t('record.list.newest')}</p>
       </Notice>
-      <RecordsByDay lines={state.value} base={base} />
+      <RecordsByDay rows={state.value} base={base} />
     </>
   );
 }

@@ -17,7 +17,7 @@ import { Vitals } from './measurements/vitals.tsx';
 
 /** Somebody's record, the same for herself, her doctor, her guardian and a colleague with a share. */
 export function PatientChart(props: {
-  place: ChartLocation;
+  chart: ChartLocation;
   /** All that the reader may open, where that is not all. */
   categories?: readonly string[];
   /** Further tabs. */
@@ -25,8 +25,8 @@ export function PatientChart(props: {
   /** Stands there while the record is being read. */
   children?: ComponentChildren;
 }) {
-  const { place, categories, tabs = [] } = props;
-  const state = useCall('record.holds', place.whose);
+  const { chart, categories, tabs = [] } = props;
+  const state = useCall('record.holds', chart.chartRef);
   const isLong = useIsReadingLongLog(state);
   const kind = (category: string) =>
     categories?.includes(category) === false
@@ -35,22 +35,26 @@ export function PatientChart(props: {
           {
             id: category,
             label: categoryName(category),
-            content: () => <FilteredRecords {...{ place, category }} />,
+            content: () => <FilteredRecords {...{ chart, category }} />,
           },
         ];
-  const timeline = () => <RecordList place={place} categories={categories} />;
+  const timeline = () => <RecordList chart={chart} categories={categories} />;
   return (
     <>
       {state.kind === 'loading' ? props.children : null}
-      <RecordAccessGuard state={state} place={place}>
-        {(holds) => (
+      <RecordAccessGuard state={state} chart={chart}>
+        {(keyInformation) => (
           <>
-            <PatientBanner banner={holds.banner} />
-            <GapNotice proof={holds.proof} />
+            <PatientBanner banner={keyInformation.banner} />
+            <GapNotice proof={keyInformation.proof} />
             <Tabs
               label={t('record.parts')}
               tabs={[
-                { id: 'holds', label: t('record.holds'), content: () => <Key {...{ place, holds }} /> },
+                {
+                  id: 'holds',
+                  label: t('record.holds'),
+                  content: () => <Key {...{ chart, keyInformation }} />,
+                },
                 ...kind('laboratory'),
                 { id: 'timeline', label: t('record.timeline'), content: timeline },
                 ...kind('document'),
@@ -61,26 +65,26 @@ export function PatientChart(props: {
         )}
       </RecordAccessGuard>
       {isLong ? (
-        <NewestRecords input={{ ...place.whose, count: RECORDS_PER_PAGE }} base={place.base} />
+        <NewestRecords input={{ ...chart.chartRef, count: RECORDS_PER_PAGE }} base={chart.base} />
       ) : null}
     </>
   );
 }
 
 /** What holds today first; the newest values come behind it. */
-function Key({ place, holds }: { place: ChartLocation; holds: KeyInformationView }) {
-  const { reader, whose, base } = place;
+function Key({ chart, keyInformation }: { chart: ChartLocation; keyInformation: KeyInformationView }) {
+  const { reader, chartRef, base } = chart;
   const isShared = reader === 'colleague';
-  const latest = useCall('record.latest', whose);
+  const latest = useCall('record.latest', chartRef);
   return (
     <div class="stack">
       <KeyInformationSections
-        sections={holds.sections}
-        gap={holds.banner.gap}
+        sections={keyInformation.sections}
+        gap={keyInformation.banner.gap}
         base={base}
         isReadOnly={isShared}
       />
-      <RecordAccessGuard state={latest} place={place}>
+      <RecordAccessGuard state={latest} chart={chart}>
         {({ vitals, results, proof }) => (
           <>
             {isShared && vitals.length === 0 ? null : (
@@ -89,12 +93,12 @@ function Key({ place, holds }: { place: ChartLocation; holds: KeyInformationView
             <LabResults results={results} base={base} caption={t('record.results.latest')} />
             {isShared ? null : (
               <UpcomingAppointments
-                patient={whose.patient}
+                patient={chartRef.patient}
                 base={base}
                 isComplete={proof.gap === undefined}
               />
             )}
-            {holds.proof === null ? null : <ProofStatus {...proof} />}
+            {keyInformation.proof === null ? null : <ProofStatus {...proof} />}
           </>
         )}
       </RecordAccessGuard>

@@ -22,15 +22,15 @@ const STRUCK = new Set(
 );
 
 /** What whoever may write here can do about one record: correct it, call it off, or strike it out. */
-export function RecordActions(props: { place: ChartLocation; record: string; read: ResourceDisplayView }) {
+export function RecordActions(props: { chart: ChartLocation; record: string; read: ResourceDisplayView }) {
   const { record, read } = props;
-  const { reader, whose, base } = props.place;
+  const { reader, chartRef, base } = props.chart;
   const [height, setHeight] = useState<number>();
   const { type, isOff } = read;
   const form = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
   if (reader === 'colleague' || !STRUCK.has(type)) return null;
   if (height !== undefined) return <CommitNotice height={height} />;
-  const place = { ...whose, record };
+  const locator = { ...chartRef, record };
   return (
     <div class="actions no-print">
       {form === undefined ? null : (
@@ -42,11 +42,11 @@ export function RecordActions(props: { place: ChartLocation; record: string; rea
         <RecordAction
           call="entry.cancel-appointment"
           words="entry.call-off"
-          place={place}
+          locator={locator}
           onDone={setHeight}
         />
       )}
-      <RecordAction call="entry.strike" words="entry.strike" place={place} onDone={setHeight} />
+      <RecordAction call="entry.strike" words="entry.strike" locator={locator} onDone={setHeight} />
     </div>
   );
 }
@@ -55,10 +55,10 @@ export function RecordActions(props: { place: ChartLocation; record: string; rea
 function RecordAction(props: {
   call: 'entry.strike' | 'entry.cancel-appointment';
   words: 'entry.strike' | 'entry.call-off';
-  place: InputOf<'entry.strike'>;
+  locator: InputOf<'entry.strike'>;
   onDone: (height: number) => void;
 }) {
-  const { call, words, place, onDone } = props;
+  const { call, words, locator, onDone } = props;
   const [isAsked, setAsked] = useState(false);
   return (
     <>
@@ -69,7 +69,7 @@ function RecordAction(props: {
         <ConfirmDialog
           title={t(`${words}.title`)}
           call={call}
-          input={place}
+          input={locator}
           action={t(words)}
           closeLabel={t('entry.keep')}
           onClose={() => setAsked(false)}

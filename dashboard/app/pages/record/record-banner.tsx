@@ -9,7 +9,7 @@ export function RecordBanner({ patient }: { patient: string }) {
   return (
     <>
       {state.kind === 'loading' ? <LoadingBanner patient={patient} /> : null}
-      <RecordAccessGuard state={state} place={chartLocation({ patient })}>
+      <RecordAccessGuard state={state} chart={chartLocation({ patient })}>
         {({ banner }) => <PatientBanner banner={banner} />}
       </RecordAccessGuard>
     </>

@@ -8,7 +8,7 @@ import {
   Link,
   Literal,
   Notice,
-  Page as Frame,
+  PageLayout,
   Panel,
   PatientBanner,
   ProofStatus,
@@ -37,25 +37,25 @@ import { PatientSummarySheet } from './patient-summary.tsx';
 
 /** One record in full, to whoever may read it. */
 export function Page({ parameters }: PageProps) {
-  const place = chartLocation(parameters);
-  const state = useCall('record.open', { ...place.whose, record: parameters['id'] ?? '' });
+  const chart = chartLocation(parameters);
+  const state = useCall('record.open', { ...chart.chartRef, record: parameters['id'] ?? '' });
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
-    <Frame title={title === '' ? t('record.title') : title} isWide>
-      <RecordAccessGuard state={state} place={place}>
-        {(record) => <Opened record={record} place={place} />}
+    <PageLayout title={title === '' ? t('record.title') : title} isWide>
+      <RecordAccessGuard state={state} chart={chart}>
+        {(record) => <Opened record={record} chart={chart} />}
       </RecordAccessGuard>
-      <BackLink place={place} />
-    </Frame>
+      <BackLink chart={chart} />
+    </PageLayout>
   );
 }
 
 /** What it is, with all that may turn it around; empty when it does not say. */
 const titleOf = ({ read }: RecordView): string => (read === null ? '' : resourceTitleText(read));
 
-function Opened({ record, place }: { record: RecordView; place: ChartLocation }) {
+function Opened({ record, chart }: { record: RecordView; chart: ChartLocation }) {
   const { read } = record;
-  const { base } = place;
+  const { base } = chart;
   return (
     <>
       <PatientBanner banner={record.banner} />
@@ -71,14 +71,14 @@ function Opened({ record, place }: { record: RecordView; place: ChartLocation })
         {read === null ? null : <Finding read={read} />}
         <SummaryList rows={rowsOf(record)} />
         <ProofStatus {...record.proof} />
-        {place.reader === 'colleague' ? null : (
+        {chart.reader === 'colleague' ? null : (
           <p class="no-print">
             <Link to={`${base}/records/${record.id}/node`}>{t('record.node')}</Link>
           </p>
         )}
       </Panel>
       {read?.type === 'Observation' && read.struck === null ? (
-        <Trend place={place} record={record.id} />
+        <Trend chart={chart} record={record.id} />
       ) : null}
       {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
       {record.attachments.map((attachment, i) => (
@@ -86,7 +86,7 @@ function Opened({ record, place }: { record: RecordView; place: ChartLocation })
       ))}
       {record.file === null ? null : <StoredFileDownload file={record.file} />}
       {read === null || read.struck !== null ? null : (
-        <RecordActions place={place} record={record.id} read={read} />
+        <RecordActions chart={chart} record={record.id} read={read} />
       )}
       <Technical record={record} />
     </>

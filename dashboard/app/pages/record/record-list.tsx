@@ -22,11 +22,11 @@ const CODES = Object.keys(clinical)
 
 /** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
 export function RecordList(props: {
-  place: ChartLocation;
+  chart: ChartLocation;
   categories?: readonly string[] | undefined;
   isSearch?: boolean;
 }) {
-  const { place, categories, isSearch = false } = props;
+  const { chart, categories, isSearch = false } = props;
   const [category, setCategory] = useState('');
   // A page that counted something leads here to see it.
   const [words, setWords] = useState(new URLSearchParams(currentQuery.value).get('words') ?? '');
@@ -37,7 +37,7 @@ export function RecordList(props: {
     setTyped(whole);
     setWords(whole);
   };
-  const { reader } = place;
+  const { reader } = chart;
   return (
     <div class="stack">
       <form class="filter no-print" role="search" onSubmit={search}>
@@ -63,18 +63,18 @@ export function RecordList(props: {
         </details>
       ) : null}
       {isSearch && words + category === '' ? null : (
-        <FilteredRecords key={`${category} ${words}`} place={place} category={category} words={words} />
+        <FilteredRecords key={`${category} ${words}`} chart={chart} category={category} words={words} />
       )}
     </div>
   );
 }
 
 /** `category`: empty for all. */
-export function FilteredRecords(props: { place: ChartLocation; category: string; words?: string }) {
-  const { place, category, words = '' } = props;
+export function FilteredRecords(props: { chart: ChartLocation; category: string; words?: string }) {
+  const { chart, category, words = '' } = props;
   const [count, setCount] = useState(RECORDS_PER_PAGE);
   const input = {
-    ...place.whose,
+    ...chart.chartRef,
     categories: category === '' ? [] : [category],
     keywords: words === '' ? [] : [words],
   };
@@ -82,69 +82,69 @@ export function FilteredRecords(props: { place: ChartLocation; category: string;
   const isLong = useIsReadingLongLog(state);
   return (
     <div class="stack">
-      <RecordAccessGuard state={state} place={place}>
-        {(chart) => (
+      <RecordAccessGuard state={state} chart={chart}>
+        {(list) => (
           <>
-            {words === '' ? null : <SearchResults chart={chart} words={words} />}
-            {chart.lines.length + chart.coming + chart.left > 0 ? (
+            {words === '' ? null : <SearchResults list={list} words={words} />}
+            {list.rows.length + list.coming + list.left > 0 ? (
               <RecordRows
-                chart={category + words === '' ? withoutCopies(chart) : chart}
-                base={place.base}
-                onEarlier={() => setCount(Math.max(count, chart.lines.length) + RECORDS_PER_PAGE)}
+                list={category + words === '' ? withoutCopies(list) : list}
+                base={chart.base}
+                onEarlier={() => setCount(Math.max(count, list.rows.length) + RECORDS_PER_PAGE)}
               />
             ) : (
-              <NothingFound chart={chart} place={place} isSearch={words !== ''} />
+              <NothingFound list={list} chart={chart} isSearch={words !== ''} />
             )}
-            {chart.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
+            {list.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
           </>
         )}
       </RecordAccessGuard>
-      {isLong ? <NewestRecords input={{ ...input, count: RECORDS_PER_PAGE }} base={place.base} /> : null}
+      {isLong ? <NewestRecords input={{ ...input, count: RECORDS_PER_PAGE }} base={chart.base} /> : null}
     </div>
   );
 }
 
 /** An empty list. It says that there is nothing only when nothing can have been missed. */
 function NothingFound({
+  list,
   chart,
-  place,
   isSearch,
 }: {
-  chart: RecordListView;
-  place: ChartLocation;
+  list: RecordListView;
+  chart: ChartLocation;
   isSearch: boolean;
 }) {
-  if (!chart.isComplete) return <EmptyState title={t('record.list.unknown')} />;
+  if (!list.isComplete) return <EmptyState title={t('record.list.unknown')} />;
   const none = isSearch ? 'record.list.no-words' : 'record.list.empty';
   return (
     <>
-      <EmptyState title={t(place.reader === 'colleague' ? 'record.list.unshared' : none)}>
+      <EmptyState title={t(chart.reader === 'colleague' ? 'record.list.unshared' : none)}>
         {isSearch ? <p>{t('record.list.no-words.text')}</p> : null}
       </EmptyState>
-      <ProofStatus {...chart.proof} />
+      <ProofStatus {...list.proof} />
     </>
   );
 }
 
 /** Copies of shares and summaries for emergencies are written by the pages, not by people: they stand under their kinds. */
-function withoutCopies(chart: RecordListView): RecordListView {
-  const lines = chart.lines.filter(
+function withoutCopies(list: RecordListView): RecordListView {
+  const rows = list.rows.filter(
     ({ category, read }) =>
       !(category === 'administrative' && read?.type === 'Consent') &&
       !(category === 'emergency' && read?.type === 'Bundle'),
   );
-  return lines.length === 0 ? chart : { ...chart, lines };
+  return rows.length === 0 ? list : { ...list, rows };
 }
 
 /** How many there are, and by which words they were found where these are not those that were typed. */
 function SearchResults({
-  chart: { lines, coming, left, similar },
+  list: { rows, coming, left, similar },
   words,
 }: {
-  chart: RecordListView;
+  list: RecordListView;
   words: string;
 }) {
-  const count = lines.filter(({ read }) => read?.type !== 'Binary').length + left;
+  const count = rows.filter(({ read }) => read?.type !== 'Binary').length + left;
   const instead = listText(similar?.words ?? []);
   if (coming > 0) return null;
   return (

@@ -10,19 +10,19 @@ export const RECORDS_PER_PAGE = 60;
 
 /** `base`: where the pages of this record are. */
 export function RecordRows({
-  chart,
+  list,
   base,
   onEarlier,
 }: {
-  chart: RecordListView;
+  list: RecordListView;
   base: string;
   onEarlier: () => void;
 }) {
-  const { lines, results, coming, left, proof, isComplete } = chart;
+  const { rows, results, coming, left, proof, isComplete } = list;
   return (
     <>
       <LabResults results={results} base={base} />
-      <RecordsByDay lines={lines} base={base}>
+      <RecordsByDay rows={rows} base={base}>
         {coming > 0 ? (
           <Loading what={t('record.list.coming', { count: coming })} />
         ) : left === 0 ? null : (

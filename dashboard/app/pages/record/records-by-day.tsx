@@ -11,25 +11,25 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { ResourceRow, ResourceTags } from './resource-row.tsx';
 
-/** Lines by their days; `children` come behind the oldest of them. */
+/** Rows grouped by day; `children` follow the oldest day. */
 export function RecordsByDay(props: {
-  lines: readonly RecordListRow[];
+  rows: readonly RecordListRow[];
   base: string;
   children?: ComponentChildren;
 }) {
-  const { lines, base, children } = props;
+  const { rows, base, children } = props;
   // A file lies beside the document that names it.
-  const listed = lines.filter(({ read }) => read?.type !== 'Binary');
+  const listed = rows.filter(({ read }) => read?.type !== 'Binary');
   const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
     <section class="panel" aria-label={t('record.list.list')}>
-      {groupIntoRuns(days.filter(([day]) => day !== '')).map(({ first, last, lines: some }) => {
+      {groupIntoRuns(days.filter(([day]) => day !== '')).map(({ first, last, rows: some }) => {
         const title = listText([...new Set([first, last])].map(partialDateText), ' – ');
-        return <Group key={last} title={<Literal>{title}</Literal>} lines={some} base={base} />;
+        return <Group key={last} title={<Literal>{title}</Literal>} rows={some} base={base} />;
       })}
       {children}
-      {undated.length === 0 ? null : <Group title={t('record.list.undated')} lines={undated} base={base} />}
+      {undated.length === 0 ? null : <Group title={t('record.list.undated')} rows={undated} base={base} />}
     </section>
   );
 }
@@ -40,37 +40,37 @@ const dayOf = (read: ResourceDisplayView | null): string => read?.written.slice(
 interface RowRun {
   first: string;
   last: string;
-  lines: RecordListRow[];
+  rows: RecordListRow[];
 }
 
-const isMeasured = (lines: readonly RecordListRow[]): boolean => lines.every(({ row }) => row !== null);
+const isMeasured = (rows: readonly RecordListRow[]): boolean => rows.every(({ series }) => series !== null);
 
 /** Days that have nothing but what devices measured stand together. @param days the newest first */
 function groupIntoRuns(days: readonly [string, RecordListRow[]][]): RowRun[] {
-  const stretches: RowRun[] = [];
-  for (const [day, lines] of days) {
-    const later = stretches.at(-1);
-    if (later !== undefined && isMeasured(later.lines) && isMeasured(lines))
-      Object.assign(later, { first: day, lines: [...later.lines, ...lines] });
-    else stretches.push({ first: day, last: day, lines });
+  const runs: RowRun[] = [];
+  for (const [day, rows] of days) {
+    const later = runs.at(-1);
+    if (later !== undefined && isMeasured(later.rows) && isMeasured(rows))
+      Object.assign(later, { first: day, rows: [...later.rows, ...rows] });
+    else runs.push({ first: day, last: day, rows });
   }
-  return stretches;
+  return runs;
 }
 
-/** What a device measured in a day is one line: the numbers are on the page of the sign. */
-function Group(props: { title: ComponentChildren; lines: readonly RecordListRow[]; base: string }) {
-  const { title, lines, base } = props;
-  const rows = lines.flatMap(({ row }) => row ?? []);
-  const codes = [...new Set(rows.map(({ code }) => code))];
-  const readings = rows.reduce((sum, row) => sum + row.readings, 0);
+/** A device's measurements of one day share a row; the values are on the measurement's own page. */
+function Group(props: { title: ComponentChildren; rows: readonly RecordListRow[]; base: string }) {
+  const { title, rows, base } = props;
+  const allSeries = rows.flatMap(({ series }) => series ?? []);
+  const codes = [...new Set(allSeries.map(({ code }) => code))];
+  const readings = allSeries.reduce((sum, series) => sum + series.readings, 0);
   return (
     <div>
       <h2 class="day">{title}</h2>
       <ul class="lines">
-        {lines
-          .filter(({ row }) => row === null)
-          .map((line) => (
-            <Line key={line.id} line={line} base={base} />
+        {rows
+          .filter(({ series }) => series === null)
+          .map((row) => (
+            <RecordRow key={row.id} row={row} base={base} />
           ))}
         {codes.length === 0 ? null : (
           <li>
@@ -98,10 +98,10 @@ function sourceText({ read, isOwn, isByPatient, writerName }: RecordListRow): st
   return isByPatient ? t('record.list.by.patient') : '';
 }
 
-function Line({ line, base }: { line: RecordListRow; base: string }) {
-  const { id, read, category } = line;
+function RecordRow({ row, base }: { row: RecordListRow; base: string }) {
+  const { id, read, category } = row;
   const href = `${base}/records/${id}`;
-  const source = sourceText(line);
+  const source = sourceText(row);
   return (
     <li>
       {read === null ? (

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { EmptyState, Literal, Page as Frame, ProofStatus, Table, Time } from '../../design/index.ts';
+import { EmptyState, Literal, PageLayout, ProofStatus, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
@@ -11,10 +11,10 @@ export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
   const accesses = useCall('researcher.accesses', { limit });
   return (
-    <Frame isWide title={t('researcher.accesses.title')} lead={t('researcher.accesses.lead')}>
+    <PageLayout isWide title={t('researcher.accesses.title')} lead={t('researcher.accesses.lead')}>
       <CallResult state={accesses} what={t('researcher.reading')}>
-        {({ lines, older, height, signers, total }) =>
-          lines.length + older === 0 ? (
+        {({ rows, older, height, signers, total }) =>
+          rows.length + older === 0 ? (
             <EmptyState title={t('researcher.accesses.empty')}>
               <p>{t('researcher.accesses.empty.text')}</p>
             </EmptyState>
@@ -23,7 +23,7 @@ export function Page() {
               <Table
                 caption={t('researcher.accesses.title')}
                 isCaptionHidden
-                rows={lines}
+                rows={rows}
                 keyOf={({ transaction }) => transaction}
                 columns={[
                   {
@@ -59,6 +59,6 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }

@@ -8,7 +8,7 @@ import { shortId } from '../common/person-name.tsx';
 
 type Row = OutputOf<'researcher.export'>['rows'][number];
 
-const FIGURES = ['count', 'lowest', 'mean', 'highest'] as const;
+const STATISTICS = ['count', 'lowest', 'mean', 'highest'] as const;
 const SEXES = ['female', 'male', 'other'] as const;
 
 /** What was measured of the people of an export, under its pseudonyms. */
@@ -57,11 +57,11 @@ const columns = (): DataTableColumn<Row>[] => [
       </>
     ),
   },
-  ...FIGURES.map((figure): DataTableColumn<Row> => ({
-    id: figure,
-    label: t(`researcher.cohort.${figure}`),
+  ...STATISTICS.map((statistic): DataTableColumn<Row> => ({
+    id: statistic,
+    label: t(`researcher.cohort.${statistic}`),
     isNumber: true,
-    sort: (row) => row[figure],
-    cell: (row) => <Literal>{numberText(row[figure])}</Literal>,
+    sort: (row) => row[statistic],
+    cell: (row) => <Literal>{numberText(row[statistic])}</Literal>,
   })),
 ];

@@ -4,7 +4,7 @@ import {
   FocusOnMount,
   FormWizard,
   Literal,
-  Page as Frame,
+  PageLayout,
   RadiosField,
   TextArea,
   TextField,
@@ -47,7 +47,7 @@ export function Page() {
     setRequests(parseScannedCards(cards).patients.map((patient) => ({ ...same, patient })));
   };
   return (
-    <Frame title={t('researcher.ask.title')} lead={t('researcher.ask.lead')}>
+    <PageLayout title={t('researcher.ask.title')} lead={t('researcher.ask.lead')}>
       {requests === undefined ? (
         <CallResult state={studies} what={t('researcher.reading')}>
           {(all) => {
@@ -71,11 +71,12 @@ export function Page() {
           <SendRequests requests={requests} onMore={() => setRequests(undefined)} />
         </FocusOnMount>
       )}
-    </Frame>
+    </PageLayout>
   );
 }
 
-const said = (text: string) => (text.trim() === '' ? t('design.unknown') : <Literal>{text.trim()}</Literal>);
+const answer = (text: string) =>
+  text.trim() === '' ? t('design.unknown') : <Literal>{text.trim()}</Literal>;
 
 const studyStep = (known: readonly Study[]): WizardStep<RequestValues> => ({
   id: 'study',
@@ -108,8 +109,8 @@ const studyStep = (known: readonly Study[]): WizardStep<RequestValues> => ({
     ...fieldErrorIf(title.trim() === '', 'title', t('researcher.ask.title.missing')),
   ],
   answers: ({ protocol, title }) => [
-    { label: t('researcher.study.protocol'), value: said(protocol) },
-    { label: t('researcher.study.name'), value: said(title) },
+    { label: t('researcher.study.protocol'), value: answer(protocol) },
+    { label: t('researcher.study.name'), value: answer(title) },
   ],
 });
 
@@ -232,5 +233,5 @@ const whyStep = (): WizardStep<RequestValues> => ({
     />
   ),
   check: ({ message }) => fieldErrorIf(message.trim() === '', 'message', t('researcher.ask.message.missing')),
-  answers: ({ message }) => [{ label: t('researcher.ask.message'), value: said(message) }],
+  answers: ({ message }) => [{ label: t('researcher.ask.message'), value: answer(message) }],
 });

@@ -1,4 +1,4 @@
-import { EmptyState, Link, Literal, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
+import { EmptyState, Link, Literal, PageLayout, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { PersonName } from '../common/person-name.tsx';
@@ -14,7 +14,7 @@ const knownOf = (state: string): Known =>
 export function Page() {
   const requests = useCall('researcher.requests', undefined);
   return (
-    <Frame
+    <PageLayout
       isWide
       title={t('researcher.requests.title')}
       lead={t('researcher.requests.lead')}
@@ -25,8 +25,8 @@ export function Page() {
       }
     >
       <CallResult state={requests} what={t('researcher.reading')}>
-        {(lines) =>
-          lines.length === 0 ? (
+        {(rows) =>
+          rows.length === 0 ? (
             <EmptyState title={t('researcher.requests.empty')}>
               <p>{t('researcher.requests.empty.text')}</p>
             </EmptyState>
@@ -34,7 +34,7 @@ export function Page() {
             <Table
               caption={t('researcher.requests.title')}
               isCaptionHidden
-              rows={lines}
+              rows={rows}
               keyOf={({ id }) => id}
               columns={[
                 {
@@ -72,6 +72,6 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }

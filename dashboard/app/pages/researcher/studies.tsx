@@ -1,4 +1,4 @@
-import { EmptyState, Link, Literal, Page as Frame, Panel, SummaryList } from '../../design/index.ts';
+import { EmptyState, Link, Literal, PageLayout, Panel, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
@@ -10,7 +10,7 @@ type Study = OutputOf<'researcher.studies'>[number];
 export function Page() {
   const studies = useCall('researcher.studies', undefined);
   return (
-    <Frame
+    <PageLayout
       isWide
       title={t('researcher.studies.title')}
       lead={t('researcher.studies.lead')}
@@ -35,7 +35,7 @@ export function Page() {
           )
         }
       </CallResult>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -2,7 +2,7 @@ import {
   EmptyState,
   Link,
   Literal,
-  Page as Frame,
+  PageLayout,
   Panel,
   SummaryList,
   Table,
@@ -39,7 +39,7 @@ export function Page({ parameters }: PageProps) {
   const studies = useCall('researcher.studies', undefined);
   const study = studies.kind === 'ready' ? studies.value.find((one) => one.protocol === protocol) : undefined;
   return (
-    <Frame
+    <PageLayout
       isWide
       title={study?.title || t('researcher.study.title')}
       lead={t('researcher.study.lead')}
@@ -63,7 +63,7 @@ export function Page({ parameters }: PageProps) {
       <p>
         <Link to="/researcher">{t('researcher.study.back')}</Link>
       </p>
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -34,9 +34,9 @@ async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promis
   if (user.state === 'suspended') return names;
   for (const person of new Set(alerts.map((alert) => alert.person))) {
     if (user.role === 'doctor' && person !== user.id) {
-      const ward = patientChartAccess(context, person);
+      const chart = patientChartAccess(context, person);
       names[person] = (
-        await tryLoadPatientIdentity({ ...ward, options: { ...ward.options, reports: 'openings' } })
+        await tryLoadPatientIdentity({ ...chart, options: { ...chart.options, reports: 'openings' } })
       ).name;
       continue;
     }

@@ -46,7 +46,7 @@ export const accountCalls = {
   /** What a passkey's PRF is asked with. */
   'account.passkey-salt': nodePasskeySalt,
 
-  /** Signs in with one way into an account. @throws CryptoError `open-failed` */
+  /** Signs in with a credential. @throws CryptoError `open-failed` */
   'account.unlock': async (context: WorkerContext, input: UnlockInput) => {
     return activateAccount(
       context,
@@ -104,7 +104,7 @@ export const accountCalls = {
     return true;
   },
 
-  /** Whether a way in leads to the account that is open: asked before anything that changes how it is opened. */
+  /** Whether a credential belongs to the signed-in account; checked before any change to its credentials. */
   'account.confirm': async (context: WorkerContext, input: UnlockInput): Promise<boolean> =>
     context.account.isSelf(await unlockKeys(context, input)),
 

@@ -49,8 +49,8 @@ export async function unlockWithRecoveryCode(
   );
   const refusal = await openAccountSession(client, signal);
   if (refusal !== undefined) return refusal;
-  const self = await client.people.myself({ signal });
-  if (self?.role !== 'patient') return await activateAccount(context, client.keys, '', 'running session');
+  const chart = await client.people.myself({ signal });
+  if (chart?.role !== 'patient') return await activateAccount(context, client.keys, '', 'running session');
   const obstacle = await client.rotation.obstacle({ signal });
   if (obstacle !== undefined)
     return { ...(await activateAccount(context, client.keys, '', 'running session')), obstacle };
@@ -80,7 +80,7 @@ async function replacementOf(
 export async function replaceKeysAndSignIn(
   context: WorkerContext,
   { person, name, oldCode, newCode, passphrase }: PreparedReplacement & { passphrase: string },
-): Promise<{ entry: UnlockResult; isDepositWithdrawn: boolean; pending: number }> {
+): Promise<{ result: UnlockResult; isDepositWithdrawn: boolean; pending: number }> {
   const { signal } = context;
   const { backend } = await getServingNode(signal);
   const old = keysUnderId(derivePersonKeys(backend, rootFromRecoveryCode(oldCode)), fromHex(person));
@@ -90,8 +90,8 @@ export async function replaceKeysAndSignIn(
     { signal, onProgress: ({ done, total }) => context.progress({ what: 'patients', done, total }) },
   );
   await clearKeyringCache(old);
-  const entry = await activateAccount(context, client.keys, name.trim(), 'running session');
-  return { entry, isDepositWithdrawn, pending: pending.length };
+  const result = await activateAccount(context, client.keys, name.trim(), 'running session');
+  return { result, isDepositWithdrawn, pending: pending.length };
 }
 
 /** What stands in the way of a replacement, and how many running shares it would make unreadable. */

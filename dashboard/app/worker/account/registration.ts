@@ -18,7 +18,7 @@ export interface RegistrationInput {
 }
 
 export interface RegistrationResult {
-  entry: UnlockResult;
+  result: UnlockResult;
   recoveryCode: string;
   /** Number of the new account, hex. */
   person: string;
@@ -65,9 +65,9 @@ export async function submitRegistration(
   step(2);
   await client.account.addRecoveryCode({ signal });
   const recoveryCode = client.account.recoveryCode();
-  const entry = await activateAccount(context, draft.keys, `${input.profile.given} ${input.profile.family}`);
+  const result = await activateAccount(context, draft.keys, `${input.profile.given} ${input.profile.family}`);
   step(3);
-  return { entry, recoveryCode, person: toHex(client.keys.id) };
+  return { result, recoveryCode, person: toHex(client.keys.id) };
 }
 
 /** One's own, read from the proven state. */
@@ -76,14 +76,14 @@ export async function getApplicationStatus({
   signal,
 }: WorkerContext): Promise<ApplicationStatusView> {
   const { client, person } = signedIn();
-  const self = await client.people.myself({ signal });
-  const home = allInstitutions(client).find(({ id }) => toHex(id) === toHex(self?.home ?? id));
+  const chart = await client.people.myself({ signal });
+  const home = allInstitutions(client).find(({ id }) => toHex(id) === toHex(chart?.home ?? id));
   return {
-    state: self?.status ?? 'unknown',
+    state: chart?.status ?? 'unknown',
     role: person.role,
     home: home?.name ?? '',
-    registeredHeight: self?.registeredHeight ?? 0,
-    approvals: self?.approvals.length ?? 0,
+    registeredHeight: chart?.registeredHeight ?? 0,
+    approvals: chart?.approvals.length ?? 0,
     approvalsNeeded: approvalsNeeded(person.role),
     person: person.id,
   };

@@ -24,17 +24,17 @@ export type UnlockResult =
   /** The keys are good, and the ledger knows nobody with them. */
   | { kind: 'unknown' };
 
-/** A way in as the page sends it; `person` is the number for a code whose keys were changed. */
+/** A credential as the page sends it. `person` is the account number, needed with a recovery code after a key change. */
 export type UnlockInput = Unlock & { readonly person?: string };
 
-/** The keys of an account out of one way into it. @throws CryptoError, ClientError */
+/** Unlocks an account's keys with a credential. @throws CryptoError, ClientError */
 export async function unlockKeys(
   { signal }: Pick<WorkerContext, 'signal'>,
   unlock: UnlockInput,
 ): Promise<PersonKeys> {
-  const place = await getServingNode(signal);
-  const vault = await loadVault(toHex(place.chainId));
-  const keys = await unlockAccount({ ...place, vault }, unlock, { signal });
+  const node = await getServingNode(signal);
+  const vault = await loadVault(toHex(node.chainId));
+  const keys = await unlockAccount({ ...node, vault }, unlock, { signal });
   if (unlock.kind === 'passkey') unlock.prf.fill(0);
   return unlock.person === undefined || unlock.person === '' ? keys : { ...keys, id: fromHex(unlock.person) };
 }
@@ -44,15 +44,15 @@ export async function createWorkerClient(
   context: Pick<WorkerContext, 'signal'>,
   keys: PersonKeys,
 ): Promise<PhrClient> {
-  const place = await getServingNode(context.signal);
+  const node = await getServingNode(context.signal);
   return createClient({
-    baseUrl: place.baseUrl,
-    genesis: place.genesisBytes,
-    nodeId: toHex(place.nodeId),
-    backend: place.backend,
-    keys: await withFormerKeys(place, keys, { signal: context.signal }),
-    members: place.members,
-    vault: await loadVault(toHex(place.chainId)),
+    baseUrl: node.baseUrl,
+    genesis: node.genesisBytes,
+    nodeId: toHex(node.nodeId),
+    backend: node.backend,
+    keys: await withFormerKeys(node, keys, { signal: context.signal }),
+    members: node.members,
+    vault: await loadVault(toHex(node.chainId)),
     keptKeyrings: async () => browserKeyringCache(keys),
     reportStore: browserReportStore,
   });
@@ -72,14 +72,14 @@ export async function activateAccount(
   const client = await createWorkerClient(context, keys);
   const refusal = from === 'sign-in' ? await openAccountSession(client, signal) : undefined;
   if (refusal !== undefined) return refusal;
-  const self = await client.people.myself({ signal });
+  const chart = await client.people.myself({ signal });
   await loadInstitutions(client, { signal });
-  if (self === undefined || self.role === 'device' || self.role === 'node') return { kind: 'unknown' };
+  if (chart === undefined || chart.role === 'device' || chart.role === 'node') return { kind: 'unknown' };
   const person: SessionPerson = {
-    id: toHex(self.id),
-    role: self.role,
-    state: self.status,
-    name: await ownName(client, self, name, signal),
+    id: toHex(chart.id),
+    role: chart.role,
+    state: chart.status,
+    name: await ownName(client, chart, name, signal),
   };
   signal.throwIfAborted();
   context.account.enter({ client, person });
@@ -113,15 +113,15 @@ export async function openAccountSession(
 }
 
 /** As she calls herself; an account that waits can not read its own application yet. */
-async function ownName(client: PhrClient, self: Person, name: string, signal: AbortSignal): Promise<string> {
+async function ownName(client: PhrClient, chart: Person, name: string, signal: AbortSignal): Promise<string> {
   try {
-    const profile = self.status === 'active' ? await client.profiles.of(self, { signal }) : undefined;
+    const profile = chart.status === 'active' ? await client.profiles.of(chart, { signal }) : undefined;
     if (profile !== undefined) return `${profile.given} ${profile.family}`;
   } catch (error) {
     if (signal.aborted) throw error;
   }
   // A suspended account cannot list its credentials.
-  if (name !== '' || self.status === 'suspended') return name;
+  if (name !== '' || chart.status === 'suspended') return name;
   const wraps = await client.account.wraps({ signal });
   return wraps.find(({ kind }) => kind === 'passphrase')?.label ?? '';
 }

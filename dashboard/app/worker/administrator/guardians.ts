@@ -12,12 +12,12 @@ export interface InstitutionGuardianshipRow extends GuardianshipRow {
   changedMs: number;
   patientName: string;
   guardianName: string;
-  /** Who proposed it can not be the second voice. */
+  /** The proposer cannot cast the second vote. */
   isProposedByMe: boolean;
 }
 
 export interface InstitutionGuardianshipsView {
-  lines: InstitutionGuardianshipRow[];
+  rows: InstitutionGuardianshipRow[];
   /** Active patients of the institution, who may be wards and guardians; of other institutions by number alone. */
   patients: { id: string; name: string }[];
 }
@@ -35,24 +35,24 @@ export async function listGuardianships(context: WorkerContext): Promise<Institu
     wards.flatMap(({ id }) => guardianKeys(id)),
     options,
   );
-  const isMine = (all: readonly GuardianshipAt[], line: GuardianshipRow): boolean =>
-    all.some((one) => toHex(one.guardian) === line.guardian && equalBytes(one.createdBy, client.keys.id));
-  const lines = wards.flatMap(({ id }) => {
+  const isMine = (all: readonly GuardianshipAt[], row: GuardianshipRow): boolean =>
+    all.some((one) => toHex(one.guardian) === row.guardian && equalBytes(one.createdBy, client.keys.id));
+  const rows = wards.flatMap(({ id }) => {
     const all = readGuardianshipsAt(proven.get, id, head.time);
-    return guardianshipRows(id, all, head.time).map((line) => ({
-      ...line,
-      isProposedByMe: isMine(all, line),
+    return guardianshipRows(id, all, head.time).map((row) => ({
+      ...row,
+      isProposedByMe: isMine(all, row),
     }));
   });
   const active = ours.filter(({ status }) => status === 'active');
   const timeOf = await blockTimesAt(
     client,
-    lines.map(({ changedHeight }) => changedHeight),
+    rows.map(({ changedHeight }) => changedHeight),
     options,
   );
-  const timed = lines.map((line) => ({ ...line, changedMs: timeOf(line.changedHeight) }));
+  const timed = rows.map((row) => ({ ...row, changedMs: timeOf(row.changedHeight) }));
   return {
-    lines: (await withGuardianshipNames(client, timed, options)).toSorted(
+    rows: (await withGuardianshipNames(client, timed, options)).toSorted(
       (a, b) => b.changedHeight - a.changedHeight,
     ),
     patients: await mapConcurrently(active, async (one) => ({

@@ -11,7 +11,7 @@ export interface AdministratorHome {
   institution: string;
   /** Applications that wait. */
   waiting: number;
-  /** Of those, the ones to which the reader has given her voice already. */
+  /** How many of those the signed-in administrator has already voted on. */
   waitingForOthers: number;
   emergenciesToCountersign: number;
   emergenciesToReview: number;

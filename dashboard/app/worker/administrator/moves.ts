@@ -36,7 +36,7 @@ export async function listPendingMoves(context: WorkerContext): Promise<MovesVie
   const { client } = context.signedIn();
   const options = callOptions(context);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
-  const line = (
+  const row = (
     move: Move,
     from: Uint8Array,
     { name, other }: { name: string; other: Uint8Array },
@@ -50,7 +50,7 @@ export async function listPendingMoves(context: WorkerContext): Promise<MovesVie
   });
   const coming = await Promise.all(
     (await client.people.moving(home.id, options)).map(async (move) =>
-      line(move, move.patient.home, {
+      row(move, move.patient.home, {
         name: await displayName(client, move.patient, options),
         other: move.patient.home,
       }),
@@ -68,15 +68,15 @@ export async function listPendingMoves(context: WorkerContext): Promise<MovesVie
     options,
   );
   const leaving = wishes.map((move) =>
-    line(move, home.id, { name: names.get(toHex(move.person)) ?? '', other: move.home }),
+    row(move, home.id, { name: names.get(toHex(move.person)) ?? '', other: move.home }),
   );
   const timeOf = await blockTimesAt(
     client,
     [...coming, ...leaving].map(({ height }) => height),
     options,
   );
-  const timed = (lines: typeof coming): MoveRow[] =>
-    lines.map((one) => ({ ...one, askedMs: timeOf(one.height) }));
+  const timed = (rows: typeof coming): MoveRow[] =>
+    rows.map((one) => ({ ...one, askedMs: timeOf(one.height) }));
   return { coming: timed(coming), leaving: timed(leaving) };
 }
 

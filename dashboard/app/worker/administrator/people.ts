@@ -30,7 +30,7 @@ import { blockTimesAt } from '../block-times.ts';
 
 export interface DecisionResult {
   height: number;
-  /** Further administrators whose voice it takes. */
+  /** Number of further administrators who must vote. */
   remaining: number;
   state: string;
 }
@@ -71,14 +71,14 @@ export async function ownInstitution(
   client: PhrClient,
   options: CallOptions,
 ): Promise<{ id: Uint8Array; name: string }> {
-  const self = await client.people.myself(options);
-  if (self === undefined) throw new ClientError('not-found', { what: 'person' });
-  return { id: self.home, name: institutionDisplayName(client, self.home) };
+  const chart = await client.people.myself(options);
+  if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
+  return { id: chart.home, name: institutionDisplayName(client, chart.home) };
 }
 
 /** One form of name for all who stand in one list. */
-const listed = <T extends PersonRow>(line: T, profile: Profile | null): T =>
-  profile === null ? line : { ...line, name: listedName(profile) };
+const listed = <T extends PersonRow>(row: T, profile: Profile | null): T =>
+  profile === null ? row : { ...row, name: listedName(profile) };
 
 /** Applications that wait at the reader's institution, oldest first. */
 export async function listApplications(
@@ -90,8 +90,8 @@ export async function listApplications(
   const waiting = await client.people.waiting(home.id, options);
   const people = await mapConcurrently(waiting, async (person) => {
     const timeMs = await appliedAtMs(client, person, options);
-    const line = await applicantRow(client, { ...person, timeMs }, options);
-    return listed(line, line.profile);
+    const row = await applicantRow(client, { ...person, timeMs }, options);
+    return listed(row, row.profile);
   });
   return {
     institution: home.name,
@@ -113,10 +113,10 @@ export async function listPeople(
   const roles = role === '' ? PERSON_ROLES : [role];
   const newest = limit === null ? options : { ...options, limit };
   const { people: ours, older } = await peopleAt(client, [home.id], roles, newest);
-  const lines = await mapConcurrently(ours, async (one) =>
+  const rows = await mapConcurrently(ours, async (one) =>
     listed(await personRow(client, one, options), await readableProfile(client, one, options)),
   );
-  return { institution: home.name, people: lines, older };
+  return { institution: home.name, people: rows, older };
 }
 
 /** @throws ClientError `not-found` */
@@ -197,8 +197,8 @@ async function careOf(
 export type AccountDecision = 'approve' | 'refuse' | 'suspend' | 'reinstate';
 
 /**
- * One administrator's voice; the reason is sealed to the person concerned. With the `identifiers` of `findIdentityMatches` an approved
- * patient is found when she applies again.
+ * Casts one administrator's vote; the reason is sealed to the person concerned. The `identifiers` from
+ * `findIdentityMatches` let an approved patient be recognised if she applies again.
  */
 export async function voteOnAccount(
   { signedIn, signal }: WorkerContext,
@@ -211,16 +211,16 @@ export async function voteOnAccount(
 ): Promise<DecisionResult> {
   const { client } = signedIn();
   const id = parseHexId(text);
-  const said = reason.trim() === '' ? undefined : reason.trim();
+  const statedReason = reason.trim() === '' ? undefined : reason.trim();
   const { height } =
     decision === 'approve'
       ? await client.people.approve(id, { signal, ...(identifiers === undefined ? {} : { identifiers }) })
-      : await client.people[decision](id, said, { signal });
+      : await client.people[decision](id, statedReason, { signal });
   const after = await client.people.find(id, { signal });
   const needsMore = after !== undefined && after.status !== 'active' && after.role !== 'device';
-  const line = needsMore ? await applicantRow(client, { ...after, timeMs: 0 }, { signal }) : undefined;
+  const row = needsMore ? await applicantRow(client, { ...after, timeMs: 0 }, { signal }) : undefined;
   const isGiving = decision === 'approve' || decision === 'reinstate';
-  const remaining = isGiving && line !== undefined ? line.needed - line.approvals : 0;
+  const remaining = isGiving && row !== undefined ? row.needed - row.approvals : 0;
   return { height, remaining, state: after?.status ?? 'unknown' };
 }
 

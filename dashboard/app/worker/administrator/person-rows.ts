@@ -24,7 +24,7 @@ export interface ApplicantRow extends PersonRow {
   profile: Profile | null;
   approvals: number;
   needed: number;
-  /** The reader has given her voice already. */
+  /** The signed-in administrator has already voted. */
   isDecidedByMe: boolean;
 }
 

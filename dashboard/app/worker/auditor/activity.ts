@@ -4,7 +4,7 @@ import type { DirectoryPerson } from '../directory.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** Events that are looked through: their blocks are fetched and checked. */
-const LOOKED_AT = 1_000;
+const EVENT_SCAN_LIMIT = 1_000;
 /** What somebody reads, tries to find or is let into. */
 const SEEING = /^(access\.|emergency\.request$)/;
 /** Who reads that many times what is common, and of more than a few patients, stands out. */
@@ -39,19 +39,19 @@ const isAtNight = (timeMs: number): boolean => {
 export async function getReaderActivity(context: WorkerContext): Promise<ActivityView> {
   const { client } = context.signedIn();
   const options = callOptions(context);
-  const { entries } = await client.chain.events({ ...options, limit: LOOKED_AT });
-  const lines = await eventRows(
+  const { entries } = await client.chain.events({ ...options, limit: EVENT_SCAN_LIMIT });
+  const rows = await eventRows(
     client,
     entries.filter(({ kind }) => SEEING.test(kind)),
     options,
   );
-  const others = lines.filter(({ sender, patient }) => sender.id !== patient?.id);
-  const people = [...Map.groupBy(others, ({ sender }) => sender.id)].map(([id, acts]) => ({
-    person: acts[0]?.sender ?? { id, name: '', role: '', home: '' },
-    patients: new Set(acts.map(({ patient }) => patient?.id)).size,
-    records: acts.reduce((sum, { records }) => sum + records, 0),
-    atNight: acts.filter(({ timeMs }) => isAtNight(timeMs)).length,
-    emergencies: acts.filter(({ kind }) => kind === 'emergency.request').length,
+  const others = rows.filter(({ sender, patient }) => sender.id !== patient?.id);
+  const people = [...Map.groupBy(others, ({ sender }) => sender.id)].map(([id, events]) => ({
+    person: events[0]?.sender ?? { id, name: '', role: '', home: '' },
+    patients: new Set(events.map(({ patient }) => patient?.id)).size,
+    records: events.reduce((sum, { records }) => sum + records, 0),
+    atNight: events.filter(({ timeMs }) => isAtNight(timeMs)).length,
+    emergencies: events.filter(({ kind }) => kind === 'emergency.request').length,
   }));
   const sorted = people.toSorted((a, b) => b.patients - a.patients || b.records - a.records);
   const common = sorted[Math.floor(sorted.length / 2)]?.patients ?? 0;

@@ -45,7 +45,7 @@ export interface EventRow {
 }
 
 export interface EventPage {
-  lines: EventRow[];
+  rows: EventRow[];
   /** That fit the filter, of those that were looked through. */
   found: number;
   /** Where to look on, and back to when that was done; null when nothing older can fit. */
@@ -69,7 +69,7 @@ function groupsOf(kind: string): EventGroup[] {
 const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter): boolean =>
   groups.length === 0 && `${concerning.trim()}${institution}` === '' && fromMs === null && toMs === null;
 
-/** Newest first. Events that fit a filter are looked for in one stretch of the ledger, which ends below the height `before`. */
+/** Events that match a filter, newest first, from the one batch of the ledger that ends below the height `before`. */
 export async function getEventPage(
   context: WorkerContext,
   { filter, shown, before }: { filter: EventFilter; shown: number; before?: number },
@@ -81,33 +81,33 @@ export async function getEventPage(
   const proof = { height, signersMin, validators };
   if (isOpen(filter)) {
     const { entries, older } = await client.chain.events({ ...options, limit: shown });
-    const [lines, total] = [await eventRows(client, entries, options), entries.length + older];
-    return { lines, found: total, total, next: null, isWithoutRecords: false, ...proof };
+    const [rows, total] = [await eventRows(client, entries, options), entries.length + older];
+    return { rows, found: total, total, next: null, isWithoutRecords: false, ...proof };
   }
   const range = { ...(await rangeOf(client, filter, options)), ...(before === undefined ? {} : { before }) };
-  const { lines, next, total } = await stretchOf(client, range, height, options);
-  const fitting = lines.filter(eventMatcher(filter, range));
+  const { rows, next, total } = await loadEventBatch(client, range, height, options);
+  const matching = rows.filter(eventMatcher(filter, range));
   const isWithoutRecords = range.patient !== undefined;
-  return { lines: fitting.slice(0, shown), found: fitting.length, total, next, isWithoutRecords, ...proof };
+  return { rows: matching.slice(0, shown), found: matching.length, total, next, isWithoutRecords, ...proof };
 }
 
-type EventBatch = Omit<LedgerEventPage, 'entries'> & { lines: EventRow[] };
+type EventBatch = Omit<LedgerEventPage, 'entries'> & { rows: EventRow[] };
 /** Each letter that is typed into a filter asks for the same again. */
-const lastStretches = new WeakMap<PhrClient, { key: string; stretch: EventBatch }>();
+const lastBatches = new WeakMap<PhrClient, { key: string; batch: EventBatch }>();
 
-async function stretchOf(
+async function loadEventBatch(
   client: PhrClient,
   range: EventRange,
   height: number,
   options: CallOptions,
 ): Promise<EventBatch> {
   const key = JSON.stringify([range, range.before ?? height]);
-  const last = lastStretches.get(client);
-  if (last?.key === key) return last.stretch;
+  const last = lastBatches.get(client);
+  if (last?.key === key) return last.batch;
   const { entries, ...rest } = await client.chain.eventsIn(range, options);
-  const stretch = { ...rest, lines: await eventRows(client, entries, options) };
-  lastStretches.set(client, { key, stretch });
-  return stretch;
+  const batch = { ...rest, rows: await eventRows(client, entries, options) };
+  lastBatches.set(client, { key, batch });
+  return batch;
 }
 
 /** Every event that fits, in order of the ledger. */
@@ -115,17 +115,17 @@ export async function allMatchingEvents(
   client: PhrClient,
   filter: EventFilter,
   options: CallOptions,
-): Promise<{ lines: EventRow[]; height: number }> {
+): Promise<{ rows: EventRow[]; height: number }> {
   const { height } = await client.head(options);
   const range = await rangeOf(client, filter, options);
-  const lines: EventRow[] = [];
+  const rows: EventRow[] = [];
   for (let before: number | undefined = height + 1; before !== undefined;) {
-    const stretch = await stretchOf(client, { ...range, before }, height, options);
-    lines.push(...stretch.lines.filter(eventMatcher(filter, range)));
-    before = stretch.next?.before;
+    const batch = await loadEventBatch(client, { ...range, before }, height, options);
+    rows.push(...batch.rows.filter(eventMatcher(filter, range)));
+    before = batch.next?.before;
     options.onProgress?.({ what: 'read', done: height - (before ?? 0), total: height });
   }
-  return { lines: lines.toReversed(), height };
+  return { rows: rows.toReversed(), height };
 }
 
 /** A patient's audit leads to all that concerns her, however long ago, but for the records that were added. */
@@ -140,7 +140,7 @@ async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOpti
 
 const wantedIn = ({ concerning }: EventFilter): string => concerning.trim().toLowerCase();
 
-function eventMatcher(filter: EventFilter, range: EventRange): (line: EventRow) => boolean {
+function eventMatcher(filter: EventFilter, range: EventRange): (row: EventRow) => boolean {
   const { groups, institution } = filter;
   const wanted = wantedIn(filter);
   const isNumber = /^[0-9a-f]{4,64}$/.test(wanted);
@@ -151,11 +151,11 @@ function eventMatcher(filter: EventFilter, range: EventRange): (line: EventRow) 
       id?.startsWith(wanted),
     );
   };
-  return (line) =>
-    (groups.length === 0 || groupsOf(line.kind).some((group) => groups.includes(group))) &&
-    (range.patient === undefined || line.kind !== 'record.anchor') &&
-    (institution === '' || line.sender.home === institution) &&
-    (wanted === '' || concerns(line));
+  return (row) =>
+    (groups.length === 0 || groupsOf(row.kind).some((group) => groups.includes(group))) &&
+    (range.patient === undefined || row.kind !== 'record.anchor') &&
+    (institution === '' || row.sender.home === institution) &&
+    (wanted === '' || concerns(row));
 }
 
 export async function eventRows(

@@ -29,7 +29,7 @@ export async function exportAuditorFile(context: WorkerContext, wanted: Wanted):
   return (wanted.format === 'csv' ? exportCsv : exportFhir)(client, wanted.filter, options);
 }
 
-const COLUMNS: Record<string, (line: EventRow) => string | number | null | undefined> = {
+const COLUMNS: Record<string, (row: EventRow) => string | number | null | undefined> = {
   height: ({ height }) => height,
   time: ({ timeMs }) => new Date(timeMs).toISOString(),
   kind: ({ kind }) => kind,
@@ -52,14 +52,14 @@ async function exportCsv(
   filter: EventFilter,
   options: CallOptions,
 ): Promise<ExportedFile> {
-  const { lines, height } = await allMatchingEvents(client, filter, options);
-  const rows = lines.map((line) => Object.values(COLUMNS).map((cellOf) => cellOf(line) ?? ''));
-  const text = [Object.keys(COLUMNS), ...rows].map((cells) => `${cells.join(',')}\r\n`).join('');
+  const { rows, height } = await allMatchingEvents(client, filter, options);
+  const cellRows = rows.map((row) => Object.values(COLUMNS).map((cellOf) => cellOf(row) ?? ''));
+  const text = [Object.keys(COLUMNS), ...cellRows].map((cells) => `${cells.join(',')}\r\n`).join('');
   return {
     name: `phr-events-${height}.csv`,
     mediaType: 'text/csv',
     bytes: utf8(text),
-    count: lines.length,
+    count: rows.length,
     height,
   };
 }
@@ -70,14 +70,14 @@ async function exportFhir(
   filter: EventFilter,
   options: CallOptions,
 ): Promise<ExportedFile> {
-  const { lines, height } = await allMatchingEvents(client, filter, options);
-  const wanted = new Set(lines.map(({ transaction }) => transaction));
+  const { rows, height } = await allMatchingEvents(client, filter, options);
+  const wanted = new Set(rows.map(({ transaction }) => transaction));
   const chainId = toHex(client.chainId);
   const parts: Uint8Array[] = [];
-  for (const patient of new Set(lines.flatMap((line) => line.patient?.id ?? []))) {
-    for await (const line of client.audit.eachLine(parseHexId(patient), options)) {
-      if (!wanted.has(toHex(line.transaction))) continue;
-      for (const event of auditEventsOf(line, { patient, chainId }))
+  for (const patient of new Set(rows.flatMap((row) => row.patient?.id ?? []))) {
+    for await (const row of client.audit.eachLine(parseHexId(patient), options)) {
+      if (!wanted.has(toHex(row.transaction))) continue;
+      for (const event of auditEventsOf(row, { patient, chainId }))
         parts.push(encodeResource(event), utf8('\n'));
     }
   }

@@ -52,24 +52,24 @@ async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<bo
 export async function replayAndReport(context: WorkerContext): Promise<ChainReport> {
   const { client } = context.signedIn();
   const options = callOptions(context);
-  const begun = performance.now();
+  const startMs = performance.now();
   const replay = new ChainReplay(client);
   const [isWhole, status] = await Promise.all([isReplayed(replay, options), client.status(options)]);
   const { report } = replay;
   const validators = validatorsOf(client.genesis);
   const nodes = validators.map(({ id }, index): NodeReport => {
     const text = toHex(id);
-    const said = status.validators.find((one) => one.id === text);
+    const reported = status.validators.find((one) => one.id === text);
     const { count = 0, last = 0 } = report.signed.get(text) ?? {};
     return {
       id: text,
-      name: said?.name ?? text.slice(0, 8),
+      name: reported?.name ?? text.slice(0, 8),
       signed: count,
       proposed: report.proposers.get(index) ?? 0,
       lastSigned: last,
-      heard: said?.height ?? null,
-      isConnected: said?.connected ?? false,
-      isSelf: said?.self ?? false,
+      heard: reported?.height ?? null,
+      isConnected: reported?.connected ?? false,
+      isSelf: reported?.self ?? false,
     };
   });
   return {
@@ -86,6 +86,6 @@ export async function replayAndReport(context: WorkerContext): Promise<ChainRepo
     quorum: status.quorum,
     laterRounds: report.laterRounds,
     nodes,
-    tookMs: Math.round(performance.now() - begun),
+    tookMs: Math.round(performance.now() - startMs),
   };
 }

@@ -89,13 +89,13 @@ export const draftCalls = {
     const slot = draftSlot(keys, form);
     try {
       await evictDrafts(toHex(keys.owner));
-      const kept = await storeRequest(
+      const stored = await storeRequest(
         'drafts',
         'readonly',
         (drafts) => drafts.get(toHex(slot)) as IDBRequest<unknown>,
       );
-      if (kept === undefined) return null;
-      const { box, savedAtMs } = kept as StoredDraftRow;
+      if (stored === undefined) return null;
+      const { box, savedAtMs } = stored as StoredDraftRow;
       return { values: valuesOf(openDraft(keys, slot, box)), savedAtMs };
     } catch {
       return null;

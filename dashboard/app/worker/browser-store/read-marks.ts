@@ -19,7 +19,7 @@ export type ReadMarks = ReadonlyMap<string, ReadMark>;
 /** Of this sign-in: a browser that keeps nothing knows them until then. */
 const known = new WeakMap<PhrClient, ReadMarks>();
 
-const placeOf = ({ keys: { root, id } }: PhrClient): { keys: DraftKeys; slot: Uint8Array } => {
+const marksSlot = ({ keys: { root, id } }: PhrClient): { keys: DraftKeys; slot: Uint8Array } => {
   const keys = draftKeys(root, id);
   return { keys, slot: draftSlot(keys, 'read marks') };
 };
@@ -30,7 +30,7 @@ const READ = 'read 1';
 /** Those that another tab wrote meanwhile are among them, and what she had read on another device when she signed in. */
 export async function loadReadMarks(client: PhrClient): Promise<ReadMarks> {
   const mine = known.get(client) ?? new Map<string, ReadMark>();
-  const marks = new Map([...mine, ...(await kept(client))]);
+  const marks = new Map([...mine, ...(await loadStoredMarks(client))]);
   for (const [other, mark] of mine) if (mark.height > (marks.get(other)?.height ?? 0)) marks.set(other, mark);
   for (const [other, height] of (await loadCachedView<[string, number][]>(client, READ)) ?? [])
     if (height > (marks.get(other)?.height ?? 0))
@@ -38,8 +38,8 @@ export async function loadReadMarks(client: PhrClient): Promise<ReadMarks> {
   return marks;
 }
 
-async function kept(client: PhrClient): Promise<[string, ReadMark][]> {
-  const { keys, slot } = placeOf(client);
+async function loadStoredMarks(client: PhrClient): Promise<[string, ReadMark][]> {
+  const { keys, slot } = marksSlot(client);
   try {
     const row = await storeRequest(
       'marks',
@@ -65,7 +65,7 @@ export async function saveReadMarks(client: PhrClient, changed: ReadMarks): Prom
   known.set(client, marks);
   const read = [...marks].flatMap(([other, { height }]) => (height === 0 ? [] : [[other, height]]));
   if (read.length > 0) saveCachedView(client, READ, read);
-  const { keys, slot } = placeOf(client);
+  const { keys, slot } = marksSlot(client);
   const box = sealDraft(keys, slot, utf8(JSON.stringify([...marks])));
   const row: StoredReadMarksRow = { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };
   await storeRequest('marks', 'readwrite', (all) => all.put(row)).catch(() => undefined);

@@ -4,12 +4,12 @@ import { storeRequest, type StoredHeightRow } from './database.ts';
 /** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
 export async function loadVault(chain: string): Promise<Vault> {
   try {
-    const kept = await storeRequest(
+    const stored = await storeRequest(
       'heights',
       'readonly',
       (heights) => heights.get(chain) as IDBRequest<unknown>,
     );
-    const { height, trust } = (kept ?? {}) as Partial<StoredHeightRow>;
+    const { height, trust } = (stored ?? {}) as Partial<StoredHeightRow>;
     return {
       ...emptyVault(),
       newestHeight: isHeight(height) ? height : 0,

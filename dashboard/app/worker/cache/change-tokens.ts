@@ -12,9 +12,9 @@ export async function changeTokens(
   const lanesOf = (patient: Uint8Array): Uint8Array[] =>
     readWriters(get, patient).map((writer) => stateKeys.lane(patient, writer));
   const lanes = await client.read(patients.flatMap(lanesOf), options);
-  const markOf = (patient: Uint8Array): string => {
+  const changeToken = (patient: Uint8Array): string => {
     const lengths = readWriters(get, patient).map((writer) => readNextSequence(lanes.get, patient, writer));
     return [readAuditCount(get, patient), ...lengths].join('/');
   };
-  return patients.map(markOf);
+  return patients.map(changeToken);
 }

@@ -25,9 +25,9 @@ export function browserKeyringCache(person: Root): KeyringCache {
       const all = found.get(person) ?? allOf(toHex(keys.owner));
       found.set(person, all);
       const slot = slotOf(keys, name);
-      const kept = (await all).get(toHex(slot));
+      const stored = (await all).get(toHex(slot));
       try {
-        return kept && openDraft(keys, slot, kept.box);
+        return stored && openDraft(keys, slot, stored.box);
       } catch {
         return undefined;
       }

@@ -54,9 +54,9 @@ export function saveCachedView(client: PhrClient, name: string, view: unknown): 
   const last = knownTo(client).get(name);
   const isKept = last && Date.now() - last.keptAtMs < KEPT_AGAIN_MS;
   if (isKept && textOf(last.view) === textOf(view)) return;
-  const kept: CachedView = { view, keptAtMs: Date.now() };
-  knownTo(client).set(name, kept);
-  const text = textOf(kept);
+  const stored: CachedView = { view, keptAtMs: Date.now() };
+  knownTo(client).set(name, stored);
+  const text = textOf(stored);
   const length = Math.ceil(text.length / PADDED_TO) * PADDED_TO;
   void client.account.keepView(name, utf8(text.padEnd(length))).catch(() => undefined);
 }

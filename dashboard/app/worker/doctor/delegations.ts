@@ -23,19 +23,19 @@ export async function listDelegations(context: WorkerContext): Promise<Delegatio
   const assignments = (await doctorAssignments(context)).filter(({ status }) => status === 'active');
   const perPatient = await Promise.all(
     assignments.map(async ({ patient, hasKeys }): Promise<Delegation[]> => {
-      const self = patientChartAccess(context, toHex(patient));
-      const grants = (await client.sharing.grantsOf(patient, self.options)).filter(
+      const chart = patientChartAccess(context, toHex(patient));
+      const grants = (await client.sharing.grantsOf(patient, chart.options)).filter(
         ({ issuer }) => toHex(issuer) === own,
       );
       if (grants.length === 0) return [];
       const [running, person, terms, names] = await Promise.all([
-        client.sharing.running(patient, self.options),
-        hasKeys ? tryLoadPatientIdentity(self) : UNNAMED_PATIENT,
-        hasKeys ? loadRecordedTerms(self) : new Map<string, never>(),
+        client.sharing.running(patient, chart.options),
+        hasKeys ? tryLoadPatientIdentity(chart) : UNNAMED_PATIENT,
+        hasKeys ? loadRecordedTerms(chart) : new Map<string, never>(),
         lookUpNames(
           client,
           grants.map(({ delegate }) => toHex(delegate)),
-          self.options,
+          chart.options,
         ),
       ]);
       return groupGrantsIntoShares(grants, terms, names, running).map((share) => ({

@@ -35,22 +35,22 @@ export async function listDoctorEmergencies(
 ): Promise<EmergencyRows> {
   const { client, person } = context.signedIn();
   const options = { signal: context.signal };
-  const [{ lines, older }, assignments] = await Promise.all([
+  const [{ rows, older }, assignments] = await Promise.all([
     emergencyRows(client, { limit }, options),
     client.care.patients(client.keys.id, options),
   ]);
-  const wards = new Set(
+  const ownPatients = new Set(
     assignments.filter(({ status }) => status === 'active').map((one) => toHex(one.patient)),
   );
-  const mine = lines.filter(({ doctor, patient }) => doctor === person.id || wards.has(patient));
+  const mine = rows.filter(({ doctor, patient }) => doctor === person.id || ownPatients.has(patient));
   const names = await namesOfPatients(
     context,
     mine.map(({ patient }) => patient),
   );
   return {
-    lines: mine.map((line) => ({
-      ...line,
-      patientName: names.get(line.patient)?.name ?? (line.patientName || (line.about?.name ?? '')),
+    rows: mine.map((row) => ({
+      ...row,
+      patientName: names.get(row.patient)?.name ?? (row.patientName || (row.about?.name ?? '')),
     })),
     older,
   };
@@ -119,11 +119,11 @@ export async function requestEmergency(
 async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8Array): Promise<Uint8Array[]> {
   const { client } = signedIn();
   const inTime = { signal: AbortSignal.any([signal, AbortSignal.timeout(DIRECTORY_MS)]) };
-  const [self, about] = await Promise.all([
+  const [chart, about] = await Promise.all([
     client.people.myself({ signal }),
     client.people.find(patient, { signal }),
   ]);
-  const homes = [self, about].flatMap((person) => (person === undefined ? [] : [toHex(person.home)]));
+  const homes = [chart, about].flatMap((person) => (person === undefined ? [] : [toHex(person.home)]));
   return await client.people
     .listed([...new Set(homes)].map(parseHexId), ['administrator', 'auditor'], inTime)
     .then(
@@ -160,7 +160,7 @@ export async function openEmergencyAsDoctor(
       return view === undefined ? [] : [{ record, view }];
     })
     .toSorted((a, b) => (b.view.asOfMs ?? 0) - (a.view.asOfMs ?? 0));
-  const ground = buildDisplayContext(current, undefined);
+  const displayContext = buildDisplayContext(current, undefined);
   return {
     summary: summaries[0]?.view ?? null,
     gap: complete ? null : opened.summary === 'devices' ? 'devices' : 'behind',
@@ -169,7 +169,11 @@ export async function openEmergencyAsDoctor(
       .map((record) => {
         const [id, resource] = [toHex(record.hit.recordId), parseRecordResource(record)];
         if (resource === undefined) return { id, read: null, json: '' };
-        return { id, read: resourceDisplayView(resource, ground), json: resourceSourceText(resource) };
+        return {
+          id,
+          read: resourceDisplayView(resource, displayContext),
+          json: resourceSourceText(resource),
+        };
       }),
     count: current.length,
     height,

@@ -24,11 +24,11 @@ const UNCOUNTED = { requests: 0, shared: 0, emergencies: 0, proof: null };
 
 /** The last list and who waits for her are there first: with hundreds of patients it takes longer to say what is new of each. */
 export async function getDoctorHome(context: WorkerContext): Promise<DoctorHome> {
-  const kept = cachedWorkList(context.signedIn().client).then((work) => {
+  const cached = cachedWorkList(context.signedIn().client).then((work) => {
     if (work !== undefined) context.part({ ...UNCOUNTED, work, isLooking: true });
     return work;
   });
-  const [waiting, last] = await Promise.all([waitingFor(context), kept]);
+  const [waiting, last] = await Promise.all([waitingFor(context), cached]);
   const show = (work: WorkListRow[] | null): void => context.part({ ...waiting, work, isLooking: true });
   show(last ?? null);
   const work = await workList(context, last, show);

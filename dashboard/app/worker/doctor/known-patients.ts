@@ -19,18 +19,18 @@ export async function patientsByName(
   ids: readonly string[],
 ): Promise<Map<string, PatientIdentityView>> {
   const assignments = await doctorAssignments(context);
-  const wards = new Set(
+  const ownPatients = new Set(
     assignments
       .filter(({ status, hasKeys }) => status === 'active' && hasKeys)
       .map(({ patient }) => toHex(patient)),
   );
-  const mine = [...new Set(ids)].filter((id) => wards.has(id));
+  const mine = [...new Set(ids)].filter((id) => ownPatients.has(id));
   const named = await Promise.all(
     mine.map(async (id): Promise<[string, PatientIdentityView]> => {
-      const self = patientChartAccess(context, id);
+      const chart = patientChartAccess(context, id);
       return [
         id,
-        await tryLoadPatientIdentity({ ...self, options: { ...self.options, reports: 'openings' } }),
+        await tryLoadPatientIdentity({ ...chart, options: { ...chart.options, reports: 'openings' } }),
       ];
     }),
   );

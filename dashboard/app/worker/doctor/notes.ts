@@ -15,20 +15,20 @@ export const CLINICAL_NOTE_LENGTH_MAX = 20_000;
 
 /** A note of the doctor: a document with plain text, sealed to the patient and who is in charge of her. */
 export async function addNote(context: WorkerContext, input: NoteInput): Promise<WriteResult> {
-  const self = await requireInCharge(context, input.patient);
+  const chart = await requireInCharge(context, input.patient);
   const [title, text] = [input.title.trim(), input.text.trim()];
   if (title === '' || text === '' || text.length > CLINICAL_NOTE_LENGTH_MAX)
     throw new ClientError('input-invalid', { what: 'note' });
-  const form = { patient: self.patient, input: { title, text } };
-  const make = (): UploadRecord[] => recordsOf(self, { title, text });
-  const [written] = await saveForm(self.client, form, make, self.options);
-  return toWriteResult(self, written);
+  const form = { patient: chart.patient, input: { title, text } };
+  const make = (): UploadRecord[] => recordsOf(chart, { title, text });
+  const [written] = await saveForm(chart.client, form, make, chart.options);
+  return toWriteResult(chart, written);
 }
 
-function recordsOf(self: ChartAccess, { title, text }: Pick<NoteInput, 'title' | 'text'>): UploadRecord[] {
+function recordsOf(chart: ChartAccess, { title, text }: Pick<NoteInput, 'title' | 'text'>): UploadRecord[] {
   const { reference, binary } = attach({
     id: crypto.randomUUID(),
-    subject: patientReference(self),
+    subject: patientReference(chart),
     contentType: 'text/plain',
     title,
     bytes: new TextEncoder().encode(text),
@@ -38,7 +38,7 @@ function recordsOf(self: ChartAccess, { title, text }: Pick<NoteInput, 'title' |
   // The words of a note are found as the words of any other record.
   const words = [...wordsOf(title), ...wordsOf(text)];
   return [
-    toUploadRecord(self, { bytes: encodeResource(reference), resource: reference, month, words }),
-    toUploadRecord(self, { bytes: encodeResource(binary), resource: binary, month }),
+    toUploadRecord(chart, { bytes: encodeResource(reference), resource: reference, month, words }),
+    toUploadRecord(chart, { bytes: encodeResource(binary), resource: binary, month }),
   ];
 }

@@ -18,11 +18,11 @@ import {
 } from '../record/chart-access.ts';
 
 /** What several ask for at a time goes in one request. */
-const LINES_CONCURRENT = 48;
+const ROWS_CONCURRENT = 48;
 /** The first are there long before all could be. */
-const LINES_FIRST = 12;
+const FIRST_ROWS = 12;
 
-/** Under which the last list is kept; the number counts up when its lines change. */
+/** Cache key of the last list. Increase its number when the shape of a row changes. */
 export const PATIENT_LIST_CACHE_KEY = 'patients 4';
 
 export interface PatientRow {
@@ -32,7 +32,7 @@ export interface PatientRow {
   /** `waiting`: the patient has accepted, her keys are still on the way; or has not accepted yet. */
   state: 'in-charge' | 'waiting' | 'proposed' | 'ended';
   sinceHeight: number;
-  /** Of the record as it was when this line was made. */
+  /** The record's change token when this row was built. */
   mark: string;
   /** The patient's account was recovered, and waits for a doctor to give the keys to whoever holds it now. */
   isSealedOut: boolean;
@@ -43,15 +43,14 @@ export async function listPatients(context: WorkerContext): Promise<PatientRow[]
   const { client } = context.signedIn();
   const last = await loadCachedView<PatientRow[]>(client, PATIENT_LIST_CACHE_KEY);
   if (last !== undefined) context.part(last);
-  const lines = await patientRows(context);
-  const known = new Map(last?.map((line) => [line.id, line]));
+  const rows = await patientRows(context);
+  const known = new Map(last?.map((row) => [row.id, row]));
   const people = new Map(last?.map(({ id, person }) => [id, person]));
-  const named = (): PatientRow[] =>
-    lines.map((line) => ({ ...line, person: people.get(line.id) ?? line.person }));
+  const named = (): PatientRow[] => rows.map((row) => ({ ...row, person: people.get(row.id) ?? row.person }));
   await buildRowsIncrementally(
     context,
-    lines.filter((line) => line.state === 'in-charge' && !isRowCurrent(line, known.get(line.id))),
-    async (self, { id }) => people.set(id, await tryLoadPatientIdentity(self)),
+    rows.filter((row) => row.state === 'in-charge' && !isRowCurrent(row, known.get(row.id))),
+    async (chart, { id }) => people.set(id, await tryLoadPatientIdentity(chart)),
     () => context.part(named()),
   );
   saveCachedView(client, PATIENT_LIST_CACHE_KEY, named());
@@ -59,33 +58,33 @@ export async function listPatients(context: WorkerContext): Promise<PatientRow[]
 }
 
 /**
- * Makes the lines of a long list side by side, of the state as it was when the list began. `show` gets those that are done each
- * time there are twice as many: the first is soon there, and showing them costs little.
+ * Builds the rows of a long list concurrently, from the state as it was at the start. `show` receives the finished
+ * rows each time their number doubles, so the first appear quickly and later updates cost little.
  */
-export async function buildRowsIncrementally<Line extends PatientRow, Made>(
+export async function buildRowsIncrementally<Row extends PatientRow, Made>(
   context: WorkerContext,
-  lines: readonly Line[],
-  make: (self: ChartAccess, line: Line) => Promise<Made>,
+  rows: readonly Row[],
+  make: (chart: ChartAccess, row: Row) => Promise<Made>,
   show: (made: Made[]) => void,
 ): Promise<Made[]> {
   const made: Made[] = [];
   const known = new Map<string, KnownValue>();
-  const selves = lines.map(({ id }) => lookingAt(context, id, known));
+  const selves = rows.map(({ id }) => lookingAt(context, id, known));
   // The first do not wait for what the others ask.
   let ahead: Promise<void> | undefined;
   const lookAhead = (): Promise<void> => {
-    const rest = selves.slice(LINES_FIRST).map(({ patient }) => patient);
+    const rest = selves.slice(FIRST_ROWS).map(({ patient }) => patient);
     return context.signedIn().client.records.lookAhead(rest, { signal: context.signal, known });
   };
-  const add = async (line: Line, i: number): Promise<void> => {
-    const self = selves[i];
-    if (self === undefined) return;
-    if (i >= LINES_FIRST) await (ahead ??= lookAhead());
-    made.push(await make(self, line));
-    if (made.length < lines.length && Number.isInteger(Math.log2(made.length))) show([...made]);
+  const add = async (row: Row, i: number): Promise<void> => {
+    const chart = selves[i];
+    if (chart === undefined) return;
+    if (i >= FIRST_ROWS) await (ahead ??= lookAhead());
+    made.push(await make(chart, row));
+    if (made.length < rows.length && Number.isInteger(Math.log2(made.length))) show([...made]);
   };
-  await Promise.all(lines.slice(0, LINES_FIRST).map(add));
-  await mapConcurrently(lines.slice(LINES_FIRST), (line, i) => add(line, i + LINES_FIRST), LINES_CONCURRENT);
+  await Promise.all(rows.slice(0, FIRST_ROWS).map(add));
+  await mapConcurrently(rows.slice(FIRST_ROWS), (row, i) => add(row, i + FIRST_ROWS), ROWS_CONCURRENT);
   return made;
 }
 
@@ -104,9 +103,9 @@ async function unconfirmedAmong(
   return found;
 }
 
-/** Whether a line that was kept still says who this is, and what there is of her. */
-export const isRowCurrent = <Line extends PatientRow>(line: PatientRow, known?: Line): known is Line =>
-  known?.mark === line.mark && known.person.name !== '';
+/** Whether a cached row still describes the patient and her record correctly. */
+export const isRowCurrent = <Row extends PatientRow>(row: PatientRow, known?: Row): known is Row =>
+  known?.mark === row.mark && known.person.name !== '';
 
 /** Without their names, each of which is a record to be opened. */
 export async function patientRows(context: WorkerContext): Promise<PatientRow[]> {
@@ -141,8 +140,8 @@ export async function patientRows(context: WorkerContext): Promise<PatientRow[]>
 
 /** One of many patients: the list writes an audit line for each name that it opens, and none for its searches. */
 function lookingAt(context: WorkerContext, patient: string, known: Map<string, KnownValue>): ChartAccess {
-  const self = patientChartAccess(context, patient);
-  return { ...self, options: { ...self.options, reports: 'openings', known } };
+  const chart = patientChartAccess(context, patient);
+  return { ...chart, options: { ...chart.options, reports: 'openings', known } };
 }
 
 /** Gives the keys of the whole record to whoever holds the patient's recovered account. Only a button calls this. */

@@ -33,7 +33,7 @@ export interface DoctorRequest {
 export async function listDoctorRequests(
   context: WorkerContext,
   { limit }: { limit: number },
-): Promise<{ lines: DoctorRequest[]; older: number }> {
+): Promise<{ rows: DoctorRequest[]; older: number }> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, limit };
   const [toMe, fromMe] = await Promise.all([
@@ -48,11 +48,11 @@ export async function listDoctorRequests(
     context,
     all.map(({ request }) => toHex(request.patient)),
   );
-  const lines = await mapConcurrently(all, async (each) => ({
+  const rows = await mapConcurrently(all, async (each) => ({
     ...(await requestRow(context, each)),
     patientName: patients.get(toHex(each.request.patient))?.name ?? '',
   }));
-  return { lines: lines.toSorted((a, b) => b.timeMs - a.timeMs), older: toMe.older + fromMe.older };
+  return { rows: rows.toSorted((a, b) => b.timeMs - a.timeMs), older: toMe.older + fromMe.older };
 }
 
 async function requestRow(

@@ -48,8 +48,8 @@ export interface OpeningReceipts {
 
 export async function listSharedWithMe(context: WorkerContext): Promise<SharedGrant[]> {
   const shares = await receivedShares(context.signedIn().client, callOptions(context));
-  const lines = await Promise.all(shares.map((share) => shareRow(context, share)));
-  return lines.toSorted((a, b) => b.createdMs - a.createdMs);
+  const rows = await Promise.all(shares.map((share) => shareRow(context, share)));
+  return rows.toSorted((a, b) => b.createdMs - a.createdMs);
 }
 
 export async function getSharedGrant(context: WorkerContext, input: { grant: string }): Promise<SharedGrant> {
@@ -72,13 +72,13 @@ async function shareRow(
   ]);
   const profile = person?.role === 'doctor' ? await readableProfile(client, person, options) : null;
   const compartments = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
-  const said = { name: letter.patient, born: letter.born };
+  const identity = { name: letter.patient, born: letter.born };
   const known =
-    said.name === '' ? await namesOfPatients(context, [patient]) : new Map<string, PatientIdentityView>();
+    identity.name === '' ? await namesOfPatients(context, [patient]) : new Map<string, PatientIdentityView>();
   return {
     id: toHex(grant.id),
     patient,
-    person: known.get(patient) ?? said,
+    person: known.get(patient) ?? identity,
     message: letter.message,
     issuer,
     issuerName: names.get(issuer) ?? '',

@@ -25,7 +25,7 @@ const DAY_MS = 24 * 3_600_000;
 const NEW_MS = 7 * DAY_MS;
 const LISTED_MS = 62 * DAY_MS;
 
-/** Under which the last list is kept; the number counts up when its lines change. */
+/** Cache key of the last list. Increase its number when the shape of a row changes. */
 const WORK = 'work 3';
 
 interface News {
@@ -51,8 +51,8 @@ async function cachedPatientIdentity({
   const lists = await Promise.all(
     [WORK, PATIENT_LIST_CACHE_KEY].map((name) => loadCachedView<PatientRow[]>(client, name)),
   );
-  const lines = lists.flatMap((list) => list ?? []);
-  return lines.find(({ id, person }) => id === toHex(patient) && person.name !== '')?.person;
+  const rows = lists.flatMap((list) => list ?? []);
+  return rows.find(({ id, person }) => id === toHex(patient) && person.name !== '')?.person;
 }
 
 /** What the list said last. */
@@ -66,15 +66,15 @@ export const cachedWorkList = (client: PhrClient): Promise<WorkListRow[] | undef
 export async function workList(
   context: WorkerContext,
   last: WorkListRow[] | undefined,
-  show: (lines: WorkListRow[]) => void,
+  show: (rows: WorkListRow[]) => void,
 ): Promise<WorkListRow[]> {
   const { client } = context.signedIn();
-  const known = new Map(last?.map((line) => [line.id, line]));
-  const lines = (await patientRows(context)).filter(({ state }) => state === 'in-charge');
+  const known = new Map(last?.map((row) => [row.id, row]));
+  const rows = (await patientRows(context)).filter(({ state }) => state === 'in-charge');
   const made = await buildRowsIncrementally(
     context,
-    lines,
-    (self, line) => workListRow(self, line, known.get(line.id)),
+    rows,
+    (chart, row) => workListRow(chart, row, known.get(row.id)),
     (some) => {
       // The last visit may have ended before its list was whole.
       if (some.length <= (last?.length ?? 0)) return;
@@ -92,23 +92,23 @@ export async function getPatientBanner(
   context: WorkerContext,
   input: { patient: string },
 ): Promise<BannerView> {
-  const self = await requireInCharge(context, input.patient);
-  return identityBanner((await cachedPatientIdentity(self)) ?? (await loadPatientIdentity(self)));
+  const chart = await requireInCharge(context, input.patient);
+  return identityBanner((await cachedPatientIdentity(chart)) ?? (await loadPatientIdentity(chart)));
 }
 
-const byNews = (lines: readonly WorkListRow[]): WorkListRow[] =>
-  lines.toSorted((a, b) => b.abnormal - a.abnormal || (b.newestMs ?? 0) - (a.newestMs ?? 0));
+const byNews = (rows: readonly WorkListRow[]): WorkListRow[] =>
+  rows.toSorted((a, b) => b.abnormal - a.abnormal || (b.newestMs ?? 0) - (a.newestMs ?? 0));
 
 /** @param known as it was last time: it stands where nothing has changed */
 async function workListRow(
-  self: ChartAccess,
-  line: PatientRow,
+  chart: ChartAccess,
+  row: PatientRow,
   known: WorkListRow | undefined,
 ): Promise<WorkListRow> {
-  if (isRowCurrent(line, known) && Date.now() < (known.untilMs ?? Number.POSITIVE_INFINITY))
-    return { ...known, ...line, person: known.person };
-  const news = await newsOf(self);
-  return { ...line, ...news, person: await tryLoadPatientIdentity(self) };
+  if (isRowCurrent(row, known) && Date.now() < (known.untilMs ?? Number.POSITIVE_INFINITY))
+    return { ...known, ...row, person: known.person };
+  const news = await newsOf(chart);
+  return { ...row, ...news, person: await tryLoadPatientIdentity(chart) };
 }
 
 async function newsOf({ client, patient, options }: ChartAccess): Promise<News> {

@@ -45,33 +45,38 @@ export async function saveAppointment(
   input: SaveAppointmentInput,
 ): Promise<WriteResult> {
   const { entry, record } = input;
-  const self = await requireWriteAccess(context, input.patient);
+  const chart = await requireWriteAccess(context, input.patient);
   if (entry.what.trim() === '' || Number.isNaN(Date.parse(entry.start)) || !(entry.minutes > 0))
     throw new ClientError('input-invalid', { what: 'appointment' });
-  const by = { id: crypto.randomUUID(), subject: patientReference(self), now: new Date().toISOString() };
+  const by = { id: crypto.randomUUID(), subject: patientReference(chart), now: new Date().toISOString() };
   if (record !== '') {
-    const before = await recordById(self, record);
+    const before = await recordById(chart, record);
     const resource = appointmentResource(entry, by, openedResource(before));
     // It is looked for in its month.
-    return replaceRecord(self, before, resource, clinicalMonthOf(resource));
+    return replaceRecord(chart, before, resource, clinicalMonthOf(resource));
   }
   const make = () => {
     const resource = appointmentResource(entry, by);
-    return [toUploadRecord(self, { bytes: new TextEncoder().encode(JSON.stringify(resource)), resource })];
+    return [toUploadRecord(chart, { bytes: new TextEncoder().encode(JSON.stringify(resource)), resource })];
   };
-  const [written] = await saveForm(self.client, { patient: self.patient, input: entry }, make, self.options);
-  return toWriteResult(self, written);
+  const [written] = await saveForm(
+    chart.client,
+    { patient: chart.patient, input: entry },
+    make,
+    chart.options,
+  );
+  return toWriteResult(chart, written);
 }
 
 export async function cancelAppointment(
   context: WorkerContext,
   { patient, record }: RecordLocator,
 ): Promise<WriteResult> {
-  const self = await requireWriteAccess(context, patient);
-  const before = await recordById(self, record);
+  const chart = await requireWriteAccess(context, patient);
+  const before = await recordById(chart, record);
   const stored = openedResource(before);
   if (stored.resourceType !== 'Appointment') throw new ClientError('not-found', { what: 'appointment' });
-  return replaceRecord(self, before, cancelledAppointment(stored, new Date().toISOString()));
+  return replaceRecord(chart, before, cancelledAppointment(stored, new Date().toISOString()));
 }
 
 /** Appointments that lie ahead, the next first. Those of former months are not opened. */
@@ -79,14 +84,14 @@ export async function listUpcomingAppointments(
   context: WorkerContext,
   input: { patient: string },
 ): Promise<AppointmentView[]> {
-  const self = await requireWriteAccess(context, input.patient);
-  const found = await findHits(self, { keywords: ['type:Appointment'] });
+  const chart = await requireWriteAccess(context, input.patient);
+  const found = await findHits(chart, { keywords: ['type:Appointment'] });
   // Yesterday is still today somewhere; `all` comes after every month.
   const month = new Date(Date.now() - 86_400_000).toISOString().slice(0, 7);
   const hits = found.hits.filter(({ compartment }) => compartment.period >= month);
-  const records = await openHits(self, hits);
+  const records = await openHits(chart, hits);
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
-  return upcomingAppointments(await loadDisplayContext(self, records)).flatMap(({ resource, ...rest }) => {
+  return upcomingAppointments(await loadDisplayContext(chart, records)).flatMap(({ resource, ...rest }) => {
     const id = ids.get(resource);
     return id === undefined ? [] : [{ id, ...rest }];
   });

@@ -46,38 +46,38 @@ export async function hasEntries(
 }
 
 export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<WriteResult> {
-  const self = await requireWriteAccess(context, input.patient);
-  const { client, options } = self;
+  const chart = await requireWriteAccess(context, input.patient);
+  const { client, options } = chart;
   const by = {
     id: crypto.randomUUID(),
-    subject: patientReference(self),
+    subject: patientReference(chart),
     author: toHex(client.keys.id),
     isProfessional: isDoctor(context),
     now: new Date().toISOString(),
   };
   if (input.record !== '') {
-    const before = await recordById(self, input.record);
-    return replaceRecord(self, before, keyInformationResource(input.entry, by, openedResource(before)));
+    const before = await recordById(chart, input.record);
+    return replaceRecord(chart, before, keyInformationResource(input.entry, by, openedResource(before)));
   }
   const make = () => {
     const resource = keyInformationResource(input.entry, by);
     // Checked by the schema of its type.
     const bytes = encodeResource(resource as unknown as Authored<'Condition'>);
     // Filed under today, when it holds: under the month of its onset, a running share would miss an allergy since 2010.
-    return [toUploadRecord(self, { bytes, resource, month: by.now.slice(0, 7) })];
+    return [toUploadRecord(chart, { bytes, resource, month: by.now.slice(0, 7) })];
   };
-  const [written] = await saveForm(client, { patient: self.patient, input: input.entry }, make, options);
-  return toWriteResult(self, written);
+  const [written] = await saveForm(client, { patient: chart.patient, input: input.entry }, make, options);
+  return toWriteResult(chart, written);
 }
 
 /** It stays readable, and counts for nothing any more. */
 export async function markEnteredInError(context: WorkerContext, input: RecordLocator): Promise<WriteResult> {
-  const self = await requireWriteAccess(context, input.patient);
-  const before = await recordById(self, input.record);
+  const chart = await requireWriteAccess(context, input.patient);
+  const before = await recordById(chart, input.record);
   const stored = openedResource(before);
   const lastUpdated = new Date().toISOString();
   return replaceRecord(
-    self,
+    chart,
     before,
     enteredInErrorCopy(stored, { resourceType: stored.resourceType, meta: { lastUpdated } }),
   );
@@ -85,22 +85,22 @@ export async function markEnteredInError(context: WorkerContext, input: RecordLo
 
 /** A new version in the place of the old one: whoever may read that reads this. `period`: where its date has changed. */
 export async function replaceRecord(
-  self: ChartAccess,
+  chart: ChartAccess,
   before: OpenedRecord,
   resource: Resource,
   period = before.hit.compartment.period,
 ): Promise<WriteResult> {
-  const { client, patient, options } = self;
+  const { client, patient, options } = chart;
   const hit = { ...before.hit, compartment: { ...before.hit.compartment, period } };
   const version = buildNextVersion({ hit }, resource, toHex(client.keys.id));
   const [written] = await client.records.upload({ patient, records: [version] }, options);
-  const opened = openedRecordCache(self);
+  const opened = openedRecordCache(chart);
   if (written !== undefined)
     opened.set(toHex(before.hit.recordId), {
       ...before,
       hit: { ...before.hit, amendedBy: written.recordId },
     });
-  return toWriteResult(self, written);
+  return toWriteResult(chart, written);
 }
 
 /** Whether what was just saved has not reached the patient's emergency summary. */

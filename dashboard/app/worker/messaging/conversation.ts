@@ -53,7 +53,7 @@ export interface ConversationView {
 
 /** The record in which two people write to each other. */
 interface ConversationContext {
-  readonly self: ChartAccess;
+  readonly chart: ChartAccess;
   readonly doctor: Uint8Array;
   readonly isOpen: boolean;
 }
@@ -61,29 +61,29 @@ interface ConversationContext {
 /** @param person the other of the two, hex @throws ClientError `no-access` unless one of them is, or was, the other's doctor */
 async function conversationContext(context: WorkerContext, person: string): Promise<ConversationContext> {
   if (isDoctor(context)) {
-    const self = await requireInCharge(context, person);
-    return { self, doctor: self.client.keys.id, isOpen: true };
+    const chart = await requireInCharge(context, person);
+    return { chart, doctor: chart.client.keys.id, isOpen: true };
   }
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   const doctor = parseHexId(person);
-  const assignment = await self.client.care.assignment(self.patient, doctor, self.options);
+  const assignment = await chart.client.care.assignment(chart.patient, doctor, chart.options);
   if (assignment?.status !== 'active' && assignment?.status !== 'ended')
     throw new ClientError('no-access', { what: 'not in charge' });
-  return { self, doctor, isOpen: assignment.status === 'active' };
+  return { chart, doctor, isOpen: assignment.status === 'active' };
 }
 
 export async function getConversation(
   context: WorkerContext,
   { person, count }: { person: string; count: number },
 ): Promise<ConversationView> {
-  const place = await conversationContext(context, person);
-  const { self, doctor, isOpen } = place;
-  const { client, patient, options } = self;
-  const name = await nameOfOther(place);
+  const conversation = await conversationContext(context, person);
+  const { chart, doctor, isOpen } = conversation;
+  const { client, patient, options } = chart;
+  const name = await nameOfOther(conversation);
   const view = async (part: Parameters<typeof findMessages>[2]): Promise<ConversationView> => {
     const { hits, height } = await findMessages(client, { patient, doctor }, part, options);
-    const records = await openHits(self, hits.slice(0, count));
-    const messages = records.toReversed().flatMap((record) => messageIn(self, record));
+    const records = await openHits(chart, hits.slice(0, count));
+    const messages = records.toReversed().flatMap((record) => messageIn(chart, record));
     return { name, isOpen, messages, left: Math.max(0, hits.length - count), height };
   };
   // The newest of a long life are there before the rest was read.
@@ -91,9 +91,9 @@ export async function getConversation(
   return await view({});
 }
 
-async function nameOfOther({ self, doctor }: ConversationContext): Promise<string> {
-  const { client, options } = self;
-  if (equalBytes(doctor, client.keys.id)) return (await tryLoadPatientIdentity(self)).name;
+async function nameOfOther({ chart, doctor }: ConversationContext): Promise<string> {
+  const { client, options } = chart;
+  if (equalBytes(doctor, client.keys.id)) return (await tryLoadPatientIdentity(chart)).name;
   return (await lookUpNames(client, [toHex(doctor)], options)).get(toHex(doctor)) ?? '';
 }
 
@@ -122,17 +122,17 @@ export interface SendMessageInput {
 
 /** A sealed record of the patient, as any other: all who look after her can open it. */
 export async function sendChatMessage(context: WorkerContext, input: SendMessageInput): Promise<WriteResult> {
-  const place = await conversationContext(context, input.person);
-  const { self, doctor, isOpen } = place;
+  const conversation = await conversationContext(context, input.person);
+  const { chart, doctor, isOpen } = conversation;
   const text = input.text.trim();
   if (text === '' || text.length > MESSAGE_LENGTH_MAX)
     throw new ClientError('input-invalid', { what: 'message' });
   if (!isOpen) throw new ClientError('no-access', { what: 'not in charge' });
-  const [from, to] = await partiesOf(place);
+  const [from, to] = await partiesOf(conversation);
   const make = () => {
     const resource = messageResource({
       id: crypto.randomUUID(),
-      subject: patientReference(self),
+      subject: patientReference(chart),
       from,
       to,
       sent: new Date().toISOString(),
@@ -141,19 +141,19 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
     });
     const words = [messageKeyword(toHex(doctor)), ...wordsOf(text)];
     const month = resource.sent.slice(0, 7);
-    return [toUploadRecord(self, { bytes: encodeResource(resource), resource, month, words })];
+    return [toUploadRecord(chart, { bytes: encodeResource(resource), resource, month, words })];
   };
-  const form = { patient: self.patient, input: { doctor: toHex(doctor), text, answers: input.answers } };
-  const [written] = await saveForm(self.client, form, make, self.options);
-  return toWriteResult(self, written);
+  const form = { patient: chart.patient, input: { doctor: toHex(doctor), text, answers: input.answers } };
+  const [written] = await saveForm(chart.client, form, make, chart.options);
+  return toWriteResult(chart, written);
 }
 
 /** Who writes, and to whom. */
-async function partiesOf(place: ConversationContext): Promise<[MessageParty, MessageParty]> {
-  const { client, patient, options } = place.self;
+async function partiesOf(conversation: ConversationContext): Promise<[MessageParty, MessageParty]> {
+  const { client, patient, options } = conversation.chart;
   const me = toHex(client.keys.id);
   const own = (await lookUpNames(client, [me], options)).get(me) ?? '';
-  const other = await nameOfOther(place);
+  const other = await nameOfOther(conversation);
   const isPatient = equalBytes(patient, client.keys.id);
   const party = (id: Uint8Array, type: MessageParty['type'], isOwn: boolean): MessageParty => ({
     id: toHex(id),
@@ -162,7 +162,7 @@ async function partiesOf(place: ConversationContext): Promise<[MessageParty, Mes
   });
   const [hers, theirs] = [
     party(patient, 'Patient', isPatient),
-    party(place.doctor, 'Practitioner', !isPatient),
+    party(conversation.doctor, 'Practitioner', !isPatient),
   ];
   return isPatient ? [hers, theirs] : [theirs, hers];
 }

@@ -30,12 +30,12 @@ export interface AuditEntryView {
   timeMs: number;
   transaction: string;
   grant: string;
-  certainty: AuditAssurance;
+  assurance: AuditAssurance;
 }
 
 export interface AuditEntryPage {
   /** Newest first. */
-  lines: AuditEntryView[];
+  rows: AuditEntryView[];
   /** Lines before these, which were not read. */
   older: number;
 }
@@ -45,10 +45,10 @@ const FURTHER = 4;
 
 /** The newest `limit` lines, or more. */
 export async function loadAuditEntries(
-  self: ChartAccess,
+  chart: ChartAccess,
   limit: number,
 ): Promise<AuditEntryPage & { height: number }> {
-  const { client, patient, options } = self;
+  const { client, patient, options } = chart;
   const { entries, height, older: before } = await client.audit.newest(patient, { ...options, limit });
   const own = entries.filter(({ actor }) => equalBytes(actor, patient));
   const more =
@@ -56,37 +56,37 @@ export async function loadAuditEntries(
       ? await client.audit.newest(patient, { ...options, limit: FURTHER * limit, before })
       : { entries: [], older: before };
   return {
-    lines: await describeAuditEntries(self, [...entries, ...more.entries]),
+    rows: await describeAuditEntries(chart, [...entries, ...more.entries]),
     older: more.older,
     height,
   };
 }
 
 export async function describeAuditEntries(
-  self: ChartAccess,
-  lines: readonly NumberedAuditLine[],
+  chart: ChartAccess,
+  rows: readonly NumberedAuditLine[],
 ): Promise<AuditEntryView[]> {
-  const { client, patient, options } = self;
-  const ids = lines.flatMap(({ actor, subject }) => [
+  const { client, patient, options } = chart;
+  const ids = rows.flatMap(({ actor, subject }) => [
     toHex(actor),
     ...(subject === null ? [] : [toHex(subject)]),
   ]);
   const names = await lookUpNames(client, ids, options);
-  const actors = [...new Map(lines.map(({ actor }) => [toHex(actor), actor])).values()];
+  const actors = [...new Map(rows.map(({ actor }) => [toHex(actor), actor])).values()];
   const people = await client.read(actors.map(stateKeys.person), options);
   const own = toHex(patient);
   // Another patient acts for her only as a guardian.
   const isGuardian = (id: Uint8Array): boolean =>
     toHex(id) !== own && readPerson(people.get, id)?.role === 'patient';
-  if (actors.some(isGuardian) || lines.some(({ kind }) => kind.startsWith('guardianship.')))
-    await addGuardianNames(self, names);
-  return lines.map((line): AuditEntryView => {
-    const person = readPerson(people.get, line.actor);
-    const [actor, subject] = [toHex(line.actor), line.subject === null ? '' : toHex(line.subject)];
+  if (actors.some(isGuardian) || rows.some(({ kind }) => kind.startsWith('guardianship.')))
+    await addGuardianNames(chart, names);
+  return rows.map((row): AuditEntryView => {
+    const person = readPerson(people.get, row.actor);
+    const [actor, subject] = [toHex(row.actor), row.subject === null ? '' : toHex(row.subject)];
     return {
-      position: line.position,
-      kind: line.kind,
-      action: line.action ?? '',
+      position: row.position,
+      kind: row.kind,
+      action: row.action ?? '',
       actor,
       actorName: names.get(actor) ?? '',
       actorRole: person?.role ?? '',
@@ -94,12 +94,12 @@ export async function describeAuditEntries(
       isOwn: actor === own,
       subject,
       subjectName: names.get(subject) ?? '',
-      records: line.records.map(toHex),
-      height: line.height,
-      timeMs: line.timeMs,
-      transaction: toHex(line.transaction),
-      grant: line.grant === null ? '' : toHex(line.grant),
-      certainty: recordedBy(line.kind) === 'client' ? 'word' : 'construction',
+      records: row.records.map(toHex),
+      height: row.height,
+      timeMs: row.timeMs,
+      transaction: toHex(row.transaction),
+      grant: row.grant === null ? '' : toHex(row.grant),
+      assurance: recordedBy(row.kind) === 'client' ? 'word' : 'construction',
     };
   });
 }

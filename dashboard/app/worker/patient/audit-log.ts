@@ -29,23 +29,23 @@ export interface AuditView extends AuditEntryPage {
 }
 
 export async function getAuditLog(context: WorkerContext, { limit }: { limit: number }): Promise<AuditView> {
-  const self = ownChartAccess(context);
-  const [{ height, ...lines }, refusals] = await Promise.all([
-    loadAuditEntries(self, limit),
-    self.client.audit.refusals(self.options),
+  const chart = ownChartAccess(context);
+  const [{ height, ...rows }, refusals] = await Promise.all([
+    loadAuditEntries(chart, limit),
+    chart.client.audit.refusals(chart.options),
   ]);
   return {
-    ...lines,
-    refusals: await refusalRows(self, refusals),
-    proof: await proofAtHeight(self.client, height, self.options),
+    ...rows,
+    refusals: await refusalRows(chart, refusals),
+    proof: await proofAtHeight(chart.client, height, chart.options),
   };
 }
 
-async function refusalRows(self: ChartAccess, refusals: readonly NodeRefusal[]): Promise<RefusalRow[]> {
-  const own = toHex(self.patient);
+async function refusalRows(chart: ChartAccess, refusals: readonly NodeRefusal[]): Promise<RefusalRow[]> {
+  const own = toHex(chart.patient);
   const mine = refusals.filter(({ about }) => about?.patient === own);
   const delegates = mine.flatMap(({ about }) => (about === null ? [] : [about.delegate]));
-  const names = await lookUpNames(self.client, delegates, self.options);
+  const names = await lookUpNames(chart.client, delegates, chart.options);
   return mine
     .map(({ code, about, firstMs, lastMs, count }) => ({
       code,
@@ -62,15 +62,15 @@ async function refusalRows(self: ChartAccess, refusals: readonly NodeRefusal[]):
 export async function getAuditEntryProof(
   context: WorkerContext,
   input: { position: number },
-): Promise<{ line: AuditEntryView; signers: string[]; blockHash: string }> {
-  const self = ownChartAccess(context);
+): Promise<{ row: AuditEntryView; signers: string[]; blockHash: string }> {
+  const chart = ownChartAccess(context);
   const before = Number.isSafeInteger(input.position) ? input.position + 1 : 0;
-  const { entries } = await self.client.audit.newest(self.patient, { ...self.options, limit: 1, before });
-  const [line] = await describeAuditEntries(self, entries);
-  if (line?.position !== input.position) throw new ClientError('not-found', { what: 'line' });
-  const block = await self.client.chain.block(line.height, self.options);
-  const signers = block.signers.map((id) => institutionDisplayName(self.client, id));
-  return { line, signers, blockHash: toHex(block.hash) };
+  const { entries } = await chart.client.audit.newest(chart.patient, { ...chart.options, limit: 1, before });
+  const [row] = await describeAuditEntries(chart, entries);
+  if (row?.position !== input.position) throw new ClientError('not-found', { what: 'line' });
+  const block = await chart.client.chain.block(row.height, chart.options);
+  const signers = block.signers.map((id) => institutionDisplayName(chart.client, id));
+  return { row, signers, blockHash: toHex(block.hash) };
 }
 
 /** The list as a file: one that proves itself without a network, a table, or FHIR for other systems. */

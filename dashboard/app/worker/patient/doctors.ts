@@ -52,9 +52,9 @@ export async function acceptDoctor(
   context: WorkerContext,
   input: { doctor: string },
 ): Promise<{ height: number }> {
-  const self = ownChartAccess(context);
-  const { client, options } = self;
-  await writeOwnerOnce(self.client, self.patient, self.options);
+  const chart = ownChartAccess(context);
+  const { client, options } = chart;
+  await writeOwnerOnce(chart.client, chart.patient, chart.options);
   const { height } = await client.care.acceptAssignment(parseHexId(input.doctor), options);
   return { height };
 }

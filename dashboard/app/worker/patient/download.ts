@@ -21,9 +21,9 @@ export interface RecordDownload {
  * files as Binary.
  */
 export async function downloadAll(context: WorkerContext): Promise<RecordDownload> {
-  const self = ownChartAccess(context);
-  const { client, patient, options } = self;
-  const { records: all, isComplete } = await findAndOpenRecords(self, {});
+  const chart = ownChartAccess(context);
+  const { client, patient, options } = chart;
+  const { records: all, isComplete } = await findAndOpenRecords(chart, {});
   const attached = await openAttached(client.files, { patient, records: all }, options);
   const files = inlineOf(attached.found);
   const parts: BlobPart[] = [];

@@ -35,14 +35,14 @@ export interface EmergencyView {
 
 /** What a stranger would read; null when none was written. It may take all that was ever written to find it. */
 export async function getEmergencySummary(context: WorkerContext): Promise<SummaryView | null> {
-  const self = ownChartAccess(context);
-  const { hits } = await findHits(self, {
+  const chart = ownChartAccess(context);
+  const { hits } = await findHits(chart, {
     categories: ['emergency'],
     months: ['all'],
     keywords: [SUMMARY_KEYWORD],
   });
   const records = await openHits(
-    self,
+    chart,
     hits.filter(({ amendedBy }) => amendedBy === null),
   );
   // Two people may each have written a first one.
@@ -128,8 +128,8 @@ export async function endEmergencyAsPatient(
   context: WorkerContext,
   input: { id: string },
 ): Promise<{ height: number }> {
-  const self = ownChartAccess(context);
-  const { height } = await self.client.emergencies.end(parseHexId(input.id), self.options);
-  refreshSummaryInBackground(self);
+  const chart = ownChartAccess(context);
+  const { height } = await chart.client.emergencies.end(parseHexId(input.id), chart.options);
+  refreshSummaryInBackground(chart);
   return { height };
 }

@@ -53,8 +53,8 @@ export async function addGuardianNames(
 }
 
 export async function listGuardians(context: WorkerContext): Promise<GuardiansView> {
-  const self = ownChartAccess(context);
-  const { client, patient, options } = self;
+  const chart = ownChartAccess(context);
+  const { client, patient, options } = chart;
   const [mine, wards, head, rules] = await Promise.all([
     client.guardians.of(patient, options),
     client.guardians.wards(patient, options),
@@ -78,13 +78,12 @@ export async function listGuardians(context: WorkerContext): Promise<GuardiansVi
   return {
     hasObjections,
     guardians: await Promise.all(
-      guardianshipRows(patient, mine, head.time).map(async (line) => ({
-        ...line,
-        guardianName: await nameIn(mine, line.guardian),
-        changedMs: await blockTimeAt(client, line.changedHeight, options),
-        keys: await keysOf(self, line),
-        mayEnd:
-          line.state === 'proposed' || (hasObjections && isRunning(line) && !isVouchedFor(line.guardian)),
+      guardianshipRows(patient, mine, head.time).map(async (row) => ({
+        ...row,
+        guardianName: await nameIn(mine, row.guardian),
+        changedMs: await blockTimeAt(client, row.changedHeight, options),
+        keys: await keysOf(chart, row),
+        mayEnd: row.state === 'proposed' || (hasObjections && isRunning(row) && !isVouchedFor(row.guardian)),
       })),
     ),
     wards: await Promise.all(
@@ -93,11 +92,11 @@ export async function listGuardians(context: WorkerContext): Promise<GuardiansVi
           ward,
           all.filter(({ guardian }) => equalBytes(guardian, patient)),
           head.time,
-        ).map(async (line) => ({
-          ...line,
-          patientName: await nameIn(all, line.guardian),
-          changedMs: await blockTimeAt(client, line.changedHeight, options),
-          hasKeys: (await keysOf(self, line)) !== 'none',
+        ).map(async (row) => ({
+          ...row,
+          patientName: await nameIn(all, row.guardian),
+          changedMs: await blockTimeAt(client, row.changedHeight, options),
+          hasKeys: (await keysOf(chart, row)) !== 'none',
           isErasureRequested: (await client.erasure.requests(ward, options)).length > 0,
         })),
       ),
@@ -108,12 +107,12 @@ export async function listGuardians(context: WorkerContext): Promise<GuardiansVi
 const isRunning = ({ state }: GuardianshipRow): boolean => state !== 'ended' && state !== 'over';
 
 /** What somebody holds of a patient's keys: every new generation counts the serial up, and leaves out who is not in charge. */
-async function keysOf({ client, options }: ChartAccess, line: GuardianshipRow): Promise<GuardianRow['keys']> {
-  const [patient, holder] = [fromHex(line.patient), fromHex(line.guardian)];
+async function keysOf({ client, options }: ChartAccess, row: GuardianshipRow): Promise<GuardianRow['keys']> {
+  const [patient, holder] = [fromHex(row.patient), fromHex(row.guardian)];
   const keys = [stateKeys.kits(patient), ...inChargeKeys(patient), ...readerKeys(patient, holder)];
   const { get, header } = await client.read(keys, options);
   // Keys from an earlier guardianship do not count for this one.
-  if (isRunning(line) && !wasGivenKeys(get, patient, holder, header?.time ?? 0)) return 'none';
+  if (isRunning(row) && !wasGivenKeys(get, patient, holder, header?.time ?? 0)) return 'none';
   const serials = KEYRING_PLACES.flatMap((place) => {
     const entry = readKeyring(get, patient, holder, place);
     return entry === undefined ? [] : [entry.kitSerial ?? 0];

@@ -23,33 +23,33 @@ export interface PatientHome {
   isWhole: boolean;
 }
 
-const LINES_LOOKED_AT = 50;
+const AUDIT_SCAN_LIMIT = 50;
 
 export async function getPatientHome(context: WorkerContext): Promise<PatientHome> {
-  const self = ownChartAccess(context);
-  const { client, options } = self;
-  const [found, audit] = await Promise.all([waitingFor(self), loadAuditEntries(self, LINES_LOOKED_AT)]);
-  const visits = groupIntoVisits(audit.lines.filter(({ isOwn }) => !isOwn)).slice(0, 5);
+  const chart = ownChartAccess(context);
+  const { client, options } = chart;
+  const [found, audit] = await Promise.all([waitingFor(chart), loadAuditEntries(chart, AUDIT_SCAN_LIMIT)]);
+  const visits = groupIntoVisits(audit.rows.filter(({ isOwn }) => !isOwn)).slice(0, 5);
   return {
     proof: await proofAtHeight(client, audit.height, options),
     ...found,
     accesses: visits.flatMap((visit) =>
       visit.slice(0, 1).map((newest) => ({ ...newest, records: distinctRecords(visit) })),
     ),
-    accessCount: audit.lines.length + audit.older,
+    accessCount: audit.rows.length + audit.older,
     isWhole: audit.older === 0,
   };
 }
 
 /** What waits for her. */
 async function waitingFor(
-  self: ChartAccess,
+  chart: ChartAccess,
 ): Promise<Pick<PatientHome, 'requests' | 'assignments' | 'emergencies'>> {
-  const { client, patient, options } = self;
+  const { client, patient, options } = chart;
   const [requests, assignments, emergencies] = await Promise.all([
     countOpenRequests(client, options),
     client.care.assignments(patient, options),
-    emergenciesNow(self),
+    emergenciesNow(chart),
   ]);
   return {
     requests,
@@ -74,10 +74,10 @@ export async function countPatientTasks(context: WorkerContext): Promise<Record<
   };
 }
 
-async function emergenciesNow(self: ChartAccess): Promise<number> {
+async function emergenciesNow(chart: ChartAccess): Promise<number> {
   // Most patients have none, and one read of the count settles that.
-  const { get } = await self.client.read([listCountKey('emergencies-of', self.patient)], self.options);
-  if (readCount(get, 'emergencies-of', self.patient) === 0) return 0;
-  const notices = await self.client.emergencies.notices(self.options);
+  const { get } = await chart.client.read([listCountKey('emergencies-of', chart.patient)], chart.options);
+  if (readCount(get, 'emergencies-of', chart.patient) === 0) return 0;
+  const notices = await chart.client.emergencies.notices(chart.options);
   return notices.filter(({ emergency: { phase } }) => phase === 'waiting' || phase === 'open').length;
 }

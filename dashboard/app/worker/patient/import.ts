@@ -73,12 +73,12 @@ export async function previewImport(
   context: WorkerContext,
   input: ImportPreviewInput,
 ): Promise<ImportOverview> {
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   const { buildImportOverview } = await import('./importers.ts');
-  const file = await opened(input, patientReference(self), context.signal);
-  return await buildImportOverview(file, patientReference(self), {
+  const file = await opened(input, patientReference(chart), context.signal);
+  return await buildImportOverview(file, patientReference(chart), {
     onBytes: (done) => context.progress({ what: 'read', done, total: input.file.size }),
-    knownOf: () => knownPatients(self.client, self.patient, self.options),
+    knownOf: () => knownPatients(chart.client, chart.patient, chart.options),
   });
 }
 
@@ -106,21 +106,21 @@ export async function undoBrowserImport(
   context: WorkerContext,
   { ids, withdrawn }: Pick<BrowserImportReport, 'ids' | 'withdrawn'>,
 ): Promise<{ left: string[]; height: number }> {
-  const self = ownChartAccess(context);
-  const restored = await restoreWithdrawn(self.client, self.patient, withdrawn.map(fromHex), self.options);
+  const chart = ownChartAccess(context);
+  const restored = await restoreWithdrawn(chart.client, chart.patient, withdrawn.map(fromHex), chart.options);
   const all = [...withdrawn, ...ids];
   let left = all;
   let height = Math.max(0, ...restored.map((record) => record.height));
   while (left.length > 0 && !context.signal.aborted) {
     const going = left.slice(0, ERASED_MAX);
-    ({ height } = await self.client.erasure.erase(self.patient, going.map(fromHex), { summary: 'later' }));
-    for (const id of going) openedRecordCache(self).delete(id);
+    ({ height } = await chart.client.erasure.erase(chart.patient, going.map(fromHex), { summary: 'later' }));
+    for (const id of going) openedRecordCache(chart).delete(id);
     left = left.slice(ERASED_MAX);
     context.progress({ what: 'erased', done: all.length - left.length, total: all.length });
   }
-  const last = await loadCachedView<LastImport>(self.client, LAST);
-  saveCachedView(self.client, LAST, { ...last, ids: left, withdrawn: [] });
-  await tryRefreshSummary(self);
+  const last = await loadCachedView<LastImport>(chart.client, LAST);
+  saveCachedView(chart.client, LAST, { ...last, ids: left, withdrawn: [] });
+  await tryRefreshSummary(chart);
   return { left, height };
 }
 
@@ -132,23 +132,23 @@ const REJECTS_LISTED_MAX = 200;
  * report says where to go on: nothing is stored twice, and nothing is counted twice.
  */
 export async function importFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   // First: else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
-  await writeOwnerOnce(self.client, self.patient, self.options);
+  await writeOwnerOnce(chart.client, chart.patient, chart.options);
   const { name } = input.file;
-  const last = await loadCachedView<LastImport>(self.client, LAST);
+  const last = await loadCachedView<LastImport>(chart.client, LAST);
   const isAgain = input.isAgain === true || (last?.name === name && !isLeft(last));
   const report = await storeFile(context, { ...input, isAgain });
   const { ids, withdrawn } = report;
-  if (isLeft(report)) saveCachedView(self.client, LAST, { name, atMs: Date.now(), ids, withdrawn });
+  if (isLeft(report)) saveCachedView(chart.client, LAST, { name, atMs: Date.now(), ids, withdrawn });
   return report;
 }
 
 async function storeFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
-  const self = ownChartAccess(context);
-  const { format, items } = await opened(input, patientReference(self), context.signal);
+  const chart = ownChartAccess(context);
+  const { format, items } = await opened(input, patientReference(chart), context.signal);
   let report: BrowserImportReport =
-    input.resume ?? emptyReport(currentInstitutions(self.client).length, { size: input.file.size, format });
+    input.resume ?? emptyReport(currentInstitutions(chart.client).length, { size: input.file.size, format });
   let batch: UploadRecord[] = [];
   /** What the file has beside records since the last batch: it counts when that batch is stored. */
   let others: ImportItem[] = [];
@@ -156,10 +156,10 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
   let withdrawing: ImportItem[] = [];
   const flush = async (): Promise<void> => {
     const stored =
-      batch.length === 0 ? undefined : await uploadSkippingDuplicates(self, batch, input.isAgain);
+      batch.length === 0 ? undefined : await uploadSkippingDuplicates(chart, batch, input.isAgain);
     report = counted(report, { others, pending, ...stored });
-    const withdrawn = await withdrawImported(self.client, self.patient, withdrawing, {
-      signal: self.options.signal,
+    const withdrawn = await withdrawImported(chart.client, chart.patient, withdrawing, {
+      signal: chart.options.signal,
     });
     report = { ...report, withdrawn: [...report.withdrawn, ...withdrawn.map(toHex)] };
     [batch, others, withdrawing] = [[], [], []];
@@ -167,7 +167,7 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
   };
   try {
     for await (const item of items) {
-      if (item.kind === 'record') batch.push(toUploadRecord(self, item));
+      if (item.kind === 'record') batch.push(toUploadRecord(chart, item));
       else others.push(item);
       if (retractionIn(item) !== undefined) withdrawing.push(item);
       pending = item;
@@ -176,7 +176,7 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
       if (context.signal.aborted && batch.length === 0) return report;
     }
     await flush();
-    if (report.taken > 0) await tryRefreshSummary(self);
+    if (report.taken > 0) await tryRefreshSummary(chart);
     return { ...report, isDone: true, bytesRead: report.bytesTotal };
   } catch (error) {
     // Stopped by the person: what is stored is stored, the rest comes with the next start.
@@ -184,7 +184,7 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
     if (!(error instanceof RecordsError)) throw error;
     // A file that breaks off: what came before the break is whole, and is stored. The whole file begins anew.
     await flush();
-    if (report.taken > 0) await tryRefreshSummary(self);
+    if (report.taken > 0) await tryRefreshSummary(chart);
     return { ...report, isDone: true, checkpoint: null, failure: importFailure(error) };
   }
 }

@@ -19,7 +19,7 @@ export interface InstitutionView {
   /** Members that she could ask. */
   others: Institution[];
   /** Null when she asks nobody. */
-  wish: (Institution & { askedMs: number; receiveFromMs: number; isDue: boolean }) | null;
+  pendingMove: (Institution & { askedMs: number; receiveFromMs: number; isDue: boolean }) | null;
   /** New keys for the account: neither can she ask meanwhile, nor be received. */
   isRecovering: boolean;
   /** What she said of herself to her present home, to begin with. */
@@ -32,19 +32,19 @@ export async function getInstitution(context: WorkerContext): Promise<Institutio
     [stateKeys.person(patient), stateKeys.move(patient), stateKeys.recovery(patient)],
     options,
   );
-  const self = readPerson(proven.get, patient);
-  if (self === undefined) throw new ClientError('not-found', { what: 'person' });
-  const [profile, head] = await Promise.all([readableProfile(client, self, options), client.head(options)]);
+  const chart = readPerson(proven.get, patient);
+  if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
+  const [profile, head] = await Promise.all([readableProfile(client, chart, options), client.head(options)]);
   const members = currentInstitutions(client);
-  const isMember = members.some(({ id }) => equalBytes(id, self.home));
+  const isMember = members.some(({ id }) => equalBytes(id, chart.home));
   const move = readMove(proven.get, patient);
   return {
-    home: { id: toHex(self.home), name: institutionDisplayName(client, self.home), isMember },
+    home: { id: toHex(chart.home), name: institutionDisplayName(client, chart.home), isMember },
     others: members
-      .filter(({ id }) => !equalBytes(id, self.home))
+      .filter(({ id }) => !equalBytes(id, chart.home))
       .map(({ id, name }) => ({ id: toHex(id), name }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    wish:
+    pendingMove:
       move === undefined
         ? null
         : {
@@ -70,11 +70,11 @@ export async function requestMove(
   return { height };
 }
 
-/** Takes the wish back: on the ledger, a wish for the present home. */
+/** Cancels a pending move. On the ledger this is a request to move to the current institution. */
 export async function cancelMove(context: WorkerContext): Promise<{ height: number }> {
   const { client, options } = ownChartAccess(context);
-  const self = await client.people.myself(options);
-  if (self === undefined) throw new ClientError('not-found', { what: 'person' });
-  const { height } = await client.people.move({ home: self.home }, options);
+  const chart = await client.people.myself(options);
+  if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
+  const { height } = await client.people.move({ home: chart.home }, options);
   return { height };
 }

@@ -40,29 +40,29 @@ export interface RequestRow {
 }
 
 export async function listGrants(context: WorkerContext): Promise<GrantRow[]> {
-  const self = ownChartAccess(context);
-  const { client, patient, options } = self;
+  const chart = ownChartAccess(context);
+  const { client, patient, options } = chart;
   const [all, running, terms] = await Promise.all([
     client.sharing.grantsOf(patient, options),
     client.sharing.running(patient, options),
-    loadRecordedTerms(self),
+    loadRecordedTerms(chart),
   ]);
   const ids = all.flatMap(({ delegate, issuer }) => [toHex(delegate), toHex(issuer)]);
-  const [names, roles] = await Promise.all([lookUpNames(client, ids, options), rolesOf(self, ids)]);
+  const [names, roles] = await Promise.all([lookUpNames(client, ids, options), rolesOf(chart, ids)]);
   const studyOf = async ({ id, delegate, state }: GivenShare): Promise<Study | null> => {
     if (state !== 'running' || roles.get(delegate) !== 'researcher') return null;
     const asked = all.find((one) => toHex(one.id) === id)?.request ?? null;
     // A share is listed, and can be taken back, also when its request went to a doctor or can not be read.
     return asked === null ? null : await requestedStudy(client, toHex(asked), options).catch(() => null);
   };
-  const lines = await mapConcurrently(groupGrantsIntoShares(all, terms, names, running), async (share) => ({
+  const rows = await mapConcurrently(groupGrantsIntoShares(all, terms, names, running), async (share) => ({
     ...share,
     study: await studyOf(share),
     delegateRole: roles.get(share.delegate) ?? '',
     issuerName: names.get(share.issuer) ?? '',
     isOwn: share.issuer === toHex(patient),
   }));
-  return lines.toSorted((a, b) => b.createdMs - a.createdMs);
+  return rows.toSorted((a, b) => b.createdMs - a.createdMs);
 }
 
 async function rolesOf(
@@ -93,14 +93,14 @@ export async function revokePatientShare(
 export async function listPatientRequests(
   context: WorkerContext,
   { limit }: { limit: number },
-): Promise<{ lines: RequestRow[]; older: number }> {
-  const self = ownChartAccess(context);
-  const newest = (way: 'received' | 'about') =>
-    self.client.sharing.newestRequests(way, { ...self.options, limit });
+): Promise<{ rows: RequestRow[]; older: number }> {
+  const chart = ownChartAccess(context);
+  const newest = (direction: 'received' | 'about') =>
+    chart.client.sharing.newestRequests(direction, { ...chart.options, limit });
   const [toHer, aboutHer] = await Promise.all([newest('received'), newest('about')]);
-  const toOthers = aboutHer.entries.filter(({ to }) => !equalBytes(to, self.patient));
+  const toOthers = aboutHer.entries.filter(({ to }) => !equalBytes(to, chart.patient));
   const older = Math.max(toHer.older, aboutHer.older);
-  return { lines: await requestRows(self, [...toHer.entries, ...toOthers]), older };
+  return { rows: await requestRows(chart, [...toHer.entries, ...toOthers]), older };
 }
 
 async function requestRows(
@@ -118,7 +118,7 @@ async function requestRows(
       options,
     ),
   ]);
-  const lines = requested.map((request) => {
+  const rows = requested.map((request) => {
     const person = readPerson(get, request.from);
     const to = toHex(request.to);
     return {
@@ -129,7 +129,7 @@ async function requestRows(
       home: person === undefined ? '' : institutionDisplayName(client, person.home),
     };
   });
-  return lines.toSorted((one, other) => other.timeMs - one.timeMs);
+  return rows.toSorted((one, other) => other.timeMs - one.timeMs);
 }
 
 const requestRow = ({ id, from, status, timeMs, height, grant }: GrantRequest) => ({
@@ -145,15 +145,15 @@ export async function getPatientRequest(
   context: WorkerContext,
   input: { id: string },
 ): Promise<RequestRow & { study: Study | null; message: string; speciality: string }> {
-  const self = ownChartAccess(context);
-  const { client, options } = self;
+  const chart = ownChartAccess(context);
+  const { client, options } = chart;
   const found = await getIncomingRequest(client, input.id, options);
-  const [line] = await requestRows(self, [found]);
-  if (line === undefined) throw new ClientError('not-found', { what: 'request' });
+  const [row] = await requestRows(chart, [found]);
+  if (row === undefined) throw new ClientError('not-found', { what: 'request' });
   const person = await client.people.find(found.from, options);
   const profile = person === undefined ? null : await readableProfile(client, person, options);
   return {
-    ...line,
+    ...row,
     ...splitStudyMessage((await client.sharing.message(found, options)) ?? ''),
     speciality: profile?.speciality ?? '',
   };

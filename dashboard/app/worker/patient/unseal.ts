@@ -61,10 +61,10 @@ export async function unsealWithCode(
   context: WorkerContext,
   { code }: { code: string },
 ): Promise<UnsealResult> {
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   const root = rootFromRecoveryCode(code);
   try {
-    return opened(await self.client.recoveries.regainWith(root, self.options));
+    return opened(await chart.client.recoveries.regainWith(root, chart.options));
   } finally {
     root.fill(0);
   }
@@ -75,16 +75,16 @@ export async function unsealWithDeposit(
   context: WorkerContext,
   { passphrase }: { passphrase: string },
 ): Promise<UnsealResult> {
-  const self = ownChartAccess(context);
-  const regained = await self.client.recoveries.regain(passphrase === '' ? null : passphrase, self.options);
+  const chart = ownChartAccess(context);
+  const regained = await chart.client.recoveries.regain(passphrase === '' ? null : passphrase, chart.options);
   regained.former.root.fill(0);
   return opened(regained);
 }
 
 /** An empty record in the place of one that nobody can open any more. @throws ClientError `contended` */
 export async function startNewRecord(context: WorkerContext): Promise<{ height: number }> {
-  const self = ownChartAccess(context);
-  const { height } = await self.client.recoveries.startAnew(self.options);
+  const chart = ownChartAccess(context);
+  const { height } = await chart.client.recoveries.startAnew(chart.options);
   return { height };
 }
 

@@ -67,15 +67,15 @@ export async function uploadDocument(context: WorkerContext, input: DocumentInpu
 }
 
 async function send(context: WorkerContext, input: DocumentInput): Promise<WriteResult> {
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   const { file, upload, resumes } = input;
   const contentType = file.type === '' ? UNNAMED_TYPE : file.type;
-  const uploaded = await self.client.files.upload(
+  const uploaded = await chart.client.files.upload(
     {
-      patient: self.patient,
+      patient: chart.patient,
       source: blobSource(file),
       mediaType: contentType,
-      describe: (place) => shownAs(self, { ...input, ...place, contentType }),
+      describe: (place) => shownAs(chart, { ...input, ...place, contentType }),
       ...(resumes === undefined ? {} : { resumes }),
       gate: async () => await paused.get(upload)?.promise,
       onProgress: (progress) => context.progress(stepOf(progress)),
@@ -92,17 +92,17 @@ async function send(context: WorkerContext, input: DocumentInput): Promise<Write
 
 /** The record that shows the file, and in whose compartment the parts lie: by its date alone. */
 function shownAs(
-  self: ChartAccess,
+  chart: ChartAccess,
   file: { url: string; size: number; contentType: string; title: string; date: string },
 ): UploadRecord {
-  const subject = patientReference(self);
+  const subject = patientReference(chart);
   const reference = documentReference({
     ...file,
     id: crypto.randomUUID(),
     subject,
     period: singleDayPeriod(file.date),
   });
-  return resourceRecord(reference, { bytes: encodeResource(reference), author: toHex(self.patient) });
+  return resourceRecord(reference, { bytes: encodeResource(reference), author: toHex(chart.patient) });
 }
 
 /**
@@ -113,10 +113,10 @@ export async function eraseUnfinishedUpload(
   context: WorkerContext,
   { file, size, title, date }: DiscardInput,
 ): Promise<{ parts: number; height: number | null }> {
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   const url = `urn:phr-mesh:file:${file}`;
-  const { category, month } = shownAs(self, { url, size, contentType: UNNAMED_TYPE, title, date });
-  const { client, patient, options } = self;
+  const { category, month } = shownAs(chart, { url, size, contentType: UNNAMED_TYPE, title, date });
+  const { client, patient, options } = chart;
   return await client.files.discard({ patient, file, category, month }, options);
 }
 

@@ -4,18 +4,18 @@ import type { AuditEntryView } from './audit-entries.ts';
 const VISIT_MS = 30 * 60_000;
 const IN_STEPS = /^access\.(request|search|report(open|search))$/;
 
-/** Lines in a row of each kind that belong to one visit, newest first. */
-export function groupIntoVisits(lines: readonly AuditEntryView[]): AuditEntryView[][] {
+/** Groups consecutive audit entries that belong to one visit, newest first. */
+export function groupIntoVisits(rows: readonly AuditEntryView[]): AuditEntryView[][] {
   const visits: AuditEntryView[][] = [];
   const latest = new Map<string, AuditEntryView[]>();
-  for (const line of lines) {
-    const act = `${line.kind}${line.action}`;
-    const key = `${line.actor}/${act}/${line.grant}`;
+  for (const row of rows) {
+    const act = `${row.kind}${row.action}`;
+    const key = `${row.actor}/${act}/${row.grant}`;
     const visit = latest.get(key);
-    const sinceMs = (visit?.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY) - line.timeMs;
-    if (visit !== undefined && IN_STEPS.test(act) && sinceMs < VISIT_MS) visit.push(line);
+    const sinceMs = (visit?.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY) - row.timeMs;
+    if (visit !== undefined && IN_STEPS.test(act) && sinceMs < VISIT_MS) visit.push(row);
     else {
-      const begun = [line];
+      const begun = [row];
       visits.push(begun);
       latest.set(key, begun);
     }

@@ -6,7 +6,7 @@ import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
-/** The signed-in patient: her client, her id, and what every call to the network takes. */
+/** Access to one patient's chart: the reader's client, the patient's id and the options for network calls. */
 export interface ChartAccess {
   client: PhrClient;
   patient: Uint8Array;
@@ -14,7 +14,7 @@ export interface ChartAccess {
     signal: AbortSignal;
     onProgress: (step: ProgressStep) => void;
   };
-  /** For who has no keys of the record: the share through which it is read. */
+  /** The share through which the chart is read, if the reader does not hold its keys. */
   share?: ShareReader;
 }
 
@@ -41,9 +41,9 @@ export async function doctorAssignments(
 
 /** @throws ClientError `no-access` unless the doctor is in charge now */
 export async function requireInCharge(context: WorkerContext, patient: string): Promise<ChartAccess> {
-  const self = patientChartAccess(context, patient);
-  const { client, options } = self;
-  const assignment = await client.care.assignment(self.patient, client.keys.id, options);
+  const chart = patientChartAccess(context, patient);
+  const { client, options } = chart;
+  const assignment = await client.care.assignment(chart.patient, client.keys.id, options);
   if (assignment?.status !== 'active') throw new ClientError('no-access', { what: 'not in charge' });
-  return self;
+  return chart;
 }

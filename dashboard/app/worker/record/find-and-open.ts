@@ -45,22 +45,22 @@ export function recentMonths(count: number, nowMs: number): string[] {
 
 /** Finds with proofs, and opens what is new. */
 export async function findAndOpenRecords(
-  self: ChartAccess,
+  chart: ChartAccess,
   init: ChartQuery,
 ): Promise<{ records: OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
-  const found = await findHits(self, init);
-  const records = await openHits(self, found.hits);
+  const found = await findHits(chart, init);
+  const records = await openHits(chart, found.hits);
   return {
     records,
-    proof: await searchProofView(self.client, found, self.options),
+    proof: await searchProofView(chart.client, found, chart.options),
     isComplete: found.complete,
   };
 }
 
 /** Opens what was not opened before; what was is reported again once its audit line is an hour old. */
-export async function openHits(self: ChartAccess, hits: readonly Hit[]): Promise<OpenedRecord[]> {
-  const { client, share, options } = self;
-  const cache = openedRecordCache(self);
+export async function openHits(chart: ChartAccess, hits: readonly Hit[]): Promise<OpenedRecord[]> {
+  const { client, share, options } = chart;
+  const cache = openedRecordCache(chart);
   const fresh = hits.filter(({ recordId }) => !cache.has(toHex(recordId)));
   if (share !== undefined) await share.open(fresh, options);
   else {
@@ -102,18 +102,18 @@ export async function findHits(
 }
 
 /** One record of the patient, opened; from this sign-in's memory when it was opened before. */
-export async function recordById(self: ChartAccess, id: string): Promise<OpenedRecord> {
-  const known = openedRecordCache(self).get(id);
+export async function recordById(chart: ChartAccess, id: string): Promise<OpenedRecord> {
+  const known = openedRecordCache(chart).get(id);
   // The cache holds every patient of this sign-in, and the reader's right was checked for this one only.
-  if (known !== undefined && equalBytes(known.hit.patient, self.patient)) {
-    if (self.share === undefined) await self.client.records.reopened([known.hit], self.options);
+  if (known !== undefined && equalBytes(known.hit.patient, chart.patient)) {
+    if (chart.share === undefined) await chart.client.records.reopened([known.hit], chart.options);
     return known;
   }
   parseHexId(id);
   // Which compartment it lies in is not on the ledger: it is found among all.
-  const { hits } = await findHits(self, {});
+  const { hits } = await findHits(chart, {});
   const [opened] = await openHits(
-    self,
+    chart,
     hits.filter(({ recordId }) => toHex(recordId) === id),
   );
   if (opened === undefined) throw new ClientError('not-found', { what: 'record' });

@@ -45,8 +45,8 @@ export interface KeyInformationView {
 const owners = new WeakMap<PhrClient, Map<string, Resource>>();
 
 /** Everything of a whole life that may hold today, opened. */
-export async function keyInformationRecords(self: ChartAccess) {
-  return await findAndOpenRecords(self, {
+export async function keyInformationRecords(chart: ChartAccess) {
+  return await findAndOpenRecords(chart, {
     categories: KEY_INFORMATION_CATEGORIES,
     anyOf: KEY_INFORMATION_KEYWORDS,
     isByPeople: true,
@@ -55,51 +55,55 @@ export async function keyInformationRecords(self: ChartAccess) {
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */
 export async function patientIdentity(
-  self: ChartAccess,
+  chart: ChartAccess,
   records: readonly OpenedRecord[],
 ): Promise<Resource | undefined> {
   const inRecord = records
     .map((record) => parseRecordResource(record))
-    .find((resource) => resource !== undefined && isOwner(resource, self.patient));
-  return inRecord ?? (await identityFromAccount(self));
+    .find((resource) => resource !== undefined && isOwner(resource, chart.patient));
+  return inRecord ?? (await identityFromAccount(chart));
 }
 
 /** What one record is read with: everything of this patient that was opened in this sign-in. */
 export async function loadDisplayContext(
-  self: ChartAccess,
+  chart: ChartAccess,
   records: readonly OpenedRecord[],
 ): Promise<RecordContext> {
-  const { patient } = self;
+  const { patient } = chart;
   const byId = new Map(
-    [...openedRecordCache(self)].filter(([, { hit }]) => equalBytes(hit.patient, patient)),
+    [...openedRecordCache(chart)].filter(([, { hit }]) => equalBytes(hit.patient, patient)),
   );
   for (const record of records) byId.set(toHex(record.hit.recordId), record);
   const all = [...byId.values()];
-  return buildDisplayContext(all, await patientIdentity(self, all));
+  return buildDisplayContext(all, await patientIdentity(chart, all));
 }
 
 /** As far as the reader may open it. */
-export async function loadKeyInformation(self: ChartAccess): Promise<KeyInformationView> {
+export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInformationView> {
   try {
-    const { records, proof, isComplete } = await keyInformationRecords(self);
-    const ground = buildDisplayContext(records, await patientIdentity(self, records));
+    const { records, proof, isComplete } = await keyInformationRecords(chart);
+    const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
     // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
-    const gap = self.share === undefined ? null : 'unshared';
-    const { banner, sections } = buildKeyInformationView(ground, records, isComplete ? gap : 'incomplete');
-    return { banner: self.share?.withPatientName(banner) ?? banner, sections, proof };
+    const gap = chart.share === undefined ? null : 'unshared';
+    const { banner, sections } = buildKeyInformationView(
+      displayContext,
+      records,
+      isComplete ? gap : 'incomplete',
+    );
+    return { banner: chart.share?.withPatientName(banner) ?? banner, sections, proof };
   } catch (error) {
-    if (!(error instanceof ClientError) || self.options.signal.aborted) throw error;
+    if (!(error instanceof ClientError) || chart.options.signal.aborted) throw error;
     // A page is worth more without it than not at all, as long as it says so.
-    const ground = buildDisplayContext([], await patientIdentity(self, []));
-    const { banner, sections } = buildKeyInformationView(ground, [], 'unread');
+    const displayContext = buildDisplayContext([], await patientIdentity(chart, []));
+    const { banner, sections } = buildKeyInformationView(displayContext, [], 'unread');
     return { banner, sections, proof: null };
   }
 }
 
 /** Who she is by her account, before anything of her record has been read. */
-export async function identityOnlyView(self: ChartAccess): Promise<KeyInformationView> {
+export async function identityOnlyView(chart: ChartAccess): Promise<KeyInformationView> {
   const { banner, sections } = buildKeyInformationView(
-    buildDisplayContext([], await patientIdentity(self, [])),
+    buildDisplayContext([], await patientIdentity(chart, [])),
     [],
     'coming',
   );
@@ -115,24 +119,24 @@ export const asStaleView = ({ banner, sections }: KeyInformationView): KeyInform
 
 /** `gap`: why something may be missing. What is there is true; that there is nothing is not. */
 export function buildKeyInformationView(
-  ground: RecordContext,
+  displayContext: RecordContext,
   records: readonly OpenedRecord[],
   gap: MissingReason | null,
 ): Omit<KeyInformationView, 'proof'> & { held: ReadonlySet<Resource> } {
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
-  const banner = buildPatientBanner(ground);
-  const holdings = buildKeyInformation(ground);
+  const banner = buildPatientBanner(displayContext);
+  const keyInformation = buildKeyInformation(displayContext);
   return {
-    held: new Set(holdings.flatMap(({ items }) => items.map(({ resource }) => resource))),
+    held: new Set(keyInformation.flatMap(({ items }) => items.map(({ resource }) => resource))),
     banner: { ...banner, gap },
-    sections: holdings.map((holding) => ({
-      section: holding.section,
-      lines: keyInformationPhrases(holding).map((text, i) => ({
+    sections: keyInformation.map((entry) => ({
+      section: entry.section,
+      lines: keyInformationPhrases(entry).map((text, i) => ({
         text,
-        record: ids.get(holding.items[i]?.resource) ?? '',
-        isItem: i < holding.items.length,
+        record: ids.get(entry.items[i]?.resource) ?? '',
+        isItem: i < entry.items.length,
       })),
-      gap: holding.items.length > 0 ? null : gap,
+      gap: entry.items.length > 0 ? null : gap,
     })),
   };
 }

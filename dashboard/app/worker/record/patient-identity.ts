@@ -18,16 +18,16 @@ export interface PatientIdentityView {
 const known = new WeakMap<PhrClient, Map<string, PatientIdentityView>>();
 
 /** Who she is by her account, or without a record of that by all that her whole log has. */
-export async function loadPatientIdentity(self: ChartAccess): Promise<PatientIdentityView> {
-  const { client, patient, options } = self;
+export async function loadPatientIdentity(chart: ChartAccess): Promise<PatientIdentityView> {
+  const { client, patient, options } = chart;
   const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   const init = { categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
-  const hits = hit === undefined ? (await findHits(self, init)).hits : [hit];
+  const hits = hit === undefined ? (await findHits(chart, init)).hits : [hit];
   const people = known.get(client) ?? new Map<string, PatientIdentityView>();
   known.set(client, people);
   const name = hits.map(({ header }) => header.toString()).join();
   const read = async (records: readonly OpenedRecord[]): Promise<Uint8Array> =>
-    utf8(JSON.stringify(await personIn(self, records)));
+    utf8(JSON.stringify(await personIn(chart, records)));
   const person =
     people.get(name) ??
     (JSON.parse(
@@ -46,17 +46,17 @@ export function identityBanner({ name, born }: PatientIdentityView): BannerView 
 export const UNNAMED_PATIENT: PatientIdentityView = { name: '', born: '' };
 
 /** A list must not fail for one patient whose record can not be read just now. */
-export async function tryLoadPatientIdentity(self: ChartAccess): Promise<PatientIdentityView> {
+export async function tryLoadPatientIdentity(chart: ChartAccess): Promise<PatientIdentityView> {
   try {
-    return await loadPatientIdentity(self);
+    return await loadPatientIdentity(chart);
   } catch (error) {
-    if (error instanceof ClientError && !self.options.signal.aborted) return UNNAMED_PATIENT;
+    if (error instanceof ClientError && !chart.options.signal.aborted) return UNNAMED_PATIENT;
     throw error;
   }
 }
 
-async function personIn(self: ChartAccess, records: readonly OpenedRecord[]): Promise<PatientIdentityView> {
-  const ground = buildDisplayContext(records, await patientIdentity(self, records));
-  const born = ground.patient?.['birthDate'];
-  return { name: buildPatientBanner(ground).name, born: typeof born === 'string' ? born : '' };
+async function personIn(chart: ChartAccess, records: readonly OpenedRecord[]): Promise<PatientIdentityView> {
+  const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
+  const born = displayContext.patient?.['birthDate'];
+  return { name: buildPatientBanner(displayContext).name, born: typeof born === 'string' ? born : '' };
 }

@@ -25,18 +25,18 @@ export function patientSummaryView(record: OpenedRecord): SummaryView | undefine
   if (document?.resourceType !== 'Bundle' || composition === undefined) return undefined;
   const urls = new Map(entries.map(({ url, resource }) => [url, resource]));
   const known = urls.get(textOf(at(composition, 'subject', 'reference')) ?? '');
-  const ground = createRecordContext(
+  const displayContext = createRecordContext(
     entries.map(({ resource }) => resource),
     { nowMs: Date.now(), urls, ...(known === undefined ? {} : { known }) },
   );
   const asOfMs = Date.parse(textOf(composition['date']) ?? '');
-  const { held, ...holds } = buildKeyInformationView(ground, [], null);
+  const { held, ...keyInformation } = buildKeyInformationView(displayContext, [], null);
   return {
-    ...holds,
+    ...keyInformation,
     asOfMs: Number.isNaN(asOfMs) ? null : asOfMs,
     others: entries
       .filter(({ resource }) => !held.has(resource) && !FRAME.includes(resource.resourceType))
-      .map(({ resource }) => resourceDisplayView(resource, ground))
+      .map(({ resource }) => resourceDisplayView(resource, displayContext))
       .filter(({ struck }) => struck === null),
   };
 }

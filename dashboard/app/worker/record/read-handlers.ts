@@ -31,7 +31,8 @@ const LATEST_MONTHS = 2;
 /** Under a share: some days of a wearable. */
 const LATEST_OF_DEVICE = 12;
 
-/** The number counts up when its form changes. */
+// These names are stored. Increase the number when the shape of a view changes.
+const KEY_INFORMATION_CACHE_KEY = { name: 'holds 1', program: import.meta.url };
 const LATEST_CACHE_KEY = { name: 'latest 2', program: import.meta.url };
 
 interface LatestView {
@@ -40,34 +41,31 @@ interface LatestView {
   proof: ProofView;
 }
 
-/** The number counts up when its form changes. */
-const KEY_INFORMATION_CACHE_KEY = { name: 'holds 1', program: import.meta.url };
-
 /** The newest value of every sign and test of the last months; of one's own record at first as they were last. */
-export async function getLatestMeasurements(context: WorkerContext, whose: ChartRef): Promise<LatestView> {
-  const self = await requireReadAccess(context, whose);
+export async function getLatestMeasurements(context: WorkerContext, chartRef: ChartRef): Promise<LatestView> {
+  const chart = await requireReadAccess(context, chartRef);
   return cachedRecordView(
-    self,
+    chart,
     LATEST_CACHE_KEY,
-    () => latestOf(self),
+    () => latestOf(chart),
     (last) => last && context.part(last),
   );
 }
 
-async function latestOf(self: ChartAccess): Promise<LatestView> {
-  const { client, share, options } = self;
+async function latestOf(chart: ChartAccess): Promise<LatestView> {
+  const { client, share, options } = chart;
   const months = recentMonths(LATEST_MONTHS, share?.newestMs ?? Date.now());
-  const found = await findHits(self, { categories: VITAL_CATEGORIES, months });
+  const found = await findHits(chart, { categories: VITAL_CATEGORIES, months });
   const { hits } = found;
   const records = await openHits(
-    self,
+    chart,
     (await share?.limitDeviceHits(hits, LATEST_OF_DEVICE, options)) ?? hits,
   );
-  const ground = await loadDisplayContext(self, records);
+  const displayContext = await loadDisplayContext(chart, records);
   const tests = records.filter(({ hit }) => hit.compartment.category === 'laboratory');
   return {
-    vitals: latestVitals(seriesOf(records.map(toSeriesRecord), ground)),
-    results: labResultViews(tests, ground),
+    vitals: latestVitals(seriesOf(records.map(toSeriesRecord), displayContext)),
+    results: labResultViews(tests, displayContext),
     proof: await searchProofView(client, found, options),
   };
 }
@@ -86,19 +84,19 @@ export async function listNewestRecords(
   return newestRecordRows(await requireReadAccess(context, input), input);
 }
 
-/** The lines of these records (hex); what was erased has none. */
+/** The rows of the records with these hex ids; an erased record has none. */
 export async function listRecordsById(
   context: WorkerContext,
   input: ChartRef & { ids: string[] },
 ): Promise<RecordListRow[]> {
-  const self = await requireReadAccess(context, input);
-  const { hits } = await findHits(self, {});
+  const chart = await requireReadAccess(context, input);
+  const { hits } = await findHits(chart, {});
   const wanted = new Set(input.ids);
   const records = await openHits(
-    self,
+    chart,
     hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
   );
-  return recordRows(self, records, await loadDisplayContext(self, records));
+  return recordRows(chart, records, await loadDisplayContext(chart, records));
 }
 
 export async function getSeries(
@@ -108,14 +106,17 @@ export async function getSeries(
   return loadSeriesPlots(await requireReadAccess(context, input), input);
 }
 
-export async function getRecordView(context: WorkerContext, place: RecordLocator): Promise<RecordView> {
-  const self = await requireReadAccess(context, place);
-  return recordView(self, await recordById(self, place.record));
+export async function getRecordView(context: WorkerContext, locator: RecordLocator): Promise<RecordView> {
+  const chart = await requireReadAccess(context, locator);
+  return recordView(chart, await recordById(chart, locator.record));
 }
 
-export async function getEncryptedView(context: WorkerContext, place: RecordLocator): Promise<EncryptedView> {
-  const self = await requireReadAccess(context, place);
-  return encryptedView(self, await recordById(self, place.record));
+export async function getEncryptedView(
+  context: WorkerContext,
+  locator: RecordLocator,
+): Promise<EncryptedView> {
+  const chart = await requireReadAccess(context, locator);
+  return encryptedView(chart, await recordById(chart, locator.record));
 }
 
 /**
@@ -124,15 +125,15 @@ export async function getEncryptedView(context: WorkerContext, place: RecordLoca
  */
 export async function getKeyInformation(
   context: WorkerContext,
-  whose: ChartRef,
+  chartRef: ChartRef,
 ): Promise<KeyInformationView> {
-  const self = await requireReadAccess(context, whose);
+  const chart = await requireReadAccess(context, chartRef);
   const view = await cachedRecordView(
-    self,
+    chart,
     KEY_INFORMATION_CACHE_KEY,
-    () => loadKeyInformation(self),
-    async (last) => context.part(last === undefined ? await identityOnlyView(self) : asStaleView(last)),
+    () => loadKeyInformation(chart),
+    async (last) => context.part(last === undefined ? await identityOnlyView(chart) : asStaleView(last)),
   );
-  if (self.share === undefined) refreshSummaryInBackground(self);
+  if (chart.share === undefined) refreshSummaryInBackground(chart);
   return view;
 }

@@ -39,17 +39,17 @@ export interface RecordListRow {
   /** Null when it is no FHIR resource. */
   read: ResourceDisplayView | null;
   /** Of a row of measured values: the LOINC code under which its curve is, and how many there are. */
-  row: { code: string; readings: number } | null;
+  series: { code: string; readings: number } | null;
 }
 
 export interface RecordListView {
   /** Newest first. */
-  lines: RecordListRow[];
+  rows: RecordListRow[];
   /** In a list of nothing but laboratory results: the newest of each test. */
   results: LabResultView[];
   /** Records of this list that are being opened. */
   coming: number;
-  /** Older records that were found and are not among these lines. */
+  /** Older records that were found but are not among these rows. */
   left: number;
   proof: ProofView;
   /** Nothing was left out of what was found. */
@@ -69,7 +69,7 @@ export interface RecordListInput {
 }
 
 const COUNT_MAX = 100_000;
-/** A month is opened whole, since only then its newest lines are known; of one with thousands not all are shown at once. */
+/** A month is opened whole, because only then are its newest rows known; a very large month is shown in parts. */
 const SHOWN_MIN = 200;
 
 const MONTHS = 3;
@@ -82,20 +82,20 @@ const SINCE_MS = 62 * 24 * 3_600_000;
  * @param onPart gets the list as it grows: nobody waits for the last record to read the first
  */
 export async function buildRecordList(
-  self: ChartAccess,
+  chart: ChartAccess,
   { categories = [], keywords = [], count }: RecordListInput,
-  onPart?: (chart: RecordListView) => void,
+  onPart?: (list: RecordListView) => void,
 ): Promise<RecordListView> {
-  const { client, options } = self;
+  const { client, options } = chart;
   const init = categories.length === 0 ? {} : { categories };
   const { similar, ...found } =
     keywords.length === 0
-      ? { ...(await findHits(self, init)), similar: null }
-      : await searchChart(self, init, keywords);
+      ? { ...(await findHits(chart, init)), similar: null }
+      : await searchChart(chart, init, keywords);
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
   // Who looks for a day must find all of it.
   const thinned =
-    keywords.length === 0 ? await self.share?.limitDeviceHits(found.hits, wanted, options) : undefined;
+    keywords.length === 0 ? await chart.share?.limitDeviceHits(found.hits, wanted, options) : undefined;
   const hits = newestMonths(thinned ?? found.hits, wanted);
   const taken = new Set(thinned ?? found.hits);
   const devices = new Set(found.hits.filter((hit) => !taken.has(hit)).map(({ writer }) => toHex(writer)));
@@ -107,37 +107,37 @@ export async function buildRecordList(
     wasAsked: keywords.length > 0 && found.matched === 'questions',
   };
   const isLaboratory = categories.length === 1 && categories[0] === 'laboratory';
-  const listOf = async (): Promise<Pick<RecordListView, 'lines' | 'results' | 'left'>> => {
-    const ground = await loadDisplayContext(self, records);
-    const all = await recordRows(self, records, ground);
-    const lines = takeWholeDays(dropPartialDay(all, devices), Math.max(wanted, SHOWN_MIN));
+  const listOf = async (): Promise<Pick<RecordListView, 'rows' | 'results' | 'left'>> => {
+    const displayContext = await loadDisplayContext(chart, records);
+    const all = await recordRows(chart, records, displayContext);
+    const rows = takeWholeDays(dropPartialDay(all, devices), Math.max(wanted, SHOWN_MIN));
     return {
-      lines,
-      left: frame.left + all.length - lines.length,
-      results: isLaboratory ? labResultViews(records, ground) : [],
+      rows,
+      left: frame.left + all.length - rows.length,
+      results: isLaboratory ? labResultViews(records, displayContext) : [],
     };
   };
   const records: OpenedRecord[] = [];
-  const parts = partsOf(hits, openedRecordCache(self));
+  const parts = partsOf(hits, openedRecordCache(chart));
   let coming = hits.length;
   for (const part of parts) {
-    // Lines are read with the key information: it comes behind the first of them, and before the rest.
-    if (part === parts[1]) await loadKeyInformation(self);
+    // Rows need the key information for context, so it is loaded after the first part and before the rest.
+    if (part === parts[1]) await loadKeyInformation(chart);
     coming -= part.length;
-    records.push(...(await openExactMatches(self, part, keywords)));
+    records.push(...(await openExactMatches(chart, part, keywords)));
     if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
   }
-  if (parts.length === 1) await loadKeyInformation(self);
+  if (parts.length === 1) await loadKeyInformation(chart);
   return { ...frame, ...(await listOf()), coming };
 }
 
 /** Opens hits, and leaves out those that a search for a range or a day found beside it. */
 async function openExactMatches(
-  self: ChartAccess,
+  chart: ChartAccess,
   hits: readonly Hit[],
   keywords: readonly string[],
 ): Promise<OpenedRecord[]> {
-  const opened = await openHits(self, hits);
+  const opened = await openHits(chart, hits);
   return keywords.length === 0 ? opened : filterExactMatches(opened, keywords);
 }
 
@@ -173,25 +173,25 @@ function newestMonths(hits: readonly Hit[], count: number): Hit[] {
   return [...dated, ...(byMonth.get(PERIOD_ALL) ?? [])];
 }
 
-/** Records as lines, the newest first; what names no time comes last. */
+/** Records as rows, newest first; those without a time come last. */
 export async function recordRows(
   { client, options }: ChartAccess,
   records: readonly OpenedRecord[],
-  ground: RecordContext,
+  displayContext: RecordContext,
 ): Promise<RecordListRow[]> {
   const writers = records.map(({ hit }) => toHex(hit.writer));
   const names = await lookUpNames(client, writers, options);
-  const lines = records.map((record) => recordRow(client, { record, ground, names }));
+  const rows = records.map((record) => recordRow(client, { record, displayContext, names }));
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
-  return lines.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
+  return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
 }
 
 /**
- * The newest lines of a list, out of the newest part of the log: for the time until `chartOf` has read all of it. They are
- * not all that there is, whatever they are.
+ * Rows from the newest part of the log, shown until `buildRecordList` has read all of it. The result is always
+ * partial.
  */
 export async function newestRecordRows(
-  self: ChartAccess,
+  chart: ChartAccess,
   { categories = [], keywords = [], count }: RecordListInput,
 ): Promise<RecordListRow[]> {
   const nowMs = Date.now();
@@ -202,16 +202,20 @@ export async function newestRecordRows(
     isFirstLook: true,
     isByPeople: true,
   };
-  const found = await findHits(self, init);
+  const found = await findHits(chart, init);
   const months = recentMonths(MONTHS, nowMs);
   const hits = found.hits.filter(({ compartment }) => months.includes(compartment.period)).slice(0, count);
-  const records = await openExactMatches(self, hits, keywords);
-  return recordRows(self, records, await loadDisplayContext(self, records));
+  const records = await openExactMatches(chart, hits, keywords);
+  return recordRows(chart, records, await loadDisplayContext(chart, records));
 }
 
 function recordRow(
   client: PhrClient,
-  { record, ground, names }: { record: OpenedRecord; ground: RecordContext; names: Map<string, string> },
+  {
+    record,
+    displayContext,
+    names,
+  }: { record: OpenedRecord; displayContext: RecordContext; names: Map<string, string> },
 ): RecordListRow {
   const { hit, mediaType } = record;
   const resource = parseRecordResource(record);
@@ -228,13 +232,14 @@ function recordRow(
     category: hit.compartment.category,
     period: hit.compartment.period,
     mediaType,
-    read: resource === undefined ? null : resourceDisplayView(resource, ground, hit.amendedBy !== null),
-    row: resource === undefined ? null : rowOf(resource),
+    read:
+      resource === undefined ? null : resourceDisplayView(resource, displayContext, hit.amendedBy !== null),
+    series: resource === undefined ? null : seriesSummary(resource),
   };
 }
 
-/** What devices measure by the minute is no line of a list: it has a curve. */
-function rowOf(resource: Resource): RecordListRow['row'] {
+/** Summarises a device's sampled measurements, which are shown as a plot instead of a row each. */
+function seriesSummary(resource: Resource): RecordListRow['series'] {
   const parts = [resource, ...objectsOf(resource['component'])];
   const readings = Math.max(...parts.map(samplesOf));
   if (readings === 0) return null;

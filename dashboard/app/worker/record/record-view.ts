@@ -74,19 +74,19 @@ export interface EncryptedView {
 }
 
 /** A record that was opened, by its owner, a doctor in charge or a delegate. */
-export async function recordView(self: ChartAccess, opened: OpenedRecord): Promise<RecordView> {
+export async function recordView(chart: ChartAccess, opened: OpenedRecord): Promise<RecordView> {
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
   const resourceHere = parseRecordResource(opened);
   const [author, names, proof, { banner }, attachments] = await Promise.all([
-    self.client.people.find(hit.writer, self.options),
-    lookUpNames(self.client, [writer], self.options),
-    proofAtHeight(self.client, hit.height, self.options),
-    loadKeyInformation(self),
-    attachmentsOf(self, opened),
+    chart.client.people.find(hit.writer, chart.options),
+    lookUpNames(chart.client, [writer], chart.options),
+    proofAtHeight(chart.client, hit.height, chart.options),
+    loadKeyInformation(chart),
+    attachmentsOf(chart, opened),
   ]);
-  const ground = await loadDisplayContext(self, [opened]);
+  const displayContext = await loadDisplayContext(chart, [opened]);
   const isSummary = resourceHere?.resourceType === 'Bundle';
   const summary = isSummary ? patientSummaryView(opened) : undefined;
   return {
@@ -94,11 +94,13 @@ export async function recordView(self: ChartAccess, opened: OpenedRecord): Promi
     header: hit.header.toString(),
     banner,
     read:
-      resourceHere === undefined ? null : resourceDisplayView(resourceHere, ground, hit.amendedBy !== null),
+      resourceHere === undefined
+        ? null
+        : resourceDisplayView(resourceHere, displayContext, hit.amendedBy !== null),
     writer,
     writerName: names.get(writer) || (writer === toHex(hit.patient) ? banner.name : ''),
     writerRole: author?.role ?? '',
-    isOwn: writer === toHex(self.client.keys.id),
+    isOwn: writer === toHex(chart.client.keys.id),
     height: hit.height,
     anchoredMs: hit.timeMs,
     category: hit.compartment.category,
@@ -116,7 +118,7 @@ export async function recordView(self: ChartAccess, opened: OpenedRecord): Promi
             category: hit.compartment.category,
             month: hit.compartment.period,
             patient: toHex(hit.patient),
-            grant: self.share?.grantOf(hit) ?? '',
+            grant: chart.share?.grantOf(hit) ?? '',
           }),
     proof,
   };
@@ -130,7 +132,7 @@ const FILES: readonly (readonly [member: string, inner?: string])[] = [
   ['photo'],
 ];
 
-async function attachmentsOf(self: ChartAccess, opened: OpenedRecord): Promise<AttachmentView[]> {
+async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<AttachmentView[]> {
   const { mediaType, resource } = opened;
   const json = parseRecordResource(opened);
   if (json === undefined)
@@ -139,12 +141,12 @@ async function attachmentsOf(self: ChartAccess, opened: OpenedRecord): Promise<A
   const files = FILES.flatMap(([member, inner]) =>
     objectsOf(json[member]).flatMap((one) => objectsOf(inner === undefined ? one : one[inner])),
   ).filter((one) => one['data'] !== undefined || one['url'] !== undefined);
-  return (await Promise.all(files.map((file) => attached(self, opened, file)))).flat();
+  return (await Promise.all(files.map((file) => attached(chart, opened, file)))).flat();
 }
 
 /** Inline, or in a Binary: of the same month where we wrote it, of none where it was imported, for it has no date. */
 async function attached(
-  self: ChartAccess,
+  chart: ChartAccess,
   { hit }: OpenedRecord,
   file: JsonObject,
 ): Promise<AttachmentView[]> {
@@ -156,7 +158,7 @@ async function attached(
   if (name === undefined || name.startsWith('urn:')) return [];
   const { category, period } = hit.compartment;
   const months = [...new Set([period, PERIOD_ALL])];
-  const { records } = await findAndOpenRecords(self, {
+  const { records } = await findAndOpenRecords(chart, {
     categories: [category],
     months,
     keywords: ['type:Binary'],

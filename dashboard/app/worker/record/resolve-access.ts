@@ -35,11 +35,11 @@ export async function requireWriteAccess(context: WorkerContext, patient: string
 
 /** @throws ClientError `no-access` unless two administrators made the reader her guardian, until later than now */
 async function requireGuardian(context: WorkerContext, patient: string): Promise<ChartAccess> {
-  const self = patientChartAccess(context, patient);
-  const { client, options } = self;
-  const [all, head] = await Promise.all([client.guardians.of(self.patient, options), client.head(options)]);
+  const chart = patientChartAccess(context, patient);
+  const { client, options } = chart;
+  const [all, head] = await Promise.all([client.guardians.of(chart.patient, options), client.head(options)]);
   const mine = all.find(({ guardian }) => equalBytes(guardian, client.keys.id));
   if (mine?.status !== 'active' || head.time >= mine.untilMs)
     throw new ClientError('no-access', { what: 'not the guardian' });
-  return self;
+  return chart;
 }

@@ -71,23 +71,23 @@ export function buildDisplayContext(
 /** `isAmended`: its writer or somebody else put a newer version in its place. */
 export function resourceDisplayView(
   resource: Resource,
-  ground: RecordContext,
+  displayContext: RecordContext,
   isAmended = false,
 ): ResourceDisplayView {
-  const reading = displayResource(resource, ground);
-  const isVoid = reading.standing === 'void' || isAmended;
-  const [why = { word: 'older-version' } as const] = reading.standing === 'void' ? reading.labels : [];
+  const display = displayResource(resource, displayContext);
+  const isVoid = display.standing === 'void' || isAmended;
+  const [why = { word: 'older-version' } as const] = display.standing === 'void' ? display.labels : [];
   return {
-    type: reading.type,
-    head: headPhrase(isVoid ? { ...reading, labels: [] } : reading),
-    value: valuePhrase({ ...reading, flags: [], parts: [] }),
-    parts: isVoid ? [] : reading.parts,
-    flags: isVoid ? [] : reading.flags,
-    time: timePhrase(reading.time),
-    written: reading.time?.start ?? reading.time?.end ?? '',
-    by: performerOf(resource, ground),
+    type: display.type,
+    head: headPhrase(isVoid ? { ...display, labels: [] } : display),
+    value: valuePhrase({ ...display, flags: [], parts: [] }),
+    parts: isVoid ? [] : display.parts,
+    flags: isVoid ? [] : display.flags,
+    time: timePhrase(display.time),
+    written: display.time?.start ?? display.time?.end ?? '',
+    by: performerOf(resource, displayContext),
     struck: isVoid ? why : null,
-    isOff: reading.standing === 'not-done',
+    isOff: display.standing === 'not-done',
   };
 }
 

@@ -22,19 +22,19 @@ export interface SpellingSuggestion {
  * device: which records are opened for that does not depend on what was typed.
  */
 export async function searchChart(
-  self: ChartAccess,
+  chart: ChartAccess,
   init: ChartQuery,
   keywords: readonly string[],
 ): Promise<ChartHits & { similar: SpellingSuggestion | null }> {
-  const exact = await findHits(self, { ...init, keywords });
+  const exact = await findHits(chart, { ...init, keywords });
   const { words, others } = splitQueryWords(keywords.join(' '));
-  const unknown = exact.hits.length > 0 ? [] : await unknownAmong(self, init, words);
+  const unknown = exact.hits.length > 0 ? [] : await unknownAmong(chart, init, words);
   if (unknown.length === 0) return { ...exact, similar: null };
-  const { known, isPartly } = await wordsIn(self);
+  const { known, isPartly } = await wordsIn(chart);
   const choices = unknown.map((word) => similarWords(word, known));
   if (choices.some((some) => some.length === 0)) return { ...exact, similar: { words: [], isPartly } };
   const rest = ['*', ...others, ...words.filter((word) => !unknown.includes(word))];
-  const each = await Promise.all(choices.map((anyOf) => findHits(self, { ...init, keywords: rest, anyOf })));
+  const each = await Promise.all(choices.map((anyOf) => findHits(chart, { ...init, keywords: rest, anyOf })));
   return { ...each.reduce(inBoth), similar: { words: choices.flat(), isPartly } };
 }
 
@@ -45,26 +45,26 @@ export const filterExactMatches = (
 ): OpenedRecord[] => records.filter((record) => isInRangesOf(keywords, parseRecordResource(record)));
 
 async function unknownAmong(
-  self: ChartAccess,
+  chart: ChartAccess,
   init: ChartQuery,
   words: readonly string[],
 ): Promise<string[]> {
   const alone = await Promise.all(
-    words.map((word) => findHits(self, { ...init, keywords: [word], isByPeople: true })),
+    words.map((word) => findHits(chart, { ...init, keywords: [word], isByPeople: true })),
   );
   return words.filter((_, i) => alone[i]?.hits.length === 0);
 }
 
 /** Under a share nothing is opened for it: each opening takes all institutions, and tells the patient of it. */
-async function wordsIn(self: ChartAccess): Promise<{ known: Set<string>; isPartly: boolean }> {
-  const { hits } = await findHits(self, { isByPeople: true });
-  if (self.share === undefined) {
-    await keyInformationRecords(self);
+async function wordsIn(chart: ChartAccess): Promise<{ known: Set<string>; isPartly: boolean }> {
+  const { hits } = await findHits(chart, { isByPeople: true });
+  if (chart.share === undefined) {
+    await keyInformationRecords(chart);
     const monthOf = ({ compartment }: Hit): string => compartment.period;
-    await openHits(self, hits.toSorted((a, b) => monthOf(b).localeCompare(monthOf(a))).slice(0, READ_MAX));
+    await openHits(chart, hits.toSorted((a, b) => monthOf(b).localeCompare(monthOf(a))).slice(0, READ_MAX));
   }
-  const opened = openedRecordCache(self);
-  const patient = toHex(self.patient);
+  const opened = openedRecordCache(chart);
+  const patient = toHex(chart.patient);
   const records = [...opened.values()].filter(({ hit }) => toHex(hit.patient) === patient);
   return {
     known: new Set(records.flatMap(wordsOfRecord)),

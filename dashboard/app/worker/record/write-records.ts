@@ -34,17 +34,17 @@ export interface MeasurementInput {
 }
 
 export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<WriteResult> {
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   const make = (): UploadRecord[] => {
-    const resource = measurementResource(self, input);
-    return [toUploadRecord(self, { bytes: encodeResource(resource), resource })];
+    const resource = measurementResource(chart, input);
+    return [toUploadRecord(chart, { bytes: encodeResource(resource), resource })];
   };
-  const [written] = await saveForm(self.client, { patient: self.patient, input }, make, self.options);
-  return toWriteResult(self, written);
+  const [written] = await saveForm(chart.client, { patient: chart.patient, input }, make, chart.options);
+  return toWriteResult(chart, written);
 }
 
-function measurementResource(self: ChartAccess, input: MeasurementInput) {
-  const subject = patientReference(self);
+function measurementResource(chart: ChartAccess, input: MeasurementInput) {
+  const subject = patientReference(chart);
   const id = crypto.randomUUID();
   const init = { id, subject, effective: input.effective, performer: subject };
   if (input.code === '85354-9')
@@ -72,14 +72,14 @@ export async function addDocument(
   context: WorkerContext,
   input: { file: File; title: string; date: string },
 ): Promise<WriteResult> {
-  const self = ownChartAccess(context);
+  const chart = ownChartAccess(context);
   const { file, title, date } = input;
   if (!FILE_TYPES.has(file.type)) throw new ClientError('input-invalid', { what: 'type of the file' });
   const bytes = new Uint8Array(await file.arrayBuffer());
   const make = (): UploadRecord[] => {
     const { reference, binary } = attach({
       id: crypto.randomUUID(),
-      subject: patientReference(self),
+      subject: patientReference(chart),
       contentType: file.type,
       title,
       bytes,
@@ -88,31 +88,36 @@ export async function addDocument(
     });
     const month = clinicalMonthOf(reference);
     return [
-      toUploadRecord(self, { bytes: encodeResource(reference), resource: reference, month }),
-      toUploadRecord(self, { bytes: encodeResource(binary), resource: binary, month }),
+      toUploadRecord(chart, { bytes: encodeResource(reference), resource: reference, month }),
+      toUploadRecord(chart, { bytes: encodeResource(binary), resource: binary, month }),
     ];
   };
   const form = { title, date, name: file.name, size: file.size, changed: file.lastModified };
-  const [written] = await saveForm(self.client, { patient: self.patient, input: form }, make, self.options);
-  return toWriteResult(self, written);
+  const [written] = await saveForm(
+    chart.client,
+    { patient: chart.patient, input: form },
+    make,
+    chart.options,
+  );
+  return toWriteResult(chart, written);
 }
 
 /** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */
 export function toUploadRecord(
-  self: ChartAccess,
+  chart: ChartAccess,
   init: { bytes: Uint8Array; resource: unknown; month?: string; words?: readonly string[] },
 ): UploadRecord {
   const { bytes, resource, month, words: keywords } = init;
-  return resourceRecord(resource, { bytes, month, keywords, author: toHex(self.client.keys.id) });
+  return resourceRecord(resource, { bytes, month, keywords, author: toHex(chart.client.keys.id) });
 }
 
 /** Leaves out what is in the record already, byte for byte; its progress is that of the whole file, not of a batch. */
 export async function uploadSkippingDuplicates(
-  self: ChartAccess,
+  chart: ChartAccess,
   records: readonly UploadRecord[],
   isRestoring = false,
 ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
-  const { client, patient, options } = self;
+  const { client, patient, options } = chart;
   const init = { patient, records, isRestoring };
   return await client.records.uploadOnce(init, { signal: options.signal, summary: 'later' });
 }

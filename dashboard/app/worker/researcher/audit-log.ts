@@ -18,7 +18,7 @@ export interface ResearcherAuditEntry {
 export async function listResearcherAccesses(
   context: WorkerContext,
   { limit }: { limit: number },
-): Promise<{ lines: ResearcherAuditEntry[]; older: number; height: number; signers: number; total: number }> {
+): Promise<{ rows: ResearcherAuditEntry[]; older: number; height: number; signers: number; total: number }> {
   const { client } = context.signedIn();
   const options = callOptions(context);
   const views = await listStudies(context);
@@ -32,23 +32,23 @@ export async function listResearcherAccesses(
       ...(await client.audit.newest(fromHex(patient), { ...options, limit })),
     })),
   );
-  const lines = lists.flatMap(({ patient, entries }) =>
+  const rows = lists.flatMap(({ patient, entries }) =>
     entries
       .filter(({ actor, kind }) => equalBytes(actor, client.keys.id) && kind.startsWith('access.'))
-      .map((line) => ({
-        transaction: toHex(line.transaction),
-        kind: line.kind,
+      .map((row) => ({
+        transaction: toHex(row.transaction),
+        kind: row.kind,
         patient,
-        protocol: line.grant === null ? '' : (protocolOf.get(toHex(line.grant)) ?? ''),
-        records: line.records.length,
-        timeMs: line.timeMs,
-        height: line.height,
+        protocol: row.grant === null ? '' : (protocolOf.get(toHex(row.grant)) ?? ''),
+        records: row.records.length,
+        timeMs: row.timeMs,
+        height: row.height,
       })),
   );
   const height = Math.min(...lists.map((list) => list.height), Number.MAX_SAFE_INTEGER);
   const signers = lists.length === 0 ? 0 : await client.chain.signers(height, options);
   return {
-    lines: lines.toSorted((a, b) => b.height - a.height),
+    rows: rows.toSorted((a, b) => b.height - a.height),
     older: lists.reduce((sum, { older }) => sum + older, 0),
     height: lists.length === 0 ? 0 : height,
     signers,

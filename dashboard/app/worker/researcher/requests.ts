@@ -37,7 +37,7 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
     requests.map(({ to }) => toHex(to)),
     options,
   );
-  const lines = await Promise.all(
+  const rows = await Promise.all(
     requests.map(async (request): Promise<SentRequestRow> => {
       const [patient, to] = [toHex(request.patient), toHex(request.to)];
       return {
@@ -53,7 +53,7 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
       };
     }),
   );
-  return lines.toSorted((a, b) => b.height - a.height);
+  return rows.toSorted((a, b) => b.height - a.height);
 }
 
 /** The message begins with the study, so that whoever answers can name it in the grant. */

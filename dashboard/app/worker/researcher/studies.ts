@@ -34,14 +34,14 @@ export async function listStudies(context: WorkerContext): Promise<StudyView[]> 
   const { client } = context.signedIn();
   const options = callOptions(context);
   const grants = await client.sharing.received(options);
-  const lines = await Promise.all(grants.map((grant) => studyShareRow(client, grant, options)));
-  const byStudy = Map.groupBy(lines, ({ code, protocol, title }) => `${code} ${protocol} ${title}`);
+  const rows = await Promise.all(grants.map((grant) => studyShareRow(client, grant, options)));
+  const byStudy = Map.groupBy(rows, ({ code, protocol, title }) => `${code} ${protocol} ${title}`);
   const views = [...byStudy.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
     const { code, protocol, title } = first;
     const shared = group
-      .map(({ line }) => line)
+      .map(({ row }) => row)
       .toSorted((a, b) => rank(a) - rank(b) || b.grantedHeight - a.grantedHeight);
     return [{ code, protocol, title, shared }];
   });
@@ -65,17 +65,17 @@ async function studyShareRow(client: PhrClient, grant: Grant, options: CallOptio
     const { terms } = await client.sharing.open(grant.id, options);
     const names = terms.compartments.map(({ compartment: { name } }) => name);
     const purpose = purposeOf(terms.purpose);
-    const line: StudyShareRow = {
+    const row: StudyShareRow = {
       ...base,
       categories: [...new Set(names.map(({ category }) => category))],
       months: [...new Set(names.map(({ period }) => period))].toSorted(),
       state: over ?? 'live',
     };
     const { protocol = '', title = '' } = purpose?.study ?? {};
-    return { line, code: purpose?.code ?? '', protocol, title };
+    return { row, code: purpose?.code ?? '', protocol, title };
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-    const line: StudyShareRow = { ...base, categories: [], months: [], state: over ?? 'unreadable' };
-    return { line, code: '', protocol: '', title: '' };
+    const row: StudyShareRow = { ...base, categories: [], months: [], state: over ?? 'unreadable' };
+    return { row, code: '', protocol: '', title: '' };
   }
 }

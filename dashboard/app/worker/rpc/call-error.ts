@@ -8,11 +8,11 @@ export class CallError extends Error {
   readonly facts: ErrorDetails;
   readonly #api: SerializedError['api'];
 
-  constructor(wire: SerializedError) {
-    super(wire.code);
-    this.code = wire.code;
-    this.facts = wire.facts;
-    this.#api = wire.api;
+  constructor(serialized: SerializedError) {
+    super(serialized.code);
+    this.code = serialized.code;
+    this.facts = serialized.facts;
+    this.#api = serialized.api;
   }
 
   /** The rule of the ledger that refused, when it was the ledger. */

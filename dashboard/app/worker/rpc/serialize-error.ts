@@ -12,11 +12,11 @@ export function serializeError(error: unknown): SerializedError {
   if (typeof code !== 'string') {
     return { code: error.name === 'AbortError' ? 'aborted' : 'unforeseen', facts: { error: error.name } };
   }
-  const wire: SerializedError = { code: api?.code ?? code, facts: { ...facts, ...factsOf(api) } };
+  const serialized: SerializedError = { code: api?.code ?? code, facts: { ...facts, ...factsOf(api) } };
   if (api !== undefined) {
-    wire.api = { code: api.code, message: api.message, safe: api.safe, action: api.action };
+    serialized.api = { code: api.code, message: api.message, safe: api.safe, action: api.action };
   }
-  return wire;
+  return serialized;
 }
 
 function factsOf(api: unknown): ErrorDetails {

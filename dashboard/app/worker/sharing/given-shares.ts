@@ -63,9 +63,9 @@ export interface RecordedShareTerms {
 }
 
 /** Copies of the terms that this app put into the patient's own record when she signed. */
-export async function loadRecordedTerms(self: ChartAccess): Promise<Map<string, RecordedShareTerms>> {
+export async function loadRecordedTerms(chart: ChartAccess): Promise<Map<string, RecordedShareTerms>> {
   const init = { categories: [CONSENT_CATEGORY], months: ['all'], keywords: ['type:Consent'] };
-  const { records } = await findAndOpenRecords(self, init);
+  const { records } = await findAndOpenRecords(chart, init);
   const found = new Map<string, RecordedShareTerms>();
   for (const { resource } of records) {
     const json = parseRecordJson(resource);
@@ -89,12 +89,12 @@ const shareOf = (terms: ReadonlyMap<string, RecordedShareTerms>, grant: Uint8Arr
   terms.get(toHex(grant))?.grants[0] ?? toHex(grant);
 
 /** Ends a share, in however many grants it was given. */
-export async function revokeShare(self: ChartAccess, grant: string): Promise<{ height: number }> {
-  const { client, patient, options } = self;
+export async function revokeShare(chart: ChartAccess, grant: string): Promise<{ height: number }> {
+  const { client, patient, options } = chart;
   const [all, terms] = await Promise.all([
     client.sharing.grantsOf(patient, options),
     // Taking back does not wait for a record that can not be read.
-    loadRecordedTerms(self).catch(() => undefined),
+    loadRecordedTerms(chart).catch(() => undefined),
   ]);
   const head = all.find(({ id }) => toHex(id) === grant);
   const isPart = (one: Grant): boolean =>

@@ -33,14 +33,14 @@ export interface ShareInput {
  * the words of it in the lists.
  */
 export async function grantAndRecordShare(
-  self: ChartAccess,
+  chart: ChartAccess,
   input: ShareInput,
 ): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
-  const { client, patient, options } = self;
+  const { client, patient, options } = chart;
   const { categories, purpose, expiresAtMs, request, includeNew = false } = input;
   const months = [...new Set([...input.months, ...(includeNew ? monthsUntil(Date.now(), expiresAtMs) : [])])];
-  const letter = await letterFor(self, input);
-  const further = purpose === 'HRESCH' ? [] : await heldBefore(self, { ...input, months });
+  const letter = await letterFor(chart, input);
+  const further = purpose === 'HRESCH' ? [] : await heldBefore(chart, { ...input, months });
   // The researcher's pages list and export a share under the study that its purpose names.
   const study =
     purpose === 'HRESCH' && request !== undefined ? await requestedStudy(client, request, options) : null;
@@ -86,12 +86,12 @@ const KEY_CATEGORIES = new Set(['allergy', 'condition', 'medication', 'immunizat
  * Of the key information in the chosen categories whatever holds today, in the months before: an allergy of 1961 is as
  * dangerous as one of this year.
  */
-async function heldBefore(self: ChartAccess, { categories, months }: ShareInput): Promise<SharePart[]> {
+async function heldBefore(chart: ChartAccess, { categories, months }: ShareInput): Promise<SharePart[]> {
   const chosen = categories.filter((category) => KEY_CATEGORIES.has(category));
   if (chosen.length === 0) return [];
-  const { records } = await keyInformationRecords(self);
+  const { records } = await keyInformationRecords(chart);
   const { held } = buildKeyInformationView(
-    buildDisplayContext(records, await patientIdentity(self, records)),
+    buildDisplayContext(records, await patientIdentity(chart, records)),
     records,
     null,
   );
@@ -108,11 +108,11 @@ async function heldBefore(self: ChartAccess, { categories, months }: ShareInput)
 }
 
 /** A doctor who works in somebody's place must know whose place that is; research must not. */
-async function letterFor(self: ChartAccess, input: ShareInput): Promise<Partial<CoveringLetter>> {
-  const { client, options } = self;
+async function letterFor(chart: ChartAccess, input: ShareInput): Promise<Partial<CoveringLetter>> {
+  const { client, options } = chart;
   const message = input.message.trim();
   const delegate = await client.people.find(parseHexId(input.delegate), options);
   if (delegate?.role !== 'doctor' || input.purpose === 'HRESCH') return { message };
-  const { name, born } = await tryLoadPatientIdentity(self);
+  const { name, born } = await tryLoadPatientIdentity(chart);
   return { message, patient: name, born };
 }

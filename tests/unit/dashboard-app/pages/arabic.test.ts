@@ -8,7 +8,7 @@ import { chooseLanguage, language } from '../../../../dashboard/app/i18n/transla
 import { quantityText, ratioText, unitText } from '../../../../client/clinical/display/datatypes/value.ts';
 import { CLINIC_PEOPLE } from '../../../../scripts/devnet/scenario/clinic-people.ts';
 import { LABORATORY_TESTS } from '../../../../scripts/devnet/scenario/clinic-profiles.ts';
-import { words as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
+import { arabicCatalogue as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
 
 beforeAll(async () => {
   vi.stubGlobal('document', { documentElement: {} });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { HANDLERS, type CallName, type OutputOf } from '../../../../dashboard/app/worker/calls.ts';
-import { words as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
+import { arabicCatalogue as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
 import { englishCatalogue as english } from '../../../../dashboard/app/i18n/catalogue-en.ts';
 import type { TranslationText } from '../../../../dashboard/app/i18n/types.ts';
 

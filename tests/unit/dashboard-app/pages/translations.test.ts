@@ -3,7 +3,7 @@ import { REFUSAL_CODES, TRANSACTION_KINDS } from '#consensus/ledger';
 import { API_ERROR_CODES } from '#node/services';
 import { ENGLISH_DISPLAY_MESSAGES } from '#client/clinical';
 import { transactionKindText } from '../../../../dashboard/app/pages/common/transaction-kind-text.ts';
-import { wording, words as arabicPages } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
+import { arabicCatalogue, recordDisplayAr } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
 import { englishCatalogue as englishPages } from '../../../../dashboard/app/i18n/catalogue-en.ts';
 import { dateText, minuteText, numberText } from '../../../../dashboard/app/i18n/format.ts';
 import { pseudo } from '../../../../dashboard/app/i18n/pseudo-locale.ts';
@@ -27,7 +27,7 @@ const factsIn = (message: TranslationText): Set<string> => {
 
 /** Texts of the pages, and the wording of records. */
 const english: Catalogue = { ...englishPages, ...ENGLISH_DISPLAY_MESSAGES };
-const arabic: Catalogue = { ...arabicPages, ...wording };
+const arabic: Catalogue = { ...arabicCatalogue, ...recordDisplayAr };
 
 /** In English the node says it itself. */
 const NODE_KEYS = new Set(

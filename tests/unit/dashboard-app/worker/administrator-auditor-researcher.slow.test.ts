@@ -130,9 +130,9 @@ describe("an administrator's calls", () => {
       hours: 1,
     });
     const theirs = contextOf(network.client(network.administrators[1]![0]!, { node: 1 }));
-    const [own] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).lines;
+    const [own] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).rows;
     expect(own?.may).toEqual({ countersign: true, end: true, review: false });
-    const [seen] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).lines;
+    const [seen] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).rows;
     expect(seen?.may).toEqual({ countersign: false, end: true, review: false });
     expect([own?.text, seen?.text]).toEqual(['at night', 'at night']);
     const act = { id: own?.id ?? '', act: 'countersign' } as const;
@@ -141,9 +141,9 @@ describe("an administrator's calls", () => {
     );
     await administratorCalls['administrator.emergency-act'](theirs, act);
     await administratorCalls['administrator.emergency-act'](first, { ...act, act: 'end' });
-    const [mine] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).lines;
+    const [mine] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).rows;
     expect(mine).toMatchObject({ phase: 'over', may: { review: false } });
-    const [judged] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).lines;
+    const [judged] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).rows;
     expect(judged?.may.review).toBe(true);
   });
 });
@@ -155,30 +155,30 @@ describe("an auditor's calls", () => {
       await auditorCalls['auditor.events'](auditor, { filter: { ...EVERYTHING, ...filter }, shown: 1000 });
     const all = await page({});
     expect(all.found).toBe(all.total);
-    expect(all.lines).toHaveLength(all.total);
+    expect(all.rows).toHaveLength(all.total);
     expect(all.height).toBe(clinic.network.height);
     expect(await page({ fromMs: 0 })).toEqual(all);
     const input = { filter: EVERYTHING, shown: 3 };
     const newest = await auditorCalls['auditor.events'](auditor, input);
-    expect(newest).toMatchObject({ lines: all.lines.slice(0, 3), found: all.found });
+    expect(newest).toMatchObject({ rows: all.rows.slice(0, 3), found: all.found });
     const anchors = await page({ groups: ['records'] });
-    expect(new Set(anchors.lines.map(({ kind }) => kind))).toEqual(new Set(['record.anchor']));
+    expect(new Set(anchors.rows.map(({ kind }) => kind))).toEqual(new Set(['record.anchor']));
     const maria = toHex(clinic.maria.keys.id);
     const hers = await page({ concerning: maria.slice(0, 12) });
     expect(hers.found).toBeGreaterThan(0);
     expect(hers.found).toBeLessThan(all.total);
-    const { lines, isWithoutRecords } = await page({ concerning: maria });
+    const { rows, isWithoutRecords } = await page({ concerning: maria });
     expect(isWithoutRecords).toBe(true);
-    expect(lines).toEqual(
-      hers.lines.filter(({ kind }) => kind !== 'record.anchor' && kind !== 'emergency.confirm'),
+    expect(rows).toEqual(
+      hers.rows.filter(({ kind }) => kind !== 'record.anchor' && kind !== 'emergency.confirm'),
     );
     expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(
-      hers.lines.filter(({ kind }) => kind === 'record.anchor').length,
+      hers.rows.filter(({ kind }) => kind === 'record.anchor').length,
     );
     expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
     expect((await page({ concerning: 'Dr. Dora Quist' })).found).toBe(3);
     const signed = await page({ concerning: 'Dora Quist', isSigner: true });
-    expect(signed.lines.map(({ kind }) => kind)).toEqual(['person.register']);
+    expect(signed.rows.map(({ kind }) => kind)).toEqual(['person.register']);
     expect((await page({ institution: 'institution 3' })).found).toBe(0);
     expect((await page({ fromMs: clinic.network.timeMs + 1 })).found).toBe(0);
     expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);
@@ -242,7 +242,7 @@ describe("a researcher's calls", () => {
     };
     await maria.sharing.grant(grant);
     const context = contextOf(rita);
-    const [study] = await researcherCalls['researcher.studies'](context, undefined);
+    const [study] = await researcherCalls['researcher.studies'](context);
     expect(study).toMatchObject({ ...STUDY, code: 'HRESCH' });
     expect(study?.shared).toMatchObject([
       { state: 'live', categories: ['vital-signs'], months: ['2026-11'] },
@@ -258,8 +258,8 @@ describe("a researcher's calls", () => {
     const subjects = resources.map((one) => (one as { subject: { reference: string } }).subject.reference);
     expect(new Set(subjects).size).toBe(1);
     expect(subjects[0]).not.toContain(toHex(patient));
-    const { lines } = await researcherCalls['researcher.accesses'](context, { limit: 50 });
-    expect(lines.map(({ kind, protocol }) => [kind, protocol])).toEqual([
+    const { rows } = await researcherCalls['researcher.accesses'](context, { limit: 50 });
+    expect(rows.map(({ kind, protocol }) => [kind, protocol])).toEqual([
       ['access.request', STUDY.protocol],
       ['access.search', STUDY.protocol],
     ]);
@@ -276,7 +276,7 @@ describe("a researcher's calls", () => {
     const [request] = await maria.sharing.requests();
     expect(await maria.sharing.message(request!)).toBe('HRESCH PHR-2026-014 Heart rate: Please share.');
     await maria.sharing.refuseRequest(request!, 'Not now.');
-    const [sent] = await researcherCalls['researcher.requests'](context, undefined);
+    const [sent] = await researcherCalls['researcher.requests'](context);
     expect(sent).toMatchObject({ state: 'refused', refusal: 'Not now.', isPatient: true });
     expect(
       await failureCode(researcherCalls['researcher.ask'](context, { ...asked, protocol: 'none' })),
@@ -309,7 +309,7 @@ describe('the study of a request', () => {
       message: '',
       request,
     });
-    const studies = await researcherCalls['researcher.studies'](researcher, undefined);
+    const studies = await researcherCalls['researcher.studies'](researcher);
     expect(studies.find(({ protocol }) => protocol === study.protocol)).toMatchObject({
       ...study,
       shared: [{ grant }],

@@ -12,12 +12,12 @@ it('a request that went to her doctor is in her list, and does not wait for her'
   const patient = maria.keys.id;
   await bob.sharing.requestAccess({ patient, to: alice.keys.id, message: 'Allergies, please.' });
   const her = benchWorkerContext(maria, 'patient');
-  const { lines } = await patientCalls['patient.requests'](her, { limit: 10 });
-  expect(lines).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
+  const { rows } = await patientCalls['patient.requests'](her, { limit: 10 });
+  expect(rows).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
   expect((await patientCalls['patient.home'](her)).requests).toBe(0);
   // Her doctor has it in sight while she answers.
   const asked = await patientCalls['patient.request'](benchWorkerContext(alice, 'doctor'), {
-    id: lines[0]!.id,
+    id: rows[0]!.id,
   });
   expect(asked.message).toBe('Allergies, please.');
 });

@@ -10,16 +10,16 @@ const linesOf = (text: string): RecordListRow[] =>
         id,
         writer: id.slice(1),
         read: { written: `2026-11-0${id[0]}T08:00:00Z` },
-        row: id.length > 1 ? { code: '8867-4', readings: 60 } : null,
+        series: id.length > 1 ? { code: '8867-4', readings: 60 } : null,
       }) as RecordListRow,
   );
-const textOf = (lines: readonly RecordListRow[]): string => lines.map(({ id }) => id).join(' ');
+const textOf = (rows: readonly RecordListRow[]): string => rows.map(({ id }) => id).join(' ');
 
 it.each([
   ['5 5 4 4', '5 5'],
   ['5 4 4 4w 3', '5 4 4 4w'],
   ['5 4 4 4w 4 4w 3w', '5 4 4w 4w'],
-])('a list of two lines ends with its day, and never within what a device measured: %s', (all, shown) => {
+])('a list of two rows ends with its day, and never within what a device measured: %s', (all, shown) => {
   expect(textOf(takeWholeDays(linesOf(all), 2))).toBe(shown);
 });
 

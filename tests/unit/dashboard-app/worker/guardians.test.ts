@@ -63,8 +63,8 @@ beforeAll(async () => {
 describe('a guardian on the pages', () => {
   it('is proposed by one administrator, refused by the patient, and proposed again', async () => {
     await propose();
-    expect((await office()).lines).toMatchObject([{ ...pair(), state: 'proposed', isProposedByMe: true }]);
-    expect((await office(second)).lines).toMatchObject([{ isProposedByMe: false }]);
+    expect((await office()).rows).toMatchObject([{ ...pair(), state: 'proposed', isProposedByMe: true }]);
+    expect((await office(second)).rows).toMatchObject([{ isProposedByMe: false }]);
     expect(await failureCode(act(first, 'confirm'))).toBe('already-decided-by-sender');
     expect((await viewOf(gwen)).wards).toMatchObject([{ patient, state: 'proposed', hasKeys: false }]);
     await decide(maria, 'end-guardian');
@@ -81,7 +81,7 @@ describe('a guardian on the pages', () => {
       fromMs: expect.closeTo(clinic.network.timeMs + 7 * DAY_MS, -5) as number,
     };
     expect((await viewOf(maria)).guardians).toMatchObject([{ ...waiting, keys: 'none', mayEnd: true }]);
-    expect((await office()).lines).toMatchObject([waiting]);
+    expect((await office()).rows).toMatchObject([waiting]);
     expect(await failureCode(open())).toBe('no-access');
     // A patient who cannot decide cannot give keys either, so her doctor vouches for the guardian.
     await decide(contextOf(clinic.alice), 'vouch-guardian');
@@ -90,10 +90,10 @@ describe('a guardian on the pages', () => {
     ]);
     expect(await failureCode(decide(maria, 'end-guardian'))).toBe('not-permitted');
     expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'active', hasKeys: true }]);
-    const { lines, isComplete } = await open();
+    const { rows, isComplete } = await open();
     expect(isComplete).toBe(true);
-    expect(lines.length).toBeGreaterThan(0);
-    expect(await newest()).toEqual(lines);
+    expect(rows.length).toBeGreaterThan(0);
+    expect(await newest()).toEqual(rows);
     const { lines: seen } = await clinic.maria.audit.whoHasSeen(clinic.maria.keys.id);
     expect(seen.some(({ actor, kind }) => toHex(actor) === guardian && kind === 'access.report')).toBe(true);
   });
@@ -114,12 +114,12 @@ describe('a guardian on the pages', () => {
     // The keys from the earlier guardianship do not count.
     expect((await viewOf(maria)).guardians).toMatchObject([{ keys: 'none' }]);
     await decide(maria, 'accept-guardian');
-    expect((await open()).lines.length).toBeGreaterThan(0);
+    expect((await open()).rows.length).toBeGreaterThan(0);
     clinic.network.timeMs += 91 * DAY_MS;
     // A block of now.
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(1) });
     expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'over' }]);
-    expect((await office()).lines).toMatchObject([{ state: 'over' }]);
+    expect((await office()).rows).toMatchObject([{ state: 'over' }]);
     expect(await failureCode(open())).toBe('no-access');
     const unknown = { act: 'propose', patient, guardian: 'ab'.repeat(32), untilMs: 0 } as const;
     expect(await failureCode(administratorCalls['administrator.guardian-act'](of(first), unknown))).toBe(

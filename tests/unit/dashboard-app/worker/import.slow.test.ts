@@ -42,11 +42,11 @@ it('the page stores what stands before a break, says where it is, and takes the 
   expect(rest.failure).toBeUndefined();
 
   // Taken back, it is in no list, and the others are.
-  const lines = async () =>
-    (await recordCalls['record.list'](context, { patient: '', count: 60 })).lines.length;
-  expect(await lines()).toBe(40);
+  const rows = async () =>
+    (await recordCalls['record.list'](context, { patient: '', count: 60 })).rows.length;
+  expect(await rows()).toBe(40);
   await patientCalls['patient.undo-import'](context, broken);
-  expect(await lines()).toBe(5);
+  expect(await rows()).toBe(5);
 
   // One that its source deleted is withdrawn, counted, and comes back with the way back.
   const deletion = { request: { method: 'DELETE', url: 'Condition/c39' } };
@@ -54,7 +54,7 @@ it('the page stores what stands before a break, says where it is, and takes the 
   const report = await patientCalls['patient.import'](context, { file: new File([gone], 'later.json') });
   const struck = async () => {
     const view = await recordCalls['record.list'](context, { patient: '', count: 60 });
-    return view.lines.filter((line) => JSON.stringify(line).includes('entered-in-error')).length;
+    return view.rows.filter((line) => JSON.stringify(line).includes('entered-in-error')).length;
   };
   expect([report.withdrawn.length, report.taken, await struck()]).toEqual([1, 0, 1]);
   await patientCalls['patient.undo-import'](context, report);

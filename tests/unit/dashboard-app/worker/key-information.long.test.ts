@@ -303,14 +303,14 @@ describe('a share that is too large for one grant', () => {
       expect(banner.gap).toBe('unshared');
       // The same reader as her own: a list, a search and a record's page, and nothing that is not shared.
       const list = async (...keywords: string[]) =>
-        (await recordCalls['record.list'](bob, { ...shared, keywords, count: 60 })).lines;
+        (await recordCalls['record.list'](bob, { ...shared, keywords, count: 60 })).rows;
       const [latex] = await list('late');
       const page = { ...shared, record: latex!.id };
       expect((await recordCalls['record.open'](bob, page)).json).toContain('Latex');
       expect(await list('warfarin')).toEqual([]);
       const [warfarin] = (
         await recordCalls['record.list'](maria, { patient: '', keywords: ['warfarin'], count: 1 })
-      ).lines;
+      ).rows;
       await expect(recordCalls['record.open'](bob, { ...page, record: warfarin!.id })).rejects.toMatchObject({
         code: 'not-found',
       });
@@ -345,22 +345,20 @@ describe('a life of Synthea', () => {
       expect(taken).toBeGreaterThan(150);
       expect(rejected).toBe(0);
       const first = await recordCalls['record.list'](owner, { patient: '', count: 60 });
-      expect(first.lines.length + first.left).toBe(taken);
+      expect(first.rows.length + first.left).toBe(taken);
       expect(first.left).toBeGreaterThan(0);
       const all = await recordCalls['record.list'](owner, {
         patient: '',
-        count: first.lines.length + first.left,
+        count: first.rows.length + first.left,
       });
-      expect(new Set(all.lines.map(({ id }) => id)).size).toBe(taken);
+      expect(new Set(all.rows.map(({ id }) => id)).size).toBe(taken);
       expect(all).toMatchObject({ left: 0, isComplete: true });
       // Every one of them by the kind of thing that it is, whatever its year.
-      const types = Map.groupBy(all.lines, ({ read }) => read?.type ?? '');
-      for (const [type, lines] of types) {
+      const types = Map.groupBy(all.rows, ({ read }) => read?.type ?? '');
+      for (const [type, rows] of types) {
         const keywords = [`type:${type}`];
         const found = await recordCalls['record.list'](owner, { patient: '', keywords, count: taken });
-        expect(found.lines.map(({ id }) => id).toSorted(), type).toEqual(
-          lines.map(({ id }) => id).toSorted(),
-        );
+        expect(found.rows.map(({ id }) => id).toSorted(), type).toEqual(rows.map(({ id }) => id).toSorted());
       }
     },
   );
@@ -419,7 +417,7 @@ describe('a month with hundreds of results', () => {
       expect(chart.results.map(({ value }) => renderPhrase(value, ENGLISH_DISPLAY_MESSAGES))).toEqual([
         '229 mg/dL',
       ]);
-      return [chart.lines.length, chart.left];
+      return [chart.rows.length, chart.left];
     };
     expect(await listed(60)).toEqual([207, 23]);
     expect(await listed(260)).toEqual([230, 0]);

@@ -75,7 +75,7 @@ describe('messages between a patient and her doctor', () => {
   it('are records of the patient: all who look after her read them, find them by a word, and nobody else does', async () => {
     const found = await recordCalls['record.list'](alice, { patient, keywords: ['milk'], count: 9 });
     expect(
-      found.lines.map(({ read: line }) => renderPhrase(line?.head ?? '', ENGLISH_DISPLAY_MESSAGES)),
+      found.rows.map(({ read: line }) => renderPhrase(line?.head ?? '', ENGLISH_DISPLAY_MESSAGES)),
     ).toEqual(Array.from({ length: 2 }, () => 'Message'));
     const { hits } = await clinic.alice.records.search({
       patient: clinic.maria.keys.id,

@@ -85,13 +85,13 @@ describe('the list of a long life on a new device', () => {
     const newest = await recordCalls['record.newest'](context, { patient: '', count: COUNT });
     expect(newest).toHaveLength(3);
     seen.resolve();
-    const { lines, isComplete } = await whole;
-    expect([lines.length, isComplete]).toEqual([2 * UPLOADS + 5, true]);
-    const ids = lines.map(({ id }) => id);
+    const { rows, isComplete } = await whole;
+    expect([rows.length, isComplete]).toEqual([2 * UPLOADS + 5, true]);
+    const ids = rows.map(({ id }) => id);
     expect(newest.map(({ id }) => ids.indexOf(id)).toSorted()).toEqual([0, 1, 2]);
     // The first of them are shown while the others are being opened.
-    expect(parts.map((part) => part.lines.length + part.coming)).toEqual([ids.length]);
-    expect(ids).toEqual(expect.arrayContaining(parts[0]!.lines.map(({ id }) => id)));
+    expect(parts.map((part) => part.rows.length + part.coming)).toEqual([ids.length]);
+    expect(ids).toEqual(expect.arrayContaining(parts[0]!.rows.map(({ id }) => id)));
     expect(parts[0]?.coming).toBeGreaterThan(0);
   });
 
@@ -128,9 +128,9 @@ describe('the list of a long life on a new device', () => {
     const first = await recordCalls['record.newest'](context, input);
     seen.resolve();
     const all = await whole;
-    expect([all.lines.length + all.left, all.isComplete]).toEqual([2 * UPLOADS + 3, true]);
+    expect([all.rows.length + all.left, all.isComplete]).toEqual([2 * UPLOADS + 3, true]);
     expect(first).toHaveLength(3);
-    expect(all.lines).toEqual(expect.arrayContaining(first));
+    expect(all.rows).toEqual(expect.arrayContaining(first));
   });
 
   it('opens what a delegate may know of her allergies before the rest is read, and nothing twice', async () => {

@@ -63,7 +63,7 @@ it('the office is told of a patient who was approved without the tags of her ide
 describe("a patient's move on the pages", () => {
   it('begins where she is, with what she said there, and goes to members that are not her home', async () => {
     const view = await viewOf();
-    expect(view).toMatchObject({ home: { name: 'institution 0', isMember: true }, wish: null });
+    expect(view).toMatchObject({ home: { name: 'institution 0', isMember: true }, pendingMove: null });
     expect(view.profile).toEqual({ ...PROFILE, number: '', message: '' });
     expect(view.others.map(({ name }) => name)).toEqual(['institution 1', 'institution 2', 'institution 3']);
   });
@@ -71,7 +71,7 @@ describe("a patient's move on the pages", () => {
   it('waits three days for the new institution, which alone reads what she says, and can be taken back', async () => {
     const { height } = await ask();
     const askedMs = (await pia.chain.block(height)).header.time;
-    expect((await viewOf()).wish).toMatchObject({ name: 'institution 2', askedMs, isDue: false });
+    expect((await viewOf()).pendingMove).toMatchObject({ name: 'institution 2', askedMs, isDue: false });
     const id = toHex(pia.keys.id);
     const { coming, leaving } = await administratorCalls['administrator.moves'](south);
     expect(coming).toMatchObject([{ id, name: 'SØRENSEN, Pia', institution: 'institution 0', isDue: false }]);
@@ -87,7 +87,7 @@ describe("a patient's move on the pages", () => {
       await failureCode(administratorCalls['administrator.receive'](south, { id, identifiers: [] })),
     ).toBe('window-open');
     await patientCalls['patient.stay'](her);
-    expect((await viewOf()).wish).toBeNull();
+    expect((await viewOf()).pendingMove).toBeNull();
     expect((await administratorCalls['administrator.moves'](south)).coming).toEqual([]);
     expect(await failureCode(patientCalls['patient.stay'](her))).toBe('move-unknown');
   });

@@ -31,9 +31,9 @@ describe('a search for a word', () => {
     const rosa = fakeWorkerContext(patient);
     const found = async (typed: string) => {
       const input = { patient: '', keywords: [typed], count: 10 };
-      const { lines, similar } = await recordCalls['record.list'](rosa, input);
+      const { rows, similar } = await recordCalls['record.list'](rosa, input);
       return [
-        lines.map(({ read }) => renderPhrase(read!.head, ENGLISH_DISPLAY_MESSAGES).split(' ')[0]).join(),
+        rows.map(({ read }) => renderPhrase(read!.head, ENGLISH_DISPLAY_MESSAGES).split(' ')[0]).join(),
         similar?.words.join(),
       ];
     };
@@ -54,7 +54,7 @@ describe('a search for a word', () => {
       'sodium serum': ['', undefined],
       warfarin: ['', ''],
     };
-    for (const [typed, lines] of Object.entries(expected)) expect(await found(typed), typed).toEqual(lines);
+    for (const [typed, rows] of Object.entries(expected)) expect(await found(typed), typed).toEqual(rows);
     // The 12th of November, or the 11th of December.
     await expect(found('12/11/2026')).rejects.toMatchObject({ facts: { what: 'no keyword' } });
   });

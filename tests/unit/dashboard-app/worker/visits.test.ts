@@ -18,8 +18,8 @@ it('home and list count the records of one visit alike, each once', async () => 
   const context = benchWorkerContext(maria, 'patient');
   const isOpening = ({ action }: { action: string }) => action === 'open';
 
-  const { lines } = await loadAuditEntries(ownChartAccess(context), 50);
-  const [visit, ...others] = groupIntoVisits(lines.filter(isOpening));
+  const { rows } = await loadAuditEntries(ownChartAccess(context), 50);
+  const [visit, ...others] = groupIntoVisits(rows.filter(isOpening));
   expect([visit?.length, distinctRecords(visit!).length, others]).toEqual([2, 5, []]);
   const { accesses } = await patientCalls['patient.home'](context);
   expect(accesses.filter(isOpening).map(({ records }) => records)).toEqual([distinctRecords(visit!)]);

@@ -25,7 +25,7 @@ import { ImportResultNotice } from './import-report.tsx';
 
 /** One file on its way into the record: what was said of it, what was found in it, what became of it. */
 function useImport() {
-  const [look, take, undo] = [
+  const [preview, take, undo] = [
     useAction('patient.look-at-file'),
     useAction('patient.import'),
     useAction('patient.undo-import'),
@@ -35,23 +35,23 @@ function useImport() {
   const [overview, setOverview] = useState<ImportOverview>();
   const [report, setReport] = useState<BrowserImportReport>();
   const [undoneAt, setUndoneAt] = useState<number>();
-  const lookAt = async (chosen: File, said: ImportAnswers): Promise<void> => {
-    setAnswers(said);
+  const previewFile = async (chosen: File, given: ImportAnswers): Promise<void> => {
+    setAnswers(given);
     setOverview(undefined);
-    setOverview(await look.run({ file: chosen, answers: said }));
+    setOverview(await preview.run({ file: chosen, answers: given }));
   };
   const choose = (chosen: File | undefined): void => {
     setFile(chosen);
     setReport(undefined);
     setUndoneAt(undefined);
-    if (chosen !== undefined) void lookAt(chosen, {});
+    if (chosen !== undefined) void previewFile(chosen, {});
   };
   const store = async (chosen: File): Promise<void> => {
     const resume = report === undefined || report.isDone ? {} : { resume: report };
     const named = overview?.people ?? [];
     const people = named.length === 0 ? {} : { people: filePersonIds(selectPeople(named, answers.people)) };
-    const said = { ...answers, ...people };
-    const next = await take.run({ file: chosen, answers: said, ...resume, isAgain: undoneAt !== undefined });
+    const given = { ...answers, ...people };
+    const next = await take.run({ file: chosen, answers: given, ...resume, isAgain: undoneAt !== undefined });
     if (next !== undefined) setReport(next);
   };
   const takeBack = async (before: BrowserImportReport): Promise<void> => {
@@ -61,13 +61,26 @@ function useImport() {
     setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [] });
     if (done.left.length === 0) setUndoneAt(done.height);
   };
-  return { look, take, undo, file, answers, overview, report, undoneAt, lookAt, choose, store, takeBack };
+  return {
+    preview,
+    take,
+    undo,
+    file,
+    answers,
+    overview,
+    report,
+    undoneAt,
+    previewFile,
+    choose,
+    store,
+    takeBack,
+  };
 }
 
 /** A file from elsewhere: first what is in it and what it leaves open, then the storing, and the way back. */
 export function ImportFile() {
   const one = useImport();
-  const { look, take, undo, file, overview, report } = one;
+  const { preview, take, undo, file, overview, report } = one;
   const [problems, setProblems] = useState<FieldError[]>([]);
   return (
     <form
@@ -88,7 +101,7 @@ export function ImportFile() {
         accept=".json,.ndjson,.jsonl,.xml,.csv,.tsv,.txt,.xlsx,.zip,.gz"
         onChoose={(files) => one.choose(files[0])}
       />
-      {look.isRunning ? <ProgressBar step={look.step} label={t('patient.import.looking')} /> : null}
+      {preview.isRunning ? <ProgressBar step={preview.step} label={t('patient.import.looking')} /> : null}
       {one.undoneAt === undefined ? null : (
         <FocusOnMount>
           <CommitNotice height={one.undoneAt} what={t('patient.import.undone')} />
@@ -99,7 +112,7 @@ export function ImportFile() {
       )}
       {take.isRunning ? <Running step={take.step} /> : null}
       {undo.isRunning ? <ProgressBar step={undo.step} label={t('patient.import.undoing')} /> : null}
-      {[look, take, undo].map(({ error }, i) => (
+      {[preview, take, undo].map(({ error }, i) => (
         <ErrorMessage key={i} error={error} />
       ))}
       {report === undefined || take.isRunning ? null : (
@@ -108,7 +121,7 @@ export function ImportFile() {
         </FocusOnMount>
       )}
       <Buttons one={one} />
-      {file === undefined || look.error !== undefined || overview?.records === 0 ? <Example /> : null}
+      {file === undefined || preview.error !== undefined || overview?.records === 0 ? <Example /> : null}
       {file === undefined ? <UndoLastImport /> : null}
     </form>
   );
@@ -139,7 +152,7 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
         <ImportQuestions
           overview={overview}
           answers={one.answers}
-          onAnswer={(said) => void one.lookAt(file, said)}
+          onAnswer={(given) => void one.previewFile(file, given)}
         />
       ) : null}
       <FileKinds kinds={overview.kinds} />

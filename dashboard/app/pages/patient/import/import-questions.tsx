@@ -94,23 +94,23 @@ interface FormAnswers {
   readonly people: readonly string[];
 }
 
-function answersWith(before: ImportAnswers, open: OpenQuestions, said: FormAnswers): ImportAnswers {
-  const units = Object.entries(said.units).map(([measure, unit]) => ({ measure, unit }));
-  const held = Object.fromEntries(Object.entries(said.columns).filter(([, meaning]) => meaning !== ''));
+function answersWith(before: ImportAnswers, open: OpenQuestions, values: FormAnswers): ImportAnswers {
+  const units = Object.entries(values.units).map(([measure, unit]) => ({ measure, unit }));
+  const held = Object.fromEntries(Object.entries(values.columns).filter(([, meaning]) => meaning !== ''));
   return {
     ...before,
-    ...(open.zone ? { zone: said.zone } : {}),
-    ...(said.order === undefined ? {} : { dateOrder: said.order }),
-    ...(said.daysSince === undefined ? {} : { daysSince: said.daysSince }),
+    ...(open.zone ? { zone: values.zone } : {}),
+    ...(values.order === undefined ? {} : { dateOrder: values.order }),
+    ...(values.daysSince === undefined ? {} : { daysSince: values.daysSince }),
     ...(units.length === 0 ? {} : { units: [...(before.units ?? []), ...units] }),
     ...(Object.keys(held).length === 0 ? {} : { columns: { ...before.columns, ...held } }),
-    ...(open.people.length === 0 || said.people.length === 0 ? {} : { people: said.people }),
+    ...(open.people.length === 0 || values.people.length === 0 ? {} : { people: values.people }),
   };
 }
 
-function problemsOf(open: OpenQuestions, said: FormAnswers): FieldError[] {
-  const isNobody = open.people.length > 0 && said.people.length === 0;
-  const isNoZone = open.zone && resolveTimeZoneInput(said.zone) === undefined;
+function problemsOf(open: OpenQuestions, values: FormAnswers): FieldError[] {
+  const isNobody = open.people.length > 0 && values.people.length === 0;
+  const isNoZone = open.zone && resolveTimeZoneInput(values.zone) === undefined;
   return [
     ...(isNoZone ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []),
     ...(isNobody ? [{ field: 'import-people', text: t('patient.import.wrong.people') }] : []),
@@ -128,7 +128,7 @@ export function ImportQuestions({
   onAnswer: (answers: ImportAnswers) => void;
 }) {
   const open = openQuestions(overview, answers);
-  const [said, setSaid] = useState<FormAnswers>({
+  const [values, setValues] = useState<FormAnswers>({
     zone: answers.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
     ...(answers.dateOrder === undefined ? {} : { order: answers.dateOrder }),
     units: {},
@@ -137,9 +137,9 @@ export function ImportQuestions({
   });
   const [problems, setProblems] = useState<FieldError[]>([]);
   const answer = (): void => {
-    const found = problemsOf(open, said);
+    const found = problemsOf(open, values);
     setProblems(found);
-    if (found.length === 0) onAnswer(answersWith(answers, open, said));
+    if (found.length === 0) onAnswer(answersWith(answers, open, values));
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
@@ -154,20 +154,20 @@ export function ImportQuestions({
           name="import-zone"
           label={t('patient.import.ask.zone')}
           hint={t('patient.import.ask.zone.hint')}
-          value={said.zone}
-          onInput={(zone) => setSaid({ ...said, zone })}
+          value={values.zone}
+          onInput={(zone) => setValues({ ...values, zone })}
           problems={problems}
           width="medium"
         />
       ) : null}
-      <DateQuestions open={open} said={said} onSay={setSaid} />
-      <ColumnQuestions open={open} said={said} onSay={setSaid} />
+      <DateQuestions open={open} values={values} onSay={setValues} />
+      <ColumnQuestions open={open} values={values} onSay={setValues} />
       {open.people.length === 0 ? null : (
         <CheckboxesField
           name="import-people"
           label={t('patient.import.ask.people')}
-          values={said.people}
-          onChange={(people) => setSaid({ ...said, people })}
+          values={values.people}
+          onChange={(people) => setValues({ ...values, people })}
           choices={open.people}
           problems={problems}
         />
@@ -184,12 +184,12 @@ export function ImportQuestions({
 /** What dates in figures mean. */
 function DateQuestions({
   open,
-  said,
+  values,
   onSay,
 }: {
   open: OpenQuestions;
-  said: FormAnswers;
-  onSay: (said: FormAnswers) => void;
+  values: FormAnswers;
+  onSay: (values: FormAnswers) => void;
 }) {
   return (
     <>
@@ -197,8 +197,8 @@ function DateQuestions({
         <RadiosField
           name="import-order"
           label={t('patient.import.ask.order')}
-          value={said.order}
-          onChange={(order) => onSay({ ...said, order })}
+          value={values.order}
+          onChange={(order) => onSay({ ...values, order })}
           choices={[
             { value: 'dmy', label: t('patient.import.ask.order.day') },
             { value: 'mdy', label: t('patient.import.ask.order.month') },
@@ -209,10 +209,10 @@ function DateQuestions({
         <RadiosField
           name="import-days"
           label={t('patient.import.ask.days')}
-          value={open.dates[SPREADSHEET_EPOCHS.findIndex((year) => year === said.daysSince)]}
+          value={open.dates[SPREADSHEET_EPOCHS.findIndex((year) => year === values.daysSince)]}
           onChange={(date) => {
             const daysSince = SPREADSHEET_EPOCHS[open.dates.indexOf(date)];
-            onSay({ ...said, ...(daysSince === undefined ? {} : { daysSince }) });
+            onSay({ ...values, ...(daysSince === undefined ? {} : { daysSince }) });
           }}
           choices={open.dates.map((date) => ({ value: date, label: date }))}
         />
@@ -231,12 +231,12 @@ function meaningName(meaning: string): string {
 /** The unit of a column, and what a column holds. */
 function ColumnQuestions({
   open,
-  said,
+  values,
   onSay,
 }: {
   open: OpenQuestions;
-  said: FormAnswers;
-  onSay: (said: FormAnswers) => void;
+  values: FormAnswers;
+  onSay: (values: FormAnswers) => void;
 }) {
   return (
     <>
@@ -245,8 +245,8 @@ function ColumnQuestions({
           key={column}
           name={`import-unit-${i}`}
           label={t('patient.import.ask.unit', { column })}
-          value={said.units[column]}
-          onChange={(unit) => onSay({ ...said, units: { ...said.units, [column]: unit } })}
+          value={values.units[column]}
+          onChange={(unit) => onSay({ ...values, units: { ...values.units, [column]: unit } })}
           choices={choices.map((value) => ({ value, label: currentLocale().unit(unitName(value)) }))}
         />
       ))}
@@ -255,8 +255,8 @@ function ColumnQuestions({
           key={column}
           name={`import-column-${i}`}
           label={t('patient.import.ask.column', { column })}
-          value={said.columns[column] ?? ''}
-          onChange={(meaning) => onSay({ ...said, columns: { ...said.columns, [column]: meaning } })}
+          value={values.columns[column] ?? ''}
+          onChange={(meaning) => onSay({ ...values, columns: { ...values.columns, [column]: meaning } })}
           options={['', ...COLUMN_MEANINGS].map((value) => ({ value, label: meaningName(value) }))}
         />
       ))}

@@ -36,7 +36,11 @@ export function LabResults(props: { results: readonly LabResultView[]; base: str
             cell: ({ time }) => <Literal>{formatPhrase(time)}</Literal>,
             sort: ({ course }) => course.timesMs.at(-1) ?? 0,
           },
-          { id: 'course', label: t('record.results.course'), cell: ({ course }) => <Line course={course} /> },
+          {
+            id: 'course',
+            label: t('record.results.course'),
+            cell: ({ course }) => <TrendSparkline course={course} />,
+          },
         ]}
       />
     </Panel>
@@ -60,7 +64,7 @@ function ResultValue({ result: { value, flags } }: { result: LabResultView }) {
   );
 }
 
-function Line({ course: { timesMs, lines } }: { course: TrendSeries }) {
+function TrendSparkline({ course: { timesMs, lines } }: { course: TrendSeries }) {
   const [line] = lines;
   if (line === undefined || timesMs.length < 2) return <span class="soft">–</span>;
   return <Sparkline timesMs={timesMs} values={line.values} usual={line.usual ?? undefined} />;

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import {
   EmptyState,
   GapNotice,
-  Page as Frame,
+  PageLayout,
   Panel,
   PatientBanner,
   Plot,
@@ -26,20 +26,20 @@ const PRESSURES = ['8480-6', '8462-4'];
 /** The page of one sign, or of all, whoever reads it. */
 export function MeasurementsPage(props: {
   code: string;
-  span: PlotPeriod;
-  onSpan: (span: PlotPeriod) => void;
+  period: PlotPeriod;
+  onPeriod: (period: PlotPeriod) => void;
   children: ComponentChildren;
 }) {
-  const { code, span } = props;
+  const { code, period } = props;
   const title = measurementName(PRESSURES.includes(code) ? '85354-9' : code);
   return (
-    <Frame title={code === 'all' ? t('record.series.all') : title} isWide>
+    <PageLayout title={code === 'all' ? t('record.series.all') : title} isWide>
       <div class="narrow">
         <SelectField
           name="span"
           label={t('record.series.span')}
-          value={span}
-          onChange={props.onSpan}
+          value={period}
+          onChange={props.onPeriod}
           options={SPANS.map((value) => ({
             value,
             label:
@@ -48,7 +48,7 @@ export function MeasurementsPage(props: {
         />
       </div>
       {props.children}
-    </Frame>
+    </PageLayout>
   );
 }
 

@@ -11,16 +11,16 @@ import { RecordAccessGuard } from '../access-guard.tsx';
 
 /** One vital sign over time, or all of them. */
 export function Page({ parameters }: PageProps) {
-  const place = chartLocation(parameters);
+  const chart = chartLocation(parameters);
   const code = parameters['code'] ?? '';
-  const [span, setSpan] = useState(DEFAULT_PLOT_PERIOD);
-  const state = useCall('record.series', { ...place.whose, code, months: Number(span) });
+  const [period, setPeriod] = useState(DEFAULT_PLOT_PERIOD);
+  const state = useCall('record.series', { ...chart.chartRef, code, months: Number(period) });
   return (
-    <MeasurementsPage code={code} span={span} onSpan={setSpan}>
-      <RecordAccessGuard state={state} place={place}>
+    <MeasurementsPage code={code} period={period} onPeriod={setPeriod}>
+      <RecordAccessGuard state={state} chart={chart}>
         {(page) => (
           <MeasurementResults page={page}>
-            {place.reader === 'patient' ? (
+            {chart.reader === 'patient' ? (
               <>
                 <p>{t('record.series.empty.text')}</p>
                 <Link to="/patient/add">{t('patient.home.add')}</Link>
@@ -29,7 +29,7 @@ export function Page({ parameters }: PageProps) {
           </MeasurementResults>
         )}
       </RecordAccessGuard>
-      <BackLink place={place} />
+      <BackLink chart={chart} />
     </MeasurementsPage>
   );
 }

@@ -6,8 +6,8 @@ import { MeasurementPlots } from './measurement-plots.tsx';
 import type { ChartLocation } from '../chart-location.ts';
 
 /** How what stands in one record went over the years; nothing for what was measured once. */
-export function Trend({ place: { whose, base }, record }: { place: ChartLocation; record: string }) {
-  const state = useCall('record.course', { ...whose, record });
+export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocation; record: string }) {
+  const state = useCall('record.course', { ...chartRef, record });
   return (
     <CallResult state={state}>
       {({ sign, found, isComplete }) => (

@@ -14,7 +14,7 @@ const CLOCK_SKEW_MS = 120_000;
 
 /** Each in the same place for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight; then the others. */
 const ORDER = ['85354-9', '8867-4', '9279-1', '2708-6', '8310-5', '29463-7'];
-const placeOf = ({ code }: VitalView): number => (ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length);
+const rank = ({ code }: VitalView): number => (ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length);
 
 /** `base`: where the series are. */
 export function Vitals(props: { vitals: readonly VitalView[]; base: string; isComplete: boolean }) {
@@ -30,7 +30,7 @@ export function Vitals(props: { vitals: readonly VitalView[]; base: string; isCo
       ) : (
         <div class="vitals">
           {vitals
-            .toSorted((a, b) => placeOf(a) - placeOf(b))
+            .toSorted((a, b) => rank(a) - rank(b))
             .map((vital) => (
               <Vital key={vital.code} vital={vital} base={base} />
             ))}

@@ -25,9 +25,12 @@ export interface LabResultView {
 }
 
 /** Every test of these records by its newest result, the newest first. */
-export function labResultViews(records: readonly OpenedRecord[], ground: RecordContext): LabResultView[] {
+export function labResultViews(
+  records: readonly OpenedRecord[],
+  displayContext: RecordContext,
+): LabResultView[] {
   const nowMs = Date.now();
-  return labResultSeries(records.map(toSeriesRecord), ground)
+  return labResultSeries(records.map(toSeriesRecord), displayContext)
     .flatMap((series) => {
       const newest = series.readings.at(-1);
       return newest === undefined ? [] : [{ series, newest }];
@@ -53,19 +56,19 @@ export interface TrendView {
 
 /** Every result of the tests that stand in one record. */
 export async function getTrend(context: WorkerContext, input: RecordLocator): Promise<TrendView> {
-  const self = await requireReadAccess(context, input);
-  const opened = await recordById(self, input.record);
-  const [one, ground] = [[toSeriesRecord(opened)], await loadDisplayContext(self, [opened])];
-  const [sign] = seriesOf(one, ground);
-  const tests = labResultSeries(one, ground);
+  const chart = await requireReadAccess(context, input);
+  const opened = await recordById(chart, input.record);
+  const [one, displayContext] = [[toSeriesRecord(opened)], await loadDisplayContext(chart, [opened])];
+  const [sign] = seriesOf(one, displayContext);
+  const tests = labResultSeries(one, displayContext);
   const view = { sign: sign?.sign.code ?? '', found: [], isComplete: true };
   if (tests.length === 0) return view;
   const anyOf = [...new Set(tests.map(({ keyword }) => keyword))];
-  const found = await findAndOpenRecords(self, { anyOf });
+  const found = await findAndOpenRecords(chart, { anyOf });
   const keys = new Set(tests.map(({ key }) => key));
   const all = labResultSeries(
     found.records.map(toSeriesRecord),
-    await loadDisplayContext(self, found.records),
+    await loadDisplayContext(chart, found.records),
   );
   const repeated = all.filter(({ key, readings }) => keys.has(key) && readings.length > 1);
   const nowMs = Date.now();

@@ -61,14 +61,14 @@ const unitOf = (ucum: string): string => UNITS[ucum] ?? ucum;
 
 /** `code`: of a sign, of either pressure for both, or `all`; `months`: 0 for a whole life. */
 export async function loadSeriesPlots(
-  self: ChartAccess,
+  chart: ChartAccess,
   input: { code: string; months: number },
 ): Promise<SeriesPage> {
   const [{ banner }, { series: all, proof, isComplete }] = await Promise.all([
-    loadKeyInformation(self),
-    loadVitalSeries(self, input.months),
+    loadKeyInformation(chart),
+    loadVitalSeries(chart, input.months),
   ]);
-  const last = new Date(self.share?.newestMs ?? Date.now());
+  const last = new Date(chart.share?.newestMs ?? Date.now());
   const fromMs =
     input.months === 0
       ? undefined
@@ -150,14 +150,14 @@ export function labResultPlot(
 /** Readings of the same moment side by side, each in the column of its sign; nothing is left out. */
 function rowsOf(columns: readonly (readonly SeriesReading[])[]): (SeriesReading | undefined)[][] {
   if (columns.length === 1) return (columns[0] ?? []).map((reading) => [reading]);
-  const places = columns.map(() => 0);
+  const cursors = columns.map(() => 0);
   const rows: (SeriesReading | undefined)[][] = [];
   for (;;) {
-    const heads = columns.map((column, i) => column[places[i] ?? 0]);
+    const heads = columns.map((column, i) => column[cursors[i] ?? 0]);
     const timeMs = Math.min(...heads.map((reading) => reading?.timeMs ?? Infinity));
     if (timeMs === Infinity) return rows;
     const row = heads.map((reading) => (reading?.timeMs === timeMs ? reading : undefined));
-    for (const [i, reading] of row.entries()) if (reading !== undefined) places[i] = (places[i] ?? 0) + 1;
+    for (const [i, reading] of row.entries()) if (reading !== undefined) cursors[i] = (cursors[i] ?? 0) + 1;
     rows.push(row);
   }
 }

@@ -40,15 +40,15 @@ export const latestVitals = (all: readonly Series[]): VitalView[] =>
   latestValues(all, Date.now()).map((newest) => vitalOf(newest, all));
 
 /** `months`: how far back; 0 for a whole life. */
-export async function loadVitalSeries(self: ChartAccess, months: number) {
-  const newestMs = self.share?.newestMs ?? Date.now();
+export async function loadVitalSeries(chart: ChartAccess, months: number) {
+  const newestMs = chart.share?.newestMs ?? Date.now();
   const span = months === 0 ? {} : { months: recentMonths(Math.max(1, Math.trunc(months)), newestMs) };
-  const { records, proof, isComplete } = await findAndOpenRecords(self, {
+  const { records, proof, isComplete } = await findAndOpenRecords(chart, {
     categories: VITAL_CATEGORIES,
     ...span,
   });
-  const ground = await loadDisplayContext(self, records);
-  return { series: seriesOf(records.map(toSeriesRecord), ground), proof, isComplete };
+  const displayContext = await loadDisplayContext(chart, records);
+  return { series: seriesOf(records.map(toSeriesRecord), displayContext), proof, isComplete };
 }
 
 export const toSeriesRecord = (record: OpenedRecord) => ({
