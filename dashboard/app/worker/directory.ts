@@ -1,3 +1,5 @@
+/** Looks up people, devices and institutions by id, with the names that the signed-in person may read. */
+
 import { fromHex, toHex } from '#crypto';
 import { readPerson, stateKeys, type Person } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';

@@ -1,3 +1,5 @@
+/** Lists emergency accesses for doctors, administrators and auditors, and applies their decisions. */
+
 import { equalBytes, toHex } from '#crypto';
 import {
   readPerson,

@@ -1,9 +1,9 @@
+import '../common/common.css';
 import { Link, Literal, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import '../common/common.css';
 import type { ComponentChildren } from 'preact';
 import { numberText } from '../../i18n/format.ts';
 

@@ -1,3 +1,5 @@
+/** Reads and writes the allergies, conditions and medicines that people enter by hand. */
+
 import { toHex } from '#crypto';
 import { buildNextVersion, ClientError, type OpenedRecord } from '#client/sdk';
 import {

@@ -1,2 +1,4 @@
+/** The file importers, in a module of their own so that the bundler loads them on demand. */
+
 // The readers of import formats are large, so the worker loads them on demand through this module.
 export { buildImportOverview, openRecords } from '#client/clinical';

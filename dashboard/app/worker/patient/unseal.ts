@@ -1,3 +1,5 @@
+/** Restores a patient's access to records that are still sealed to the keys she had before a recovery. */
+
 import { rootFromRecoveryCode, toHex } from '#crypto';
 import type { Resealed } from '#client/sdk';
 import { institutionDisplayName, lookUpNames } from '../directory.ts';

@@ -1,3 +1,5 @@
+/** Checks how the signed-in person may use a chart: as its patient, a guardian, a doctor in charge or through a share. */
+
 import { equalBytes } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';

@@ -1,3 +1,5 @@
+/** Decides which attachments and which parts of a resource's source are safe to display. */
+
 import type { JsonObject } from '#client/clinical';
 
 /** A file out of a record, with a type from our own list. */

@@ -23,7 +23,7 @@ export interface WorkerContext {
   readonly part: (output: unknown) => void;
 }
 
-/** What every call to the network takes: it ends with the page's, and says how far it is. */
+/** Options for an SDK call: it is aborted with the page's call and reports its progress to the page. */
 export const callOptions = (
   context: WorkerContext,
 ): { signal: AbortSignal; onProgress: (step: ProgressStep) => void } => ({
