@@ -1,5 +1,6 @@
 import { currentQuery, navigate } from '../../router/location.ts';
 import { homePath } from '../../state/session.ts';
+import { safeNextPath } from './next-path.ts';
 import type { UnlockFormResult } from './unlock-form.tsx';
 
 /** Where to go after the sign-in: back to where the person wanted to go, else to the home of her role. */
@@ -8,10 +9,4 @@ export function redirectAfterSignIn(result: UnlockFormResult): void {
   const { person } = result;
   const next = person.state === 'pending' ? undefined : safeNextPath(currentQuery.value);
   navigate(next ?? homePath(person), 'replace');
-}
-
-/** `?next=` when it is a path of this page; anything else could lead away. */
-export function safeNextPath(search: string): string | undefined {
-  const next = new URLSearchParams(search).get('next');
-  return next !== null && /^\/[^/\\]/.test(next) ? next : undefined;
 }

@@ -4,7 +4,7 @@ import {
   loadRegistrationDraft,
   saveRegistrationDraft,
 } from '../../../../dashboard/app/pages/public/registration-draft.ts';
-import { safeNextPath } from '../../../../dashboard/app/pages/public/after-sign-in.ts';
+import { safeNextPath } from '../../../../dashboard/app/pages/public/next-path.ts';
 import { passphraseProblem } from '../../../../dashboard/app/pages/public/passphrase-quality.ts';
 import { emptyRegistration } from '../../../../dashboard/app/pages/public/register-steps.tsx';
 import { AccountState } from '../../../../dashboard/app/worker/account/state.ts';
