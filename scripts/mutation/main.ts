@@ -44,17 +44,19 @@ function runWorker(ids: readonly number[]): Promise<{ code: number; silentAt: nu
     let silentAt: number | undefined;
     let count = 0;
     let timer: NodeJS.Timeout | undefined;
-    const watch = (ms: number): void => {
+    const watch = (): void => {
       clearTimeout(timer);
+      // Until the first mutant, the worker runs whole test files unchanged, and some block it for long.
+      const ms = asked === undefined ? 10 * SILENCE_MS_MAX : SILENCE_MS_MAX;
       timer = setTimeout(() => {
         silentAt = asked;
         child.kill('SIGKILL');
       }, ms);
     };
-    watch(SILENCE_MS_MAX);
+    watch();
     child.on('message', (message: { kind: string; id?: number }) => {
       asked = message.id ?? asked;
-      watch(message.kind === 'baseline' ? 10 * SILENCE_MS_MAX : SILENCE_MS_MAX);
+      watch();
       if (message.kind === 'asked' && ++count % 50 === 0) process.stderr.write(`  ${count} mutants asked\n`);
     });
     child.on('close', (code) => {

@@ -38,10 +38,7 @@ async function baseline(): Promise<readonly FileBaseline[]> {
   const facts: FileBaseline[] = [];
   for (const file of testFiles()) {
     const path = join(folder, `${inputsFingerprint([...shared, file])}.json`);
-    if (!existsSync(path)) {
-      process.send?.({ kind: 'baseline' });
-      writeFileSync(path, JSON.stringify(await measureBaseline(file)));
-    }
+    if (!existsSync(path)) writeFileSync(path, JSON.stringify(await measureBaseline(file)));
     facts.push(JSON.parse(readFileSync(path, 'utf8')) as FileBaseline);
   }
   return facts;
