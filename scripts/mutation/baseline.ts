@@ -26,7 +26,7 @@ async function measure(
   const failure = await action();
   if (failure !== undefined) throw new Error(`${what} fails as written`, { cause: failure });
   const { user, system } = process.cpuUsage(before);
-  return { reached: [...state.reached], turns: state.turns, ms: Math.ceil((user + system) / 1000) };
+  return { reached: [...state.reached], iterations: state.iterations, ms: Math.ceil((user + system) / 1000) };
 }
 
 export async function measureBaseline(file: string): Promise<FileBaseline> {
@@ -40,8 +40,8 @@ export async function measureBaseline(file: string): Promise<FileBaseline> {
   });
   const measured: TestBaseline[] = [];
   for (const test of tests) {
-    const fact = await measure(`${file} "${test.name}"`, () => runTest(file, test, NOT_MEASURED));
-    measured.push({ name: test.name, ...fact });
+    const cost = await measure(`${file} "${test.name}"`, () => runTest(file, test, NOT_MEASURED));
+    measured.push({ name: test.name, ...cost });
   }
   state.isRecording = false;
   return { file, load: loading, reached, tests: measured };

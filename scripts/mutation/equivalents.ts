@@ -23,18 +23,18 @@ function matches(mutant: Mutant, written: string): boolean {
 /** The ids of all listed mutants, and what of the list matches no mutant any more. */
 export function classifyEquivalents(mutants: readonly Mutant[]): {
   readonly equivalents: ReadonlyMap<number, string>;
-  readonly faults: readonly string[];
+  readonly problems: readonly string[];
 } {
   const equivalents = new Map<number, string>();
-  const faults: string[] = [];
+  const problems: string[] = [];
   for (const entry of ENTRIES.parse(JSON.parse(readSource(PATH)))) {
     for (const written of entry.mutants) {
       const found = mutants.filter(
         (mutant) => mutant.file === entry.file && mutant.lineText === entry.line && matches(mutant, written),
       );
-      if (found.length === 0) faults.push(`no mutant "${written}" in ${entry.file}: ${entry.line}`);
+      if (found.length === 0) problems.push(`no mutant "${written}" in ${entry.file}: ${entry.line}`);
       for (const { id } of found) equivalents.set(id, entry.reason);
     }
   }
-  return { equivalents, faults };
+  return { equivalents, problems };
 }

@@ -45,7 +45,7 @@ export function isInAssignmentTarget({ node, field, ancestors }: MutationSite): 
 
 /** `new CryptoError(code, text)`, `new RangeError(text)`, and the field names that shape checks put in their texts. */
 export function isErrorText({ node, ancestors }: MutationSite, source: string): boolean {
-  const [parent, grandparent] = ancestors.map((place) => place.node);
+  const [parent, grandparent] = ancestors.map((site) => site.node);
   const isText = node.type === 'TemplateLiteral' || typeof node['value'] === 'string';
   if (!isText || parent === undefined) return false;
   const at = listField(parent, 'arguments').indexOf(node);
@@ -64,11 +64,11 @@ export function isErrorText({ node, ancestors }: MutationSite, source: string): 
 /** Inside a `throw` whose error a `catch` without a binding swallows: what it says is seen by nobody. */
 export function isUnobservable({ node, ancestors }: MutationSite): boolean {
   if (node.type === 'ThrowStatement') return false;
-  const at = ancestors.findIndex((place) => place.node.type === 'ThrowStatement');
+  const at = ancestors.findIndex((site) => site.node.type === 'ThrowStatement');
   if (at < 0) return false;
   for (const { node: around, field } of ancestors.slice(at)) {
     if (/Function/.test(around.type) && !isCalledInPlace(ancestors, around)) return false;
-    const outer = ancestors.find((place) => place.node === around)?.ancestors[0]?.node;
+    const outer = ancestors.find((site) => site.node === around)?.ancestors[0]?.node;
     if (outer?.type !== 'TryStatement' || field !== 'block') continue;
     const handler = childField(outer, 'handler');
     return handler !== undefined && childField(handler, 'param') === undefined;
@@ -78,7 +78,7 @@ export function isUnobservable({ node, ancestors }: MutationSite): boolean {
 
 /** An arrow handed to `map`, `some` and the like runs where it stands. */
 function isCalledInPlace(ancestors: readonly MutationSite[], fn: SyntaxNode): boolean {
-  const call = ancestors.find((place) => place.node === fn)?.ancestors[0]?.node;
+  const call = ancestors.find((site) => site.node === fn)?.ancestors[0]?.node;
   const method = textField(childField(childField(call ?? fn, 'callee') ?? fn, 'property'), 'name');
   return call?.type === 'CallExpression' && ['map', 'flatMap', 'some', 'every', 'find'].includes(method);
 }
@@ -86,7 +86,7 @@ function isCalledInPlace(ancestors: readonly MutationSite[], fn: SyntaxNode): bo
 /** `list[i] ?? 0` where i is in range: `noUncheckedIndexedAccess` wants the default, nothing reaches it. */
 export function isUnreachableDefault({ node, field, ancestors }: MutationSite): boolean {
   const inDefault = [{ node, field }, ...ancestors].findIndex(
-    (place, i) => place.field === 'right' && isDefaulted(ancestors[i]?.node),
+    (site, i) => site.field === 'right' && isDefaulted(ancestors[i]?.node),
   );
   if (inDefault >= 0) return true;
   return isDefaulted(node);

@@ -40,10 +40,10 @@ class Instrumenter {
     this.#firstId = firstId;
   }
 
-  render(place: MutationSite): string {
-    const { node } = place;
-    const alternatives = alternativesOf(place, this.#source);
-    const inner = this.#withChildren(place);
+  render(site: MutationSite): string {
+    const { node } = site;
+    const alternatives = alternativesOf(site, this.#source);
+    const inner = this.#withChildren(site);
     if (alternatives.length === 0) return inner;
     const mutants = alternatives.map((alternative) => this.#add(node, alternative));
     const [first] = mutants;
@@ -67,15 +67,15 @@ class Instrumenter {
     return mutant;
   }
 
-  /** The text of the node with its children rendered, and a count of turns at the start of every loop's body. */
-  #withChildren(place: MutationSite): string {
-    const { node } = place;
+  /** The text of the node with its children rendered, and an iteration counter at the start of every loop's body. */
+  #withChildren(site: MutationSite): string {
+    const { node } = site;
     let text = '';
     let at = node.start;
     for (const { field, child } of childNodes(node)) {
       // Shorthand properties hold one node twice.
       if (child.start < at) continue;
-      const rendered = this.render({ node: child, field, ancestors: [place, ...place.ancestors] });
+      const rendered = this.render({ node: child, field, ancestors: [site, ...site.ancestors] });
       const isBody = field === 'body' && LOOPS.includes(node.type);
       text += this.#source.slice(at, child.start) + (isBody ? `{ $l(); ${rendered} }` : rendered);
       at = child.end;
@@ -88,7 +88,7 @@ class Instrumenter {
  * @param file path inside the repository
  * @param source the file without its types, every other character at its place
  * @param program the syntax tree of `source`
- * @param switchUrl where `switch.ts` is imported from
+ * @param switchUrl the URL of `mutant-switch.ts`
  */
 export function instrument(
   init: {

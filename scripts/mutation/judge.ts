@@ -14,38 +14,38 @@ export type MutantVerdict =
   /** No test runs the place at all. */
   | { readonly kind: 'unreached' };
 
-/** For every file of the room, the files that import it. */
+/** For each file of crypto/, the files that import it. */
 export type Importers = ReadonlyMap<string, readonly string[]>;
 
 /** A test up to this long is asked in the first round. */
 const QUICK_MS_MAX = 100;
 
-interface Question {
-  readonly facts: FileBaseline;
+interface Attempt {
+  readonly baseline: FileBaseline;
   /** Indices of the tests to run, the ones that reach the mutant first. */
   readonly tests: readonly number[];
   /** The file runs the mutant while it loads, so it has to load under it. */
   readonly isLoaded: boolean;
 }
 
-interface Record {
+interface KillCount {
   asked: number;
   killed: number;
 }
 
 export class Judge {
-  readonly #facts: readonly FileBaseline[];
+  readonly #baselines: readonly FileBaseline[];
   readonly #reached: ReadonlyMap<FileBaseline | TestBaseline, ReadonlySet<number>>;
   /** By source file: the ids of its mutants, and with those of the files that import it. */
   readonly #neighbours: ReadonlyMap<string, { own: ReadonlySet<number>; importing: ReadonlySet<number> }>;
   /** Test files as they loaded with no mutant, for mutants that loading does not reach. */
   readonly #loaded = new Map<string, LoadedTestFile>();
   /** How often a test file killed when it was asked, over all and by source file: who kills most is asked first. */
-  readonly #records = new Map<string, Record>();
+  readonly #records = new Map<string, KillCount>();
 
-  constructor(facts: readonly FileBaseline[], mutants: readonly Mutant[], importers: Importers) {
-    this.#facts = facts;
-    const both = facts.flatMap((file) => [file, ...file.tests]);
+  constructor(baselines: readonly FileBaseline[], mutants: readonly Mutant[], importers: Importers) {
+    this.#baselines = baselines;
+    const both = baselines.flatMap((file) => [file, ...file.tests]);
     this.#reached = new Map(both.map((one) => [one, new Set(one.reached)]));
     const idsOf = (files: readonly string[]) =>
       new Set(mutants.filter(({ file }) => files.includes(file)).map(({ id }) => id));
@@ -58,15 +58,15 @@ export class Judge {
   }
 
   async judge(mutant: Mutant): Promise<MutantVerdict> {
-    const reaching = this.#facts.filter((file) =>
+    const reaching = this.#baselines.filter((file) =>
       [file, ...file.tests].some((one) => this.#reaches(one, mutant)),
     );
     if (reaching.length === 0) return { kind: 'unreached' };
     try {
       for (const isQuick of [true, false]) {
-        for (const question of this.#questions(mutant, reaching, isQuick)) {
-          const verdict = await this.#ask(mutant, question);
-          for (const record of this.#recordsOf(mutant, question.facts)) {
+        for (const attempt of this.#attempts(mutant, reaching, isQuick)) {
+          const verdict = await this.#ask(mutant, attempt);
+          for (const record of this.#recordsOf(mutant, attempt.baseline)) {
             record.asked++;
             if (verdict !== undefined) record.killed++;
           }
@@ -83,7 +83,7 @@ export class Judge {
     return this.#reached.get(one)?.has(id) === true;
   }
 
-  #recordsOf({ file: source }: Mutant, { file }: FileBaseline): readonly [all: Record, own: Record] {
+  #recordsOf({ file: source }: Mutant, { file }: FileBaseline): readonly [all: KillCount, own: KillCount] {
     const [all, own] = [file, `${source} ${file}`].map((key) => {
       const record = this.#records.get(key) ?? { asked: 0, killed: 0 };
       this.#records.set(key, record);
@@ -93,7 +93,7 @@ export class Judge {
     return [all, own];
   }
 
-  #questions(mutant: Mutant, reaching: readonly FileBaseline[], isQuick: boolean): readonly Question[] {
+  #attempts(mutant: Mutant, reaching: readonly FileBaseline[], isQuick: boolean): readonly Attempt[] {
     // A value of the module, which no test runs again: whoever reads it may notice.
     const isValue = reaching.every(({ tests }) => !tests.some((test) => this.#reaches(test, mutant)));
     const near = this.#neighbours.get(mutant.file)?.[isQuick ? 'importing' : 'own'] ?? new Set();
@@ -101,15 +101,15 @@ export class Judge {
       this.#reaches(test, mutant) ||
       (isLoaded && isValue && isQuick) ||
       (isLoaded && (isValue || isQuick) && test.reached.some((id) => near.has(id)));
-    const questions = reaching.map((facts) => {
-      const isLoaded = this.#reaches(facts, mutant);
-      const tests = [...facts.tests.entries()]
+    const attempts = reaching.map((baseline) => {
+      const isLoaded = this.#reaches(baseline, mutant);
+      const tests = [...baseline.tests.entries()]
         .filter(([, test]) => test.ms <= QUICK_MS_MAX === isQuick && isConcerned(isLoaded, test))
         .toSorted(([, a], [, b]) => this.#order(mutant, a, b))
         .map(([index]) => index);
-      return { facts, isLoaded, tests, rank: this.#rank(mutant, facts, tests, isLoaded) };
+      return { baseline, isLoaded, tests, rank: this.#rank(mutant, baseline, tests, isLoaded) };
     });
-    return questions
+    return attempts
       .filter(({ tests, isLoaded }) => tests.length > 0 || (isQuick && isLoaded))
       .toSorted((a, b) => b.rank - a.rank);
   }
@@ -119,27 +119,28 @@ export class Judge {
   }
 
   /** Expected kills a millisecond. */
-  #rank(mutant: Mutant, facts: FileBaseline, tests: readonly number[], isLoaded: boolean): number {
-    const [all, own] = this.#recordsOf(mutant, facts);
+  #rank(mutant: Mutant, baseline: FileBaseline, tests: readonly number[], isLoaded: boolean): number {
+    const [all, own] = this.#recordsOf(mutant, baseline);
     const chance = (all.killed + 4 * own.killed + 1) / (all.asked + 4 * own.asked + 2);
-    const ms = tests.reduce((sum, index) => sum + (facts.tests[index]?.ms ?? 0), 5);
-    return chance / (ms + (isLoaded ? facts.load.ms : 0));
+    const ms = tests.reduce((sum, index) => sum + (baseline.tests[index]?.ms ?? 0), 5);
+    return chance / (ms + (isLoaded ? baseline.load.ms : 0));
   }
 
-  async #ask(mutant: Mutant, { facts, tests, isLoaded }: Question): Promise<MutantVerdict | undefined> {
-    const { file } = facts;
+  async #ask(mutant: Mutant, { baseline, tests, isLoaded }: Attempt): Promise<MutantVerdict | undefined> {
+    const { file } = baseline;
     state.active = isLoaded ? mutant.id : 0;
-    const loaded = (isLoaded ? undefined : this.#loaded.get(file)) ?? (await loadTestFile(file, facts.load));
+    const loaded =
+      (isLoaded ? undefined : this.#loaded.get(file)) ?? (await loadTestFile(file, baseline.load));
     if (loaded.failure !== undefined) return verdictOf(file);
     if (!isLoaded) this.#loaded.set(file, loaded);
     for (const index of tests) {
-      const usual = facts.tests[index];
+      const usual = baseline.tests[index];
       const test = loaded.tests[index];
       if (test === undefined || usual === undefined) return verdictOf(file);
       state.active = mutant.id;
       if ((await runTest(file, test, usual)) === undefined) continue;
       const verdict = verdictOf(`${file} "${test.name}"`);
-      if (isLoaded || (await this.#isItsDoing(mutant, facts, loaded, index))) return verdict;
+      if (isLoaded || (await this.#isCausedByMutant(mutant, baseline, loaded, index))) return verdict;
     }
     return undefined;
   }
@@ -148,18 +149,18 @@ export class Judge {
    * The file was not loaded for this mutant alone, so the test must pass again without it; when it does not, something
    * was left behind, and the question is put once more to a file that loaded afresh.
    */
-  async #isItsDoing(
+  async #isCausedByMutant(
     mutant: Mutant,
-    facts: FileBaseline,
+    baseline: FileBaseline,
     loaded: LoadedTestFile,
     index: number,
   ): Promise<boolean> {
-    const { file } = facts;
-    const [usual, test] = [facts.tests[index], loaded.tests[index]];
+    const { file } = baseline;
+    const [usual, test] = [baseline.tests[index], loaded.tests[index]];
     if (usual === undefined || test === undefined) return true;
     state.active = 0;
     if ((await runTest(file, test, usual)) === undefined) return true;
-    const fresh = await loadTestFile(file, facts.load);
+    const fresh = await loadTestFile(file, baseline.load);
     this.#loaded.set(file, fresh);
     state.active = mutant.id;
     const again = fresh.tests[index];

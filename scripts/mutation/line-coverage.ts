@@ -45,14 +45,14 @@ interface Lines {
 }
 
 /** Lines with code; brackets alone are none. */
-function linesOf(source: string, ran: Uint8Array): Lines {
+function classifyLines(source: string, ran: Uint8Array): Lines {
   const [missed, partly]: [number[], number[]] = [[], []];
   let [all, offset] = [0, 0];
   const withoutComments = source.replaceAll(/\/\*[\s\S]*?\*\/|\/\/[^\n]*/g, (text) =>
     text.replaceAll(/[^\n]/g, ' '),
   );
   for (const [index, line] of withoutComments.split('\n').entries()) {
-    const at = [...line.matchAll(/[^\s{}()[\];,]/g)].map(({ index: place }) => offset + place);
+    const at = [...line.matchAll(/[^\s{}()[\];,]/g)].map(({ index: column }) => offset + column);
     if (at.length > 0) all++;
     if (at.length > 0 && at.every((i) => ran[i] === 0)) missed.push(index + 1);
     else if (at.some((i) => ran[i] === 0)) partly.push(index + 1);
@@ -83,7 +83,7 @@ async function runTests(file: string, isEnough: () => Promise<boolean>): Promise
   return false;
 }
 
-/** What ran of every file of the room so far, by its offsets. */
+/** The offsets in each file of crypto/ that have run so far. */
 class Coverage {
   readonly #session = new Session();
   readonly #sources = new Map(sourceFiles().map((file) => [file, stripTypes(readSource(file))]));
@@ -109,7 +109,7 @@ class Coverage {
 
   lines(): readonly (readonly [file: string, lines: Lines])[] {
     return [...this.#sources].map(([file, source]) => {
-      return [file, linesOf(source, this.#ran.get(file) ?? new Uint8Array())] as const;
+      return [file, classifyLines(source, this.#ran.get(file) ?? new Uint8Array())] as const;
     });
   }
 }

@@ -1,8 +1,7 @@
 /**
- * Mutation testing of `crypto/`. Every mutant of the room sits behind one number, and the room's own tests are asked
- * about each in one process, in an order drawn from a seed, so that what was judged when a run stops is a sample of all
- * by chance. Goes on where an earlier run stopped; verdicts are in the user's cache folder,
- * `phr-mesh/mutation`.
+ * Mutation testing of `crypto/`. All mutants are compiled in at once and switched on by number, so one process can test
+ * them all. They run in a seeded random order, which makes an interrupted run a fair sample. Verdicts are kept in
+ * `phr-mesh/mutation` in the user's cache folder, and the next run resumes from them.
  *
  *   node scripts/mutation/main.ts                      all mutants without a verdict, then the table
  *     --file box        only files whose path contains this
@@ -96,8 +95,8 @@ async function main(): Promise<void> {
   });
   if (values.fresh) forgetVerdicts();
   const { mutants } = instrumentPackage();
-  const { equivalents, faults } = classifyEquivalents(mutants);
-  if (faults.length > 0) throw new Error(`equivalents.json: ${faults.join('; ')}`);
+  const { equivalents, problems } = classifyEquivalents(mutants);
+  if (problems.length > 0) throw new Error(`equivalents.json: ${problems.join('; ')}`);
   const isAsked = (file: string): boolean =>
     file.includes(values.file) && (values.without === undefined || !file.includes(values.without));
   const inFile = mutants.filter(({ file }) => isAsked(file));

@@ -1,6 +1,6 @@
 /**
- * Loads test files and the room under test afresh, as often as asked, in this process: every address of ours carries
- * the number of its generation, so that no module-level value of one mutant is seen by the next.
+ * Module hooks that reload test files and `crypto/` within one process. Each reload adds a new generation number to the
+ * URLs of the project's modules, so that module-level state does not leak from one mutant to the next.
  */
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';

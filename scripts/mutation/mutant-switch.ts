@@ -1,6 +1,6 @@
 /**
- * What instrumented code asks while it runs: which mutant is active, whether to note what is reached, and whether a
- * loop has turned too often. One number switches every mutant of the room, so nothing is built or restarted.
+ * The state that instrumented code reads: the active mutant, the mutants reached so far, and a count of loop iterations.
+ * Switching mutants only changes a number, so nothing is rebuilt or restarted.
  */
 export class IterationLimitError extends Error {}
 
@@ -9,8 +9,8 @@ export const state = {
   active: 0,
   isRecording: false,
   reached: new Set<number>(),
-  turns: 0,
-  turnsMax: Number.POSITIVE_INFINITY,
+  iterations: 0,
+  iterationsMax: Number.POSITIVE_INFINITY,
   hasHungUp: false,
 };
 
@@ -19,9 +19,9 @@ export function markReached(first: number, count: number): void {
   for (let id = first; id < first + count; id++) state.reached.add(id);
 }
 
-/** Counts one turn of a loop; a mutant that never ends is stopped here, at the same turn every time. */
+/** Counts a loop iteration, so that an endless mutant is stopped at the same point in every run. */
 export function countIteration(): void {
-  if (++state.turns <= state.turnsMax) return;
+  if (++state.iterations <= state.iterationsMax) return;
   state.hasHungUp = true;
   throw new IterationLimitError('a loop does not end');
 }

@@ -81,17 +81,17 @@ const INPUTS_FROM = new Map<string, number>(
 );
 
 /** Every text that may stand in place of this node. */
-export function alternativesOf(place: MutationSite, source: string): readonly Alternative[] {
-  const { node } = place;
-  if (isInAssignmentTarget(place) || isName(place) || isErrorText(place, source) || isUnobservable(place)) {
+export function alternativesOf(site: MutationSite, source: string): readonly Alternative[] {
+  const { node } = site;
+  if (isInAssignmentTarget(site) || isName(site) || isErrorText(site, source) || isUnobservable(site)) {
     return [];
   }
   const text = (of: SyntaxNode | undefined): string =>
     of === undefined ? '' : source.slice(of.start, of.end);
-  const found = [...(isBound(place) ? [] : byType(node, text)), ...byPosition(place)];
+  const found = [...(isBound(site) ? [] : byType(node, text)), ...byPosition(site)];
   const unique = new Map(found.map((one) => [one.text, one]));
   unique.delete(text(node));
-  return isUnreachableDefault(place) ? [] : [...unique.values()];
+  return isUnreachableDefault(site) ? [] : [...unique.values()];
 }
 
 /** A number that is itself a bound of a cut: the cut's own mutants move it. */

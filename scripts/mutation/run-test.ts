@@ -5,7 +5,7 @@ import { collectTests, type CollectedTest } from './test-interface.ts';
 
 /** Waits that end with nothing are given up after this and many times the processor's time of the test as written. */
 const WAIT_MS_MIN = 20_000;
-const TURNS_MIN = 200_000;
+const ITERATIONS_MIN = 200_000;
 
 /** sfc32: chance that starts anew for every test, so that a verdict can be had again. */
 function generator(label: string): () => number {
@@ -41,19 +41,19 @@ export function seedRandomness(): void {
 }
 
 export interface TestCost {
-  readonly turns: number;
+  readonly iterations: number;
   /** Of the processor: what else the machine does is no part of it. */
   readonly ms: number;
 }
 
-export const NOT_MEASURED: TestCost = { turns: Number.POSITIVE_INFINITY, ms: 10_000 };
+export const NOT_MEASURED: TestCost = { iterations: Number.POSITIVE_INFINITY, ms: 10_000 };
 
 /** Undefined when all went well, else what went wrong. */
 async function attempt(label: string, usual: TestCost, action: () => Promise<void>): Promise<unknown> {
   draw = generator(label);
-  state.turns = 0;
+  state.iterations = 0;
   state.hasHungUp = false;
-  state.turnsMax = TURNS_MIN + 20 * usual.turns;
+  state.iterationsMax = ITERATIONS_MIN + 20 * usual.iterations;
   let timer: NodeJS.Timeout | undefined;
   const limit = new Promise<never>((_, reject) => {
     const give = () => {
@@ -78,7 +78,7 @@ export interface LoadedTestFile {
   readonly failure: unknown;
 }
 
-/** Loads a test file with the room behind it afresh, under the active mutant. */
+/** Reloads a test file and the sources that it imports, under the active mutant. */
 export async function loadTestFile(file: string, usual: TestCost): Promise<LoadedTestFile> {
   let tests: readonly CollectedTest[] = [];
   const failure = await attempt(file, usual, async () => {

@@ -13,9 +13,8 @@ const PACKAGE = 'crypto';
 const SWITCH_URL = new URL('mutant-switch.ts', import.meta.url).href;
 
 /**
- * Tests of the room that are quick enough to be asked about every mutant. Left out: the exhaustive ones,
- * those that run the sources in another process or build them, and the outside suites,
- * which are not on every machine.
+ * The tests that run against each mutant. Excluded are exhaustive tests, tests that build the sources or run them in
+ * another process, and external suites that not every machine has.
  */
 const TEST_FOLDERS = ['tests/unit/crypto', 'tests/property/crypto', 'tests/vectors/crypto'];
 const EXCLUDED_TESTS = [
@@ -62,7 +61,7 @@ export function testInputFiles(): readonly string[] {
   return TEST_FOLDERS.flatMap((folder) => [...filesUnder(folder, '.ts'), ...filesUnder(folder, '.json')]);
 }
 
-/** For every file of the room, the files of the room that import it. */
+/** For each of `files`, the others that import it. */
 export function importersOf(files: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const imports = new Map(
     files.map((file) => {
@@ -84,7 +83,7 @@ export interface InstrumentedPackage {
   readonly sources: ReadonlyMap<string, string>;
 }
 
-/** The whole room with its mutants numbered in the order of files and places. */
+/** Instruments all of `crypto/`, numbering the mutants by file and position. */
 export function instrumentPackage(): InstrumentedPackage {
   const mutants: Mutant[] = [];
   const sources = new Map<string, string>();

@@ -26,22 +26,22 @@ const TOOL_FILES = ['instrument', 'operators', 'exclusions', 'run-test', 'test-i
   (name) => `scripts/mutation/${name}.ts`,
 );
 
-/** The facts of every test file; only files that something changed for are run again. */
-async function baseline(): Promise<readonly FileBaseline[]> {
-  const folder = join(VERDICTS_FOLDER, 'facts');
+/** The baseline of each test file. A file runs again only if it or its inputs have changed. */
+async function loadBaselines(): Promise<readonly FileBaseline[]> {
+  const folder = join(VERDICTS_FOLDER, 'baselines');
   mkdirSync(folder, { recursive: true });
   const shared = [
     ...sourceFiles(),
     ...testInputFiles().filter((file) => !file.endsWith('.test.ts')),
     ...TOOL_FILES,
   ];
-  const facts: FileBaseline[] = [];
+  const baselines: FileBaseline[] = [];
   for (const file of testFiles()) {
     const path = join(folder, `${inputsFingerprint([...shared, file])}.json`);
     if (!existsSync(path)) writeFileSync(path, JSON.stringify(await measureBaseline(file)));
-    facts.push(JSON.parse(readFileSync(path, 'utf8')) as FileBaseline);
+    baselines.push(JSON.parse(readFileSync(path, 'utf8')) as FileBaseline);
   }
-  return facts;
+  return baselines;
 }
 
 /** Judges the mutants with these ids that have no verdict yet; ends the process. */
@@ -55,7 +55,7 @@ export async function runMutationWorker(ids: readonly number[]): Promise<void> {
   seedRandomness();
   // The first counterexample is enough: shrinking takes most of the time and changes no verdict.
   fc.configureGlobal({ seed: 1, endOnFailure: true });
-  const judge = new Judge(await baseline(), mutants, importersOf(sourceFiles()));
+  const judge = new Judge(await loadBaselines(), mutants, importersOf(sourceFiles()));
   const verdicts = new Verdicts(mutants);
   for (const id of ids) {
     const mutant = mutants[id - 1];

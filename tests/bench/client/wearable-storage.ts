@@ -15,12 +15,12 @@ interface Size {
   bytes: number;
 }
 
-const ward = await GatewayFixture.open();
+const fixture = await GatewayFixture.open();
 /** Whether somebody looks at the patient; once the gateway has heard of it, it asks again after a minute of real time. */
 let watched = false;
-ward.wire = (path, send) =>
+fixture.wire = (path, send) =>
   path.endsWith('/watched') ? Promise.resolve(Response.json({ watched })) : send();
-const { gateway, url } = await ward.gateway({
+const { gateway, url } = await fixture.gateway({
   segmentMs: 2 * MINUTE_MS,
   quietMs: 6 * 60 * MINUTE_MS,
   graceMs: 60 * MINUTE_MS,
@@ -28,7 +28,7 @@ const { gateway, url } = await ward.gateway({
 
 function stateSize(): Size {
   let [keys, bytes] = [0, 0];
-  for (const [key, value] of ward.network.state.entries())
+  for (const [key, value] of fixture.network.state.entries())
     [keys, bytes] = [keys + 1, bytes + key.length + value.length];
   return { keys, bytes };
 }
@@ -40,22 +40,22 @@ async function sent(one: Gateway): Promise<void> {
 
 let n = 0;
 async function day(name: string, pulseAt: (minute: number) => number): Promise<void> {
-  const [before, height] = [stateSize(), ward.network.chain.length];
+  const [before, height] = [stateSize(), fixture.network.chain.length];
   for (let minute = 0; minute < DAY_MINUTES; minute += 1) {
-    const startMs = ward.time.wallMs;
-    ward.pass(MINUTE_MS);
+    const startMs = fixture.time.wallMs;
+    fixture.pass(MINUTE_MS);
     const readings = Array.from({ length: 60 }, (_, second) => {
       const value = Math.round(pulseAt(minute) + 4 * Math.sin((minute * 60 + second) / 37));
       return { n: ++n, timeMs: startMs + second * 1000, code: '8867-4', value };
     });
-    const { status } = await ward.post(url, 'watch-1', readings);
+    const { status } = await fixture.post(url, 'watch-1', readings);
     if (status !== 200) throw new Error(`refused with ${status}`);
     gateway.segmentDue();
     gateway.compact();
     await sent(gateway);
   }
   const after = stateSize();
-  const wires = ward.network.chain.slice(height).flatMap(({ block }) => decodeBlock(block).transactions);
+  const wires = fixture.network.chain.slice(height).flatMap(({ block }) => decodeBlock(block).transactions);
   const chain = wires.reduce((sum, { length }) => sum + length, 0);
   const state = after.bytes - before.bytes;
   console.log(
@@ -64,7 +64,7 @@ async function day(name: string, pulseAt: (minute: number) => number): Promise<v
 }
 
 const calm = (minute: number): number => 70 + 12 * Math.sin(((minute - 480) / DAY_MINUTES) * 2 * Math.PI);
-ward.pass(DAY_MINUTES * MINUTE_MS - (ward.time.wallMs % (DAY_MINUTES * MINUTE_MS)));
+fixture.pass(DAY_MINUTES * MINUTE_MS - (fixture.time.wallMs % (DAY_MINUTES * MINUTE_MS)));
 await day('the first day', calm);
 await day('the second', calm);
 await day('a day', calm);
@@ -74,4 +74,4 @@ await day('a day with a run of half an hour', (minute) =>
 watched = true;
 await day('the first that somebody watches', calm);
 await day('a day that somebody watches', calm);
-await ward.close();
+await fixture.close();
