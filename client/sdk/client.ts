@@ -32,6 +32,16 @@ import { Recoveries } from './account/recovery.ts';
 import { Rotation } from './key-rotation/rotation.ts';
 import { Sharing } from './sharing/sharing.ts';
 import { Keyrings } from './keyring/keyring.ts';
+import {
+  createResource,
+  searchResources,
+  type CreateResourceOptions,
+  type ResourceInput,
+  type ResourceQuery,
+  type ResourceSearchResult,
+} from './records/resources.ts';
+import type { UploadedRecord } from './records/seal-and-upload.ts';
+import { writeOwnerOnce } from './people/write-owner.ts';
 
 /**
  * A person's (or device's) client: keys stay here, everything that matters in an answer is verified against the
@@ -64,6 +74,33 @@ export interface PhrClient {
   put(blocks: readonly StoredBlock[], options?: CallOptions): Promise<CID[]>;
   get(cid: CID, options?: CallOptions): Promise<Uint8Array>;
   receipts(args: { patient: Uint8Array; headers: readonly CID[] }, options?: CallOptions): Promise<Receipt[]>;
+  /**
+   * Encrypts and stores a FHIR R4 resource, and resolves when the network has committed it. The category, the month and
+   * the search keywords are derived from the resource, as the pages derive them. The resource is stored as given and is
+   * not validated against the FHIR specification. Repeating a call that failed does not store it twice.
+   *
+   * @example
+   * await client.createResource({
+   *   resourceType: 'Observation',
+   *   status: 'final',
+   *   code: { coding: [{ system: 'http://loinc.org', code: '29463-7', display: 'Body weight' }] },
+   *   effectiveDateTime: new Date().toISOString(),
+   *   valueQuantity: { value: 71.4, unit: 'kg', system: 'http://unitsofmeasure.org', code: 'kg' },
+   * });
+   * await doctor.createResource(condition, { patient });
+   * @throws ClientError `input-invalid`; `no-access` without the patient's keys; `refused` until the account is approved
+   */
+  createResource(resource: ResourceInput, options?: CreateResourceOptions): Promise<UploadedRecord>;
+  /**
+   * Searches a patient's record, or what a grant shares, and returns the parsed FHIR resources. Reading somebody else's
+   * record is entered in her audit log. Records that are not FHIR are left out; a malformed one makes the result incomplete.
+   *
+   * @example
+   * const { resources, complete } = await client.searchResources({ type: 'Observation', text: 'hemoglobin' });
+   * const shared = await colleague.searchResources({ grant });
+   * @throws ClientError `input-invalid`; `no-access` without the patient's keys or outside the grant
+   */
+  searchResources(query?: ResourceQuery, options?: CallOptions): Promise<ResourceSearchResult>;
   readonly account: Account;
   readonly profiles: Profiles;
   /** Messages between the issuer of a grant and its delegate. */
@@ -95,8 +132,9 @@ export function createClient(init: ConnectionInit): PhrClient {
   const { api, state, session, submission, blocks } = connection;
   const keyrings = new Keyrings(connection);
   const { records, upkeep } = recordsWithUpkeep(connection, keyrings);
-  const sharing = new Sharing(connection, keyrings);
-  return {
+  const sharing = new Sharing(connection, keyrings, records);
+  const writeName = (options: CallOptions): Promise<void> => writeOwnerOnce(client, client.keys.id, options);
+  const client: PhrClient = {
     backend: connection.backend,
     genesis: connection.genesis,
     chainId: connection.chainId,
@@ -134,11 +172,13 @@ export function createClient(init: ConnectionInit): PhrClient {
     put: (list, options) => blocks.put(list, options),
     get: (cid, options) => blocks.get(cid, options),
     receipts: (args, options) => blocks.receipts(args, options),
+    createResource: (resource, options) => createResource(client, resource, options),
+    searchResources: (query, options) => searchResources(client, query, options),
     account: new Account(connection),
     profiles: new Profiles(connection),
     advice: bindMethods(new Consults(connection)),
     audit: bindMethods(new Audit(connection)),
-    care: bindMethods(new Care(connection, keyrings)),
+    care: bindMethods(new Care(connection, keyrings, writeName)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
     emergencies: bindMethods(new Emergencies(connection, upkeep)),
@@ -155,6 +195,7 @@ export function createClient(init: ConnectionInit): PhrClient {
     rotation: bindMethods(new Rotation(connection, accountAccess(init, connection))),
     sharing: bindMethods(sharing),
   };
+  return client;
 }
 
 /** The same node and vault for other keys. Kept keyrings are left out, because they are sealed under one root. */

@@ -48,6 +48,7 @@ export type { EventRange, LedgerEventPage } from './directory/event-pages.ts';
 export type { LedgerEventSummary } from './directory/ledger-events.ts';
 export type { Directory } from './directory/directory.ts';
 export { createClient, type PhrClient } from './client.ts';
+export { createAccount } from './create-account.ts';
 export { connect, type ConnectInit } from './connect.ts';
 export type { ConnectionInit } from './connection.ts';
 export type { KeyringCache } from './keyring/open-keyring.ts';

@@ -50,6 +50,14 @@ import { addCredential } from './add-credential.ts';
 
 export const ACCOUNT_NAME_LENGTH_MAX = 64;
 
+/** Returns the name without surrounding white space. @throws ClientError `input-invalid` */
+export function checkAccountName(input: unknown): string {
+  const name = typeof input === 'string' ? input.trim() : '';
+  if (name.length < 1 || name.length > ACCOUNT_NAME_LENGTH_MAX)
+    throw new ClientError('input-invalid', { what: 'account name' });
+  return name;
+}
+
 /** A way into an account. */
 export type Unlock =
   | { readonly kind: 'passphrase'; readonly name: string; readonly passphrase: string }
@@ -225,9 +233,7 @@ export class Account {
     init: { readonly name: string; readonly passphrase: string },
     options: CallOptions = {},
   ): Promise<{ lookup: string }> {
-    const name = init.name.trim();
-    if (name.length < 1 || name.length > ACCOUNT_NAME_LENGTH_MAX)
-      throw new ClientError('input-invalid', { what: 'account name' });
+    const name = checkAccountName(init.name);
     return await this.#add({ kind: 'passphrase', ...init, name }, name, options);
   }
 

@@ -41,8 +41,14 @@ const pairOf = ({ patient, doctor }: { patient: Uint8Array; doctor: Uint8Array }
 export class Care {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
+  readonly #writeName: (options: CallOptions) => Promise<void>;
 
-  constructor(connection: Connection, keyrings: Keyrings) {
+  constructor(
+    connection: Connection,
+    keyrings: Keyrings,
+    writeName: (options: CallOptions) => Promise<void>,
+  ) {
+    this.#writeName = writeName;
     this.#connection = connection;
     this.#keyrings = keyrings;
   }
@@ -138,15 +144,28 @@ export class Care {
   }
 
   /**
-   * The patient accepts a doctor and seals the generation seeds of all categories to her; from then on the doctor
-   * can open, search, write and grant. Repeating it after an interruption only seals again.
+   * Accepts a doctor whom an administrator has assigned, and gives the doctor the keys of the whole record. From then on
+   * the doctor can search, open, write and share. The call is safe to repeat after an interruption.
+   *
+   * Doctors cannot read a patient's profile, so this also writes it into her record as a Patient resource, once. Pass
+   * `writeName: false` if your program writes that resource itself.
+   *
+   * @example
+   * await administrator.care.assign(patient.keys.id, doctor.keys.id);
+   * await patient.care.acceptAssignment(doctor.keys.id);
+   * @throws ClientError `not-found` if the doctor has not been assigned
    */
-  async acceptAssignment(doctor: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+  async acceptAssignment(
+    doctor: Uint8Array,
+    { writeName = true, ...options }: CallOptions & { readonly writeName?: boolean } = {},
+  ): Promise<Submitted> {
     const { keys, submission } = this.#connection;
     const patient = keys.id;
     const assignment = await this.assignment(patient, doctor, options);
     if (assignment?.status !== 'proposed' && assignment?.status !== 'active')
       throw new ClientError('not-found', { what: 'assignment' });
+    if (writeName && (await this.#keyrings.person(patient, options)).profile !== null)
+      await this.#writeName(options);
     await this.#keyrings.loadToSeal(patient, options);
     this.#keyrings.ensureSeeds(patient, CATEGORIES);
     if (assignment.status === 'proposed')

@@ -6,6 +6,7 @@ import {
   CryptoError,
   derivePersonKeys,
   equalBytes,
+  nobleBackend,
   recoveryCodeOf,
   ROOT_BYTES,
   rootFromRecoveryCode,
@@ -58,7 +59,8 @@ export interface AccountAccess {
 }
 
 /** Draws a new root and returns it as a recovery code, for `rotation.replaceKeys`. */
-export const newRecoveryCode = (backend: Backend): string => recoveryCodeOf(backend.random(ROOT_BYTES));
+export const newRecoveryCode = (backend: Backend = nobleBackend): string =>
+  recoveryCodeOf(backend.random(ROOT_BYTES));
 
 /** See `Rotation.obstacle`. */
 export async function findReplacementObstacle(

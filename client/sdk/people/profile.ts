@@ -16,6 +16,7 @@ import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
+import { emptyProfile } from './empty-profile.ts';
 
 export const PROFILE_RECIPIENTS_MAX = 12;
 
@@ -57,6 +58,22 @@ export const profileSchema = z.strictObject({
   message: line(1000),
 });
 export type Profile = z.infer<typeof profileSchema>;
+
+/** A profile in which only the names are required. */
+export type ProfileInit = Pick<Profile, 'given' | 'family'> & Partial<Profile>;
+
+/** Fills in the omitted fields. @throws ClientError `input-invalid`, which names the wrong field */
+export function completeProfile(init: ProfileInit): Profile {
+  const fields = Object.entries(init ?? {}).filter(([, value]) => value !== undefined);
+  const parsed = profileSchema.safeParse({ ...emptyProfile, ...Object.fromEntries(fields) });
+  if (parsed.success) return parsed.data;
+  const [field] = parsed.error.issues[0]?.path ?? [];
+  const what =
+    field === undefined
+      ? `a profile has only ${Object.keys(emptyProfile).join(', ')}`
+      : `profile.${String(field)}`;
+  throw new ClientError('input-invalid', { what });
+}
 
 /** Of a box in the block of a profile. */
 export const profileBoxContext = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>

@@ -50,7 +50,7 @@ import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
 /** The purpose whose grants follow new generations unless the issuer says otherwise. */
-const TREATMENT = 'TREAT';
+export const TREATMENT = 'TREAT';
 /** The category whose seed seals conditions. Delegates get compartments of it, never the seed. */
 const CONDITION_CATEGORY = 'administrative';
 /** A date begins this much earlier in the easternmost time zone. */

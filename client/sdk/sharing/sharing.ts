@@ -6,7 +6,7 @@ import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
 import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import type { RecordSelection } from '../records/records.ts';
+import type { Records, RecordSelection } from '../records/records.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { search, SEARCH_WINDOW_MS, type Hit, type SearchInit, type SearchResult } from '../search/search.ts';
 import type { CoveringLetter } from './covering-letter.ts';
@@ -17,8 +17,9 @@ import { openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
 import { compartmentText } from './grant-compartments.ts';
 import { parseGrantCoverage } from './grant-coverage.ts';
-import { GrantIssuer } from './grant-issuer.ts';
+import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
+import { checkCategories } from '../records/resources.ts';
 
 export interface GrantInit extends RecordSelection {
   readonly delegate: Uint8Array;
@@ -51,8 +52,10 @@ export class Sharing {
   readonly #announced = new Map<string, number>();
   readonly #issuer: GrantIssuer;
   readonly #received: ReceivedGrants;
+  readonly #records: Records;
 
-  constructor(connection: Connection, keyrings: Keyrings) {
+  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
+    this.#records = records;
     this.#connection = connection;
     this.#keyrings = keyrings;
     this.#issuer = new GrantIssuer(connection, keyrings);
@@ -136,12 +139,47 @@ export class Sharing {
   }
 
   /**
-   * Grants categories and months to a delegate, in all generations that exist now; see `includeNew` for later ones. Shares go to every institution,
-   * terms to the delegate; the ledger sees neither categories nor months.
-   * @throws ClientError `no-access`, `input-invalid` above 64 compartments, or 2,048 for a grant that follows the keys.
+   * Shares categories of a patient's record with another person until `expiresAtMs`. The patient, a guardian or a doctor in
+   * charge can call it. The ledger sees neither the categories nor the months.
+   *
+   * Without `months`, the grant covers the current month and every month in which those categories have records. The default
+   * `purpose` is `TREAT`. The delegate learns the patient's name only from `letter.patient` or the category `demographics`.
+   *
+   * @example
+   * const { grant } = await client.sharing.grant({
+   *   patient,
+   *   delegate: colleague,
+   *   categories: ['laboratory'],
+   *   expiresAtMs: Date.now() + 30 * 86_400_000,
+   * });
+   * @throws ClientError `no-access`; `input-invalid` above 64 compartments, or 2,048 for a grant that follows the keys
    */
-  async grant(init: GrantInit, options: CallOptions = {}): Promise<Submitted & { grant: Uint8Array }> {
-    return await this.#issuer.issue(init, options);
+  async grant(
+    init: Omit<GrantInit, 'months' | 'purpose'> & Partial<Pick<GrantInit, 'months' | 'purpose'>>,
+    options: CallOptions = {},
+  ): Promise<Submitted & { grant: Uint8Array }> {
+    const { months, purpose = TREATMENT } = init;
+    if (!Number.isSafeInteger(init.expiresAtMs))
+      throw new ClientError('input-invalid', { what: 'expiresAtMs must be a time in milliseconds' });
+    const scope = months === undefined ? await this.#defaultScope(init, options) : { months };
+    return await this.#issuer.issue({ ...init, ...scope, purpose }, options);
+  }
+
+  /** The current month, and for each category the months in which it has records. */
+  async #defaultScope(
+    { patient, categories, further = [] }: Pick<GrantInit, 'patient' | 'categories' | 'further'>,
+    options: CallOptions,
+  ): Promise<Pick<GrantInit, 'months' | 'further'>> {
+    checkCategories(categories);
+    const { hits } = await this.#records.search({ patient, categories, keywords: '*' }, options);
+    const filled = [...Map.groupBy(hits, ({ compartment }) => compartment.category)].map(
+      ([category, some]) => ({
+        categories: [category],
+        months: [...new Set(some.map(({ compartment }) => compartment.period))],
+      }),
+    );
+    const nowMs = this.#connection.clock.now();
+    return { months: monthsUntil(nowMs, nowMs), further: [...filled, ...further] };
   }
 
   /** Grants of a patient, revoked and expired ones too. */

@@ -56,7 +56,7 @@ export async function submitRegistration(
       await client.people.register({ role, home: fromHex(input.home), profile }, { signal });
     } catch (error) {
       // Agreed on in a try whose answer was lost.
-      if (!isLedgerRefusal(error, 'already-registered')) throw error;
+      if (!isLedgerRefusal(error, 'nonce-used')) throw error;
     }
     draft.isRegistered = true;
   }

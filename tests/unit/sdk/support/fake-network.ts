@@ -270,10 +270,12 @@ export class FakeNetwork {
     return changesAnswer(readValidatorSetChanges(store, this.#get, this.height));
   }
 
-  /** The newest session of somebody, for requests that a client would not make. */
+  /** The newest session of somebody, or a new one, for requests that a client would not make. */
   tokenOf(person: Uint8Array): string {
     const own = [...this.#sessions].filter(([, id]) => toHex(id) === toHex(person));
-    return own.at(-1)?.[0] ?? '';
+    const token = own.at(-1)?.[0] ?? toHex(person);
+    this.#sessions.set(token, person);
+    return token;
   }
 
   readonly #get = (key: Uint8Array): Uint8Array | undefined => this.state.get(key);

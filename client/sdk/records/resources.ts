@@ -1,0 +1,186 @@
+/** Writing and searching FHIR resources as objects; `Records` does the same for bytes. */
+import { toHex, utf8 } from '#crypto';
+import {
+  at,
+  CATEGORIES,
+  isInRangesOf,
+  isObject,
+  parseResource,
+  RESOURCE_BYTES_MAX,
+  searchTermsOf,
+  textOf,
+  type Category,
+  type Resource,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import type { Hit, SearchResult } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { OpenedRecord } from './open-record.ts';
+import { resourceRecord } from './resource-record.ts';
+import { isLabel, type UploadedRecord } from './seal-and-upload.ts';
+
+/** A FHIR R4 resource to write. The second form accepts the interfaces of FHIR type libraries. */
+export type ResourceInput = Resource | { readonly resourceType: string };
+
+/** Options of `client.createResource`. */
+export interface CreateResourceOptions extends CallOptions {
+  /** The patient whose record to write to. Default: the signed-in patient. */
+  readonly patient?: Uint8Array;
+  /** The record that this resource is a new version of. */
+  readonly amends?: Pick<Hit, 'recordId' | 'header'>;
+}
+
+/** What `client.searchResources` looks for. A resource must match every field that is given. */
+export interface ResourceQuery {
+  /** The patient whose record to search, for a doctor in charge or a guardian. Default: the signed-in patient. */
+  readonly patient?: Uint8Array;
+  /** The grant to search under, for somebody with whom records were shared. Give it instead of `patient`. */
+  readonly grant?: Uint8Array;
+  /** A FHIR resource type, such as `Observation`. */
+  readonly type?: string;
+  /** What a user would type into the pages' search: words, a code (`loinc:4548-4`), a date or a range (`8867-4>=100`). */
+  readonly text?: string;
+  readonly categories?: readonly Category[];
+  /** Clinical months as `YYYY-MM`, and `all` for resources without a date. */
+  readonly months?: readonly string[];
+  /** The most records to open. A result that reaches the limit is not `complete`. */
+  readonly limit?: number;
+}
+
+/** The result of `client.searchResources`. An empty result means "none" only if it is `complete`. */
+export interface ResourceSearchResult extends Pick<SearchResult, 'complete' | 'gap'> {
+  /** The newest version of each matching resource. */
+  readonly resources: readonly Resource[];
+  /** The record of each resource, in the same order, with its id, writer and time. */
+  readonly hits: readonly Hit[];
+}
+
+type ResourceClient = Pick<PhrClient, 'keys' | 'people' | 'records' | 'sharing'>;
+
+const RESOURCE_TYPE = /^[A-Z][A-Za-z]{1,63}$/;
+const ACCOUNT_REFERENCE = /^Patient\/([0-9a-f]{64})$/;
+const MONTH = /^(?:all|\d{4}-(?:0[1-9]|1[0-2]))$/;
+
+const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
+
+/** See `PhrClient.createResource`. */
+export async function createResource(
+  client: ResourceClient,
+  input: ResourceInput,
+  { patient: named, amends, ...options }: CreateResourceOptions = {},
+): Promise<UploadedRecord> {
+  const bytes = encodeInput(input);
+  // Parsed again, so that a `Date` counts as the text that is stored.
+  const resource = parseResource(bytes);
+  const patient = await resolvePatient(client, named, options);
+  const reference = textOf(at(resource, 'subject', 'reference') ?? at(resource, 'patient', 'reference'));
+  const [, subject = toHex(patient)] = ACCOUNT_REFERENCE.exec(reference ?? '') ?? [];
+  if (subject !== toHex(patient)) throw invalid('the resource refers to another patient');
+  const record = resourceRecord(resource, { bytes, author: toHex(client.keys.id) });
+  const records = [{ ...record, ...(amends && { amends }) }];
+  const [uploaded] = await client.records.upload({ patient, records }, options);
+  if (uploaded === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
+  return uploaded;
+}
+
+/** See `PhrClient.searchResources`. */
+export async function searchResources(
+  client: ResourceClient,
+  query: ResourceQuery = {},
+  options: CallOptions = {},
+): Promise<ResourceSearchResult> {
+  const { patient, grant, type, text = '', ...filters } = checkQuery(query);
+  const keywords = [type === undefined ? '*' : `type:${type}`, text];
+  const found =
+    grant === undefined
+      ? await client.records.search(
+          {
+            ...filters,
+            categories: filters.categories ?? CATEGORIES,
+            keywords,
+            patient: await resolvePatient(client, patient, options),
+          },
+          options,
+        )
+      : await client.sharing.search({ ...filters, keywords, grant }, options);
+  const hits = found.hits.filter(({ amendedBy }) => amendedBy === null);
+  const opened =
+    grant === undefined || hits.length === 0
+      ? await client.records.openAll(hits, options)
+      : (await client.sharing.openShared({ grant, hits }, options)).records;
+  const fhir = opened.filter(({ mediaType }) => mediaType === 'application/fhir+json');
+  const parsed = fhir.flatMap(tryParse);
+  const matches = parsed.filter(({ resource }) => isInRangesOf(text, resource));
+  return {
+    resources: matches.map(({ resource }) => resource),
+    hits: matches.map(({ hit }) => hit),
+    complete: found.complete && parsed.length === fhir.length,
+    ...(found.gap && { gap: found.gap }),
+  };
+}
+
+/** A misspelt category would match nothing, which looks like a proof that there is nothing. @throws ClientError */
+export function checkCategories(categories: readonly string[]): void {
+  const isKnown = (name: string): boolean => CATEGORIES.some((known) => known === name) || isLabel(name);
+  if (!Array.isArray(categories) || categories.length === 0 || !categories.every(isKnown))
+    throw invalid('categories must be a list of names from CATEGORIES');
+}
+
+function checkQuery(query: ResourceQuery): ResourceQuery {
+  const { patient, grant, type, text, categories, months, limit, ...unknown } = query;
+  if (Object.keys(unknown).length > 0)
+    throw invalid('a query has only patient, grant, type, text, categories, months and limit');
+  if (patient !== undefined && grant !== undefined) throw invalid('give either patient or grant');
+  if (grant !== undefined && !isId(grant)) throw invalid('grant must be an id of 32 bytes');
+  if (type !== undefined && !RESOURCE_TYPE.test(type)) throw invalid('type must be a FHIR resource type');
+  if (text !== undefined && text !== '' && searchTermsOf(text).length === 0)
+    throw invalid('text has nothing to search for');
+  if (categories !== undefined) checkCategories(categories);
+  if (
+    months !== undefined &&
+    !(Array.isArray(months) && months.length > 0 && months.every((month) => MONTH.test(month)))
+  )
+    throw invalid('months must be a list of YYYY-MM or all');
+  if (limit !== undefined && !(Number.isInteger(limit) && limit > 0))
+    throw invalid('limit must be a positive integer');
+  return query;
+}
+
+function encodeInput(input: unknown): Uint8Array {
+  if (!isObject(input) || !RESOURCE_TYPE.test(textOf(input['resourceType']) ?? ''))
+    throw invalid('the resource must be an object with a resourceType');
+  // Stored whole, its entries could be neither found nor shared by category.
+  if (input['resourceType'] === 'Bundle') throw invalid('write the entries of a Bundle one by one');
+  let bytes: Uint8Array;
+  try {
+    bytes = utf8(JSON.stringify(input));
+  } catch {
+    // The engine's message can quote the resource, so it is not passed on as a cause.
+    throw invalid('the resource cannot be written as JSON');
+  }
+  if (bytes.length > RESOURCE_BYTES_MAX) throw invalid('the resource is too large: use files.upload');
+  return bytes;
+}
+
+async function resolvePatient(
+  { keys, people }: ResourceClient,
+  patient: Uint8Array | undefined,
+  options: CallOptions,
+): Promise<Uint8Array> {
+  if (patient !== undefined && !isId(patient)) throw invalid('patient must be an id of 32 bytes');
+  if (patient === undefined && (await people.myself(options))?.role !== 'patient')
+    throw invalid('patient is required, because this account is not a patient');
+  return patient ?? keys.id;
+}
+
+const isId = (value: unknown): boolean => value instanceof Uint8Array && value.length === 32;
+
+function tryParse({ hit, resource }: OpenedRecord): { hit: Hit; resource: Resource }[] {
+  try {
+    return [{ hit, resource: parseResource(resource) }];
+  } catch {
+    // One writer's malformed record must not block every search.
+    return [];
+  }
+}

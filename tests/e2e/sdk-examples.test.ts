@@ -1,0 +1,58 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { createAccount } from '#client/sdk';
+import { genesisFile } from '../../scripts/devnet/prepare.ts';
+import { DashboardFixture } from './dashboard/support/dashboard-fixture.ts';
+import { runExample } from './support/run-example.ts';
+
+const passphrase = 'the passphrase of the SDK examples';
+const folder = mkdtempSync(join(tmpdir(), 'phr-sdk-examples-'));
+let world: DashboardFixture;
+let network: string[];
+
+beforeAll(async () => {
+  world = await DashboardFixture.shared('SDK examples');
+  network = [world.node().apiUrl, genesisFile(world.dataDir)];
+  writeFileSync(join(folder, 'passphrase'), `${passphrase}\n`);
+});
+afterAll(async () => {
+  await world.close();
+  rmSync(folder, { recursive: true });
+});
+
+it('share-result.ts takes a result from registration to a second doctor, and into the audit log', async () => {
+  const { administrators } = world.node();
+  for (const name of administrators)
+    await (await world.client(name)).account.addPassphrase({ name, passphrase });
+  const accounts = administrators.flatMap((name) => [name, 'passphrase']);
+  const { resources, audit } = JSON.parse(
+    await runExample(folder, 'share-result.ts', [...network, ...accounts]),
+  );
+  expect(resources).toMatchObject([{ valueQuantity: { value: 6.1 } }]);
+  expect(audit).toContain('access.request');
+});
+
+it('records.ts writes and reads for an account whose creation was interrupted', async () => {
+  let isCut = false;
+  const init = {
+    node: network[0],
+    genesis: readFileSync(network[1]),
+    profile: { given: 'Nora', family: 'Vogel' },
+    credential: { name: 'nora', passphrase },
+    async fetch(url, request) {
+      const response = await fetch(url, request);
+      if (isCut || !String(url).endsWith('/transactions')) return response;
+      isCut = true;
+      throw new Error('connection lost');
+    },
+  };
+  await expect(createAccount(init)).rejects.toMatchObject({ code: 'unreachable' });
+  const { client } = await createAccount(init);
+  await expect(client.createResource({ resourceType: 'Basic' })).rejects.toMatchObject({ code: 'refused' });
+  await world.approve(toHex(client.keys.id));
+  const printed = await runExample(folder, 'records.ts', [...network, 'nora', 'passphrase']);
+  expect(JSON.parse(printed)).toMatchObject({ valueQuantity: { value: 71.4 } });
+});

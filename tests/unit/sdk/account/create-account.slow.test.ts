@@ -1,0 +1,107 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createAccount, newRecoveryCode } from '#client/sdk';
+import { FakeAccountNode, recoveryCodeUnlock } from '../support/account-node.ts';
+import { openClinic, type Clinic } from '../support/clinic.ts';
+
+let clinic: Clinic;
+let accountNode: FakeAccountNode;
+beforeAll(async () => {
+  clinic = await openClinic();
+  accountNode = await FakeAccountNode.open(clinic.network);
+});
+afterAll(() => accountNode.served.dashboard.stop());
+
+const create = (init) =>
+  createAccount({
+    node: accountNode.served.origin,
+    genesis: clinic.network.genesisBytes,
+    backend: clinic.network.backend,
+    fetch: accountNode.fetch,
+    ...init,
+  });
+const applications = async () =>
+  (await clinic.administrators[0]!.people.waiting(clinic.network.nodes[0]!.id)).length;
+
+/** Loses the answer to the next request for this path. */
+function loseAnswer(lost: string): void {
+  accountNode.intercept = (path, moment) => {
+    if (path !== lost || moment !== 'after') return;
+    accountNode.intercept = () => undefined;
+    throw new Error('connection lost');
+  };
+}
+
+describe('createAccount', () => {
+  it('registers a patient whom her passphrase and her code sign in, and nobody else under them', async () => {
+    const credential = { name: 'pia', passphrase: 'correct horse battery staple' };
+    const profile = { given: 'Pia', family: 'Keller' };
+    const { client, recoveryCode } = await create({ profile, credential });
+    expect(await client.people.myself()).toMatchObject({
+      role: 'patient',
+      status: 'pending',
+      home: client.nodeId,
+    });
+    expect((await accountNode.connect(recoveryCodeUnlock(recoveryCode))).keys.id).toEqual(client.keys.id);
+
+    await clinic.administrators[0]!.people.approve(client.keys.id);
+    const before = await applications();
+    expect((await create({ profile, credential, recoveryCode })).client.keys.id).toEqual(client.keys.id);
+    for (const reused of [{ credential }, { recoveryCode }])
+      await expect(create({ profile: { ...profile, given: 'Eva' }, ...reused })).rejects.toThrow(
+        'already opens an account',
+      );
+    expect(await applications()).toBe(before);
+  });
+
+  it.each(['/transactions', '/session', '/wraps'])(
+    'continues with the same account after %s lost its answer',
+    async (path) => {
+      const init = { profile: { given: 'Ida', family: path } };
+      const before = await applications();
+      loseAnswer(path);
+      await expect(create(init)).rejects.toMatchObject({ code: 'unreachable' });
+      const { recoveryCode } = await create(init);
+      expect(await applications()).toBe(before + 1);
+      expect(await accountNode.opens(recoveryCodeUnlock(recoveryCode))).toBe(true);
+    },
+  );
+
+  it('continues from a stored recovery code', async () => {
+    const init = {
+      role: 'doctor',
+      profile: { given: 'Ben', family: 'Roth' },
+      recoveryCode: newRecoveryCode(),
+    };
+    const before = await applications();
+    loseAnswer('/transactions');
+    await expect(create(init)).rejects.toMatchObject({ code: 'unreachable' });
+    const { client, recoveryCode } = await create(init);
+    expect(recoveryCode).toBe(init.recoveryCode);
+    expect((await client.people.myself())?.role).toBe('doctor');
+    expect(await applications()).toBe(before + 1);
+  });
+
+  it('gives namesakes accounts of their own', async () => {
+    const init = { profile: { given: 'John', family: 'Smith' } };
+    loseAnswer('/transactions');
+    await expect(create(init)).rejects.toMatchObject({ code: 'unreachable' });
+    const all = [...(await Promise.all([create(init), create(init)])), await create(init)];
+    expect(new Set(all.map(({ recoveryCode }) => recoveryCode)).size).toBe(3);
+  });
+
+  const profile = { given: 'Ann', family: 'Lee' };
+  it.each([
+    ['profile.family', {}],
+    ['profile.given', { profile: { family: 'Lee' } }],
+    ['profile.birthDate', { profile: { ...profile, birthDate: '1961-02-31' } }],
+    ['a profile has only family, given', { profile: { ...profile, gender: 'female' } }],
+    ['role', { profile, role: 'nurse' }],
+    ['account name', { profile, credential: { name: ' ', passphrase: 'long enough to be used' } }],
+    ['passphrase', { profile, credential: { name: 'ann' } }],
+    ['recovery', { profile, recoveryCode: 'not a code' }],
+  ])('says "%s" before it registers anything', async (message, init) => {
+    const { height } = clinic.network;
+    await expect(create(init)).rejects.toThrow(message);
+    expect(clinic.network.height).toBe(height);
+  });
+});
