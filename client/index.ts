@@ -1,75 +1,146 @@
-/** What a program gets from `import ... from 'phr-mesh'`: the client of a node, and the keys that it needs. Runs in browsers too. */
-export * from '#client/sdk';
+/**
+ * The `phr-mesh` package: a client for a PHR Mesh node, for Node and for browsers. Start with `connect` or `createAccount`.
+ * The manual is docs/SDK.md.
+ */
+import type * as crypto from '#crypto';
+
+// Connecting
+export { connect, type ConnectInit } from './sdk/connect.ts';
+export { createAccount, type CreateAccountInit, type CreatedAccount } from './sdk/create-account.ts';
+export { createClient, type PhrClient } from './sdk/client.ts';
+export type { ConnectionInit } from './sdk/connection.ts';
+export { TRUST_NODE } from './sdk/ledger/member-history.ts';
+export type { CallOptions, Progress } from './sdk/transport/call-options.ts';
+
+// Errors
+export {
+  CLIENT_ERROR_CODES,
+  ClientError,
+  isLedgerRefusal,
+  ledgerRefusalOf,
+  verifyTwoCertificates,
+  type ClientErrorCode,
+  type ConsultThread,
+  type NodeStatus,
+  type TwoCertificates,
+} from '#node/api';
+export { CryptoError } from '#crypto';
+
+// Keys and credentials
+export { derivePersonKeys, nobleBackend, rootFromRecoveryCode, unwrapRoot } from '#crypto';
+/** An implementation of the cryptography: `nobleBackend`, or the faster one of `phr-mesh/native` in Node. */
+export type Backend = crypto.Backend;
+/** The secret and public keys of a person or a device. `id` identifies the account. */
+export type PersonKeys = crypto.PersonKeys;
+export { unlockAccount, type AccountNode, type CredentialInfo, type Unlock } from './sdk/account/account.ts';
+export { emptyVault, openVault, sealVault, type SealedVault, type Vault } from './sdk/account/vault.ts';
+export { reviewAccess, type AccessReview } from './sdk/key-rotation/access-review.ts';
+export { withFormerKeys } from './sdk/key-rotation/former-roots.ts';
+export {
+  newRecoveryCode,
+  type ReplacedKeys,
+  type ReplaceKeysInit,
+} from './sdk/key-rotation/key-replacement.ts';
+
+// People
+export type { Assignment, Grant, GrantRequest, Person, PersonRole } from '#consensus/ledger';
+export { emptyProfile } from './sdk/people/empty-profile.ts';
+export type { Identity } from './sdk/people/identity-input.ts';
+export type { IdentityCheck } from './sdk/people/identity-matching.ts';
+export type { RegisterInit } from './sdk/people/people.ts';
+export type { Profile, ProfileInit } from './sdk/people/profile.ts';
+export { writeOwnerOnce } from './sdk/people/write-owner.ts';
+
+// FHIR resources
+export {
+  CATEGORIES,
+  categoryOf,
+  clinicalMonthOf,
+  keywordsOf,
+  monthsBetween,
+  parseResource,
+  type Category,
+  type Resource,
+} from '#client/clinical';
+export { resourceRecord, type ResourceRecordInit } from './sdk/records/resource-record.ts';
+export type {
+  CreateResourceOptions,
+  ResourceInput,
+  ResourceQuery,
+  ResourceSearchResult,
+} from './sdk/records/resources.ts';
+
+// Records
+export type { OpenedRecord } from './sdk/records/open-record.ts';
+export type { RecordSelection } from './sdk/records/records.ts';
+export type { UploadedRecord, UploadRecord } from './sdk/records/seal-and-upload.ts';
+export type { Hit, SearchResult } from './sdk/search/search.ts';
+export type { SearchGap } from './sdk/search/search-gaps.ts';
+
+// Files
+export {
+  listAttachedFiles,
+  openAttached,
+  type AttachedFile,
+  type AttachedFiles,
+} from './sdk/files/attachments.ts';
+export type { FileLocation, StoredFile } from './sdk/files/files.ts';
+export { blobSource, FILE_BYTES_MAX, type FileSource } from './sdk/files/manifest.ts';
+export type { FileProgress, FileUpload, UploadedFile } from './sdk/files/upload.ts';
+
+// Sharing
+export { PURPOSES, studyPurpose } from '#client/clinical';
+export type { ConsultNote } from './sdk/sharing/consults.ts';
+export { parseCoveringLetter, type CoveringLetter } from './sdk/sharing/covering-letter.ts';
+export type { FaultyProxy, SharedOpening } from './sdk/sharing/open-shared.ts';
+export type { ReceivedGrant } from './sdk/sharing/received-grant.ts';
+export type { GrantInit } from './sdk/sharing/sharing.ts';
+
+// Emergencies
+export type { EmergencyNotice } from './sdk/emergency/notices.ts';
+export type { EmergencyOpening } from './sdk/emergency/open-records.ts';
+export type { SummaryStatus } from './sdk/emergency/summary-status.ts';
+
+// Devices
+export type { EnrolDeviceInit } from './sdk/care/care.ts';
+export {
+  encodeDeviceAnswer,
+  encodeEnrolmentCode,
+  inviteDevice,
+  readDeviceAnswer,
+  readEnrolmentCode,
+  type EnrolmentCode,
+} from './sdk/care/device-enrolment.ts';
+
+// The audit log, and proofs that can be verified offline
+export { recordedBy, type AuditList, type NumberedAuditLine } from './sdk/audit/audit.ts';
+export {
+  verifyAudit,
+  verifyAuditSegments,
+  type AuditFileSegment,
+  type AuditFileSummary,
+  type VerifiedAudit,
+} from './sdk/audit/audit-file.ts';
+export {
+  auditCsv,
+  auditNdjson,
+  auditRange,
+  type AuditRange,
+  type HeightRange,
+} from './sdk/audit/audit-table.ts';
+export type { AuditByteSource } from './sdk/audit/cbor-stream.ts';
+export type { ReportStore } from './sdk/audit/report-queue.ts';
+export { verifyReceipt, type VerifiedReceipt } from './sdk/evidence/access-receipt.ts';
+export { verifyEmergencyReceipt, type VerifiedEmergency } from './sdk/evidence/emergency-receipt.ts';
+export { verifyFalseConversion, type FalseConversion } from './sdk/evidence/false-conversion.ts';
+
+// The ledger
+export { readGrant, readPerson, readRecord, stateKeys } from '#consensus/ledger';
+export type { NewestItems } from './sdk/ledger/newest-items.ts';
+export type { ProvenValues } from './sdk/ledger/proven-state.ts';
+export type { Submitted } from './sdk/ledger/submission.ts';
+
+// Bytes
+export { fromHex, toHex, utf8 } from '#crypto';
+
 export * from './deprecated.ts';
-export {
-  derivePersonKeys,
-  fromHex,
-  nobleBackend,
-  rootFromRecoveryCode,
-  toHex,
-  unwrapRoot,
-  utf8,
-} from '#crypto';
-export {
-  adviceNotesSchema,
-  adviceReadRequestSchema,
-  adviceRequestSchema,
-  adviceThreadsSchema,
-  backupsSchema,
-  base64Url,
-  blockEventSchema,
-  certifiedHeadSchema,
-  challengeRequestSchema,
-  challengeSchema,
-  cidText,
-  conversionsRequestSchema,
-  conversionsSchema,
-  directoryRequestSchema,
-  directorySchema,
-  errorSchema,
-  genesisSchema,
-  hardeningRequestSchema,
-  hardeningSchema,
-  hex32,
-  identitiesRequestSchema,
-  identitiesSchema,
-  identityKeySchema,
-  institutionsSchema,
-  keptViewSchema,
-  ledgerBlockSchema,
-  ledgerBlocksSchema,
-  logRequestSchema,
-  mailAskedSchema,
-  mailCodeSchema,
-  mailRequestSchema,
-  mailSchema,
-  profileSchema,
-  provenStateSchema,
-  receiptsRequestSchema,
-  receiptsSchema,
-  recoveredRequestSchema,
-  recoveredSchema,
-  refusalsSchema,
-  releasesRequestSchema,
-  sealedVaultSchema,
-  sessionRequestSchema,
-  sessionSchema,
-  sessionsSchema,
-  setChangesSchema,
-  stateRequestSchema,
-  statusSchema,
-  storeReadRequestSchema,
-  storedSchema,
-  submitRequestSchema,
-  submittedSchema,
-  tagsFoundSchema,
-  tagsRequestSchema,
-  unlockRequestSchema,
-  unlockedSchema,
-  viewRequestSchema,
-  watchedSchema,
-  wrapRequestSchema,
-  wrappingKeySchema,
-  wrapsSchema,
-  wire,
-} from './deprecated/schemas.ts';

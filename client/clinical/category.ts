@@ -1,7 +1,10 @@
 import { codingsOf, isObject, objectsOf, resourceTypeOf, textOf } from './resource.ts';
 import { LOINC, VITAL_SIGN_CODES } from './vitals/vital-sign-codes.ts';
 
-/** The words a patient shares by (SCHEME 3). Few on purpose: a category is a decision, not a classification. */
+/**
+ * The categories by which records are filed and shared (SCHEME 3). They are few, so that a patient can choose among
+ * them.
+ */
 export const CATEGORIES = [
   'demographics',
   'vital-signs',
@@ -22,6 +25,7 @@ export const CATEGORIES = [
   'emergency',
   'other',
 ] as const;
+/** One of `CATEGORIES`. */
 export type Category = (typeof CATEGORIES)[number];
 
 const BY_TYPE: Readonly<Record<string, Category>> = {

@@ -31,7 +31,7 @@ const parseText = (text: string): unknown => {
 };
 
 /**
- * One FHIR resource from its own bytes.
+ * Parses the bytes of an opened record as a FHIR resource.
  * @throws RecordsError `too-large`, `not-json`, or `not-a-bundle` when it has no `resourceType`.
  */
 export function parseResource(bytes: Uint8Array): Resource {

@@ -1,4 +1,4 @@
-/** Why something is shared, in codes of v3-ActReason; the words are the page's. */
+/** The purposes of a grant that the pages can display, as HL7 v3-ActReason codes. */
 export const PURPOSES = ['TREAT', 'ETREAT', 'BTG', 'HRESCH', 'PATRQT', 'FAMRQT', 'HTEST'] as const;
 export type PurposeCode = (typeof PURPOSES)[number];
 

@@ -44,22 +44,23 @@ import type { UploadedRecord } from './records/seal-and-upload.ts';
 import { writeOwnerOnce } from './people/write-owner.ts';
 
 /**
- * A person's (or device's) client: keys stay here, everything that matters in an answer is verified against the
- * genesis file, and a node that shows an older state than was seen before is refused.
+ * The client of one person or device. Its keys never leave it. It verifies the node's answers against the genesis, and
+ * refuses a state that is older than one it has already seen.
  */
 export interface PhrClient {
   readonly backend: Backend;
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
+  /** The id of the node, which is also the id of its institution. */
   readonly nodeId: Uint8Array;
-  /** @throws ClientError `no-keys` */
+  /** The person's keys; `keys.id` is the account's id. @throws ClientError `no-keys` */
   readonly keys: PersonKeys;
-  /** What to keep for the next time, through `sealVault`; brought up to date by every call. */
+  /** The state to keep for the next session, with `sealVault`. Every call updates it. */
   readonly vault: Vault;
-  /** Evidence files that came up so far: lying proxies, two certificates for one height. */
+  /** Proofs of misbehaviour found so far, for `verifyFalseConversion` and `verifyTwoCertificates`. */
   readonly evidence: readonly Uint8Array[];
   /**
-   * The node's own word on itself and the network: not proven, but for an alarm.
+   * The node's report on itself and the network. Only a report of a fork is verified.
    * @throws ClientError `ledger-forked` when the node proves that two blocks of one height are certified
    */
   status(options?: CallOptions): Promise<NodeStatus>;
@@ -67,7 +68,13 @@ export interface PhrClient {
   head(options?: CallOptions): Promise<Header>;
   signIn(options?: SignInOptions): Promise<{ expiresAtMs: number }>;
   signOut(options?: CallOptions): Promise<void>;
-  /** State keys (`stateKeys` of #consensus/ledger) with proven values or proven absences. */
+  /**
+   * Reads entries of the ledger's state, with a proof of each value or of its absence.
+   *
+   * @example
+   * const { get } = await client.read([stateKeys.person(id)]);
+   * const person = readPerson(get, id);
+   */
   read(keys: readonly Uint8Array[], options?: CallOptions): Promise<ProvenValues>;
   /** Signs and submits; resolves when it is committed and its effect on the nonce is proven. */
   submit<K extends TransactionKind>(kind: K, body: Bodies[K], options?: CallOptions): Promise<Submitted>;
@@ -88,7 +95,7 @@ export interface PhrClient {
    *   valueQuantity: { value: 71.4, unit: 'kg', system: 'http://unitsofmeasure.org', code: 'kg' },
    * });
    * await doctor.createResource(condition, { patient });
-   * @throws ClientError `input-invalid`; `no-access` without the patient's keys; `refused` until the account is approved
+   * @throws ClientError `input-invalid`; `no-access` without the patient's keys, or before the account is approved
    */
   createResource(resource: ResourceInput, options?: CreateResourceOptions): Promise<UploadedRecord>;
   /**
@@ -101,32 +108,52 @@ export interface PhrClient {
    * @throws ClientError `input-invalid`; `no-access` without the patient's keys or outside the grant
    */
   searchResources(query?: ResourceQuery, options?: CallOptions): Promise<ResourceSearchResult>;
+  /** Passphrases, passkeys, the recovery code and sessions. */
   readonly account: Account;
+  /** The profiles that people registered with. */
   readonly profiles: Profiles;
   /** Messages between the issuer of a grant and its delegate. */
   readonly advice: Methods<Consults>;
+  /** A patient's audit log: who has seen her record. */
   readonly audit: Methods<Audit>;
+  /** Doctors in charge of a patient, and her devices. */
   readonly care: Methods<Care>;
   /** Certified blocks, one by one. */
   readonly chain: Methods<Chain>;
+  /** The institutions of the network, and votes on joining and leaving. */
   readonly consortium: Methods<Consortium>;
+  /** Emergency access: opting in, requesting, opening and reviewing. */
   readonly emergencies: Methods<Emergencies>;
+  /** Erasing records or a whole account. */
   readonly erasure: Methods<Erasure>;
+  /** Files of up to 2 GiB. */
   readonly files: Methods<Files>;
+  /** Guardians of patients, and doctors who cover for each other. */
   readonly guardians: Methods<Guardians>;
+  /** Detecting that a person is already registered. */
   readonly identities: Methods<Identities>;
+  /** Notifications by email. */
   readonly mail: Methods<EmailSubscriptions>;
+  /** Registrations and the administrators' decisions on them. */
   readonly people: Methods<People>;
+  /** Writing, searching and opening records as bytes. */
   readonly records: Methods<Records>;
+  /** Recovering an account whose keys are lost. */
   readonly recoveries: Methods<Recoveries>;
+  /** Replacing a person's keys. */
   readonly rotation: Methods<Rotation>;
+  /** Requesting, granting and revoking access, and reading what was shared. */
   readonly sharing: Methods<Sharing>;
 }
 
 /** The public methods of a class, without its private fields, so that a program can substitute its own object. */
 type Methods<T> = Pick<T, keyof T>;
 
-/** A client of one node. @throws LedgerError `genesis-malformed`, CryptoError `encoding` for a bad node id. */
+/**
+ * Creates a client without contacting the node, for programs that already know the node's id. Most should use
+ * `connect`.
+ * @throws LedgerError `genesis-malformed`, CryptoError `encoding` for a bad node id.
+ */
 export function createClient(init: ConnectionInit): PhrClient {
   const connection = new Connection(init);
   const { api, state, session, submission, blocks } = connection;

@@ -9,24 +9,32 @@ import type { ConnectionInit } from './connection.ts';
 import type { CallOptions } from './transport/call-options.ts';
 import { NodeHttpClient } from './transport/http-client.ts';
 
-/** Whose client it is: keys at hand, or a way into an account as the pages know it. */
+/** Either the person's keys, or a credential that unlocks them. */
 type KeysOrUnlock =
   | { readonly keys: PersonKeys; readonly unlock?: never }
   | { readonly unlock: Unlock; readonly keys?: never };
 
+/** The argument of `connect`: the node, the genesis of its network, and either `unlock` or `keys`. */
 export type ConnectInit = KeysOrUnlock &
   Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch' | 'reportStore'> & {
     /** Origin of the institution's node, such as `https://phr.hospital.example`. */
     readonly node: string;
-    /** The one for browsers when absent; `phr-mesh/native` has a faster one for Node. */
+    /** Default: `nobleBackend`, which runs everywhere. `phr-mesh/native` has a faster one for Node. */
     readonly backend?: Backend;
   };
 
 /**
- * A person's client at her own node, which must be a member of the network of this genesis. Sessions start by
- * themselves with the first call that needs one.
- * @throws ClientError `not-found` for a node of another network, `members-unconfirmed` (see `members`);
- * CryptoError `open-failed` when the account does not open
+ * Connects a person to her institution's node and returns her client. The client signs in by itself when a call needs
+ * a session, and verifies the node's answers against the genesis.
+ *
+ * @example
+ * const client = await connect({
+ *   node: 'https://phr.hospital.example',
+ *   genesis: readFileSync('genesis.cbor'),
+ *   unlock: { kind: 'passphrase', name: 'maria', passphrase },
+ * });
+ * @throws ClientError `not-found` for a node of another network, `members-unconfirmed` (see `members`)
+ * @throws CryptoError `open-failed` if the credential opens no account
  */
 export async function connect(init: ConnectInit, options: CallOptions = {}): Promise<PhrClient> {
   const { node: baseUrl, backend = nobleBackend, genesis, vault = emptyVault(), members } = init;

@@ -13,6 +13,7 @@ import { emptyVault, type Vault } from './account/vault.ts';
 import type { KeyringCache } from './keyring/open-keyring.ts';
 import type { ReportStore } from './audit/report-queue.ts';
 
+/** The argument of `createClient`. */
 export interface ConnectionInit {
   /** Origin of the node, without the API prefix. */
   readonly baseUrl: string;

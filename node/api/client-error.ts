@@ -1,6 +1,6 @@
 import type { ApiErrorBody } from './schemas/error.ts';
 
-/** Every code with which the client fails; docs/ERRORS.md has a line for each. */
+/** Every `code` of a `ClientError`. docs/ERRORS.md explains each. */
 export const CLIENT_ERROR_CODES = [
   /** The node could not be reached, or the connection broke. */
   'unreachable',
@@ -38,11 +38,15 @@ export const CLIENT_ERROR_CODES = [
   /** A file is not the one that was read before: it was changed, or another one was chosen. */
   'file-changed',
 ] as const;
+/** The `code` of a `ClientError`. */
 export type ClientErrorCode = (typeof CLIENT_ERROR_CODES)[number];
 
 export type ClientFacts = Readonly<Record<string, string | number | boolean | null>>;
 
-/** The one error class of the SDK. Never carries plaintext, keys, keywords or names. */
+/**
+ * The error of a failed call. `code` says what went wrong and `facts` adds details. It never contains plaintext, keys,
+ * keywords or names.
+ */
 export class ClientError extends Error {
   override readonly name = 'ClientError';
   readonly code: ClientErrorCode;
@@ -74,14 +78,14 @@ export function toProofError(what: string, cause: unknown): ClientError {
   return new ClientError(code, { what }, { cause });
 }
 
-/** The ledger's own code (REFUSAL_CODES of #consensus/ledger) behind a refused transaction, if it was that. */
+/** The ledger's reason for refusing a transaction (see docs/ERRORS.md), or undefined for any other error. */
 export function ledgerRefusalOf(error: unknown): string | undefined {
   if (!(error instanceof ClientError) || error.api?.code !== 'refused-by-ledger') return undefined;
   const code = error.api.facts?.['refusal'];
   return typeof code === 'string' ? code : undefined;
 }
 
-/** True for a refusal of the ledger with one of these codes. */
+/** Whether the error is a transaction that the ledger refused with one of these codes. */
 export function isLedgerRefusal(error: unknown, ...codes: string[]): boolean {
   const code = ledgerRefusalOf(error);
   return code !== undefined && codes.includes(code);

@@ -51,7 +51,7 @@ it('records.ts writes and reads for an account whose creation was interrupted', 
   };
   await expect(createAccount(init)).rejects.toMatchObject({ code: 'unreachable' });
   const { client } = await createAccount(init);
-  await expect(client.createResource({ resourceType: 'Basic' })).rejects.toMatchObject({ code: 'refused' });
+  await expect(client.createResource({ resourceType: 'Basic' })).rejects.toThrow('not approved yet');
   await world.approve(toHex(client.keys.id));
   const printed = await runExample(folder, 'records.ts', [...network, 'nora', 'passphrase']);
   expect(JSON.parse(printed)).toMatchObject({ valueQuantity: { value: 71.4 } });

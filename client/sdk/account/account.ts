@@ -58,13 +58,14 @@ export function checkAccountName(input: unknown): string {
   return name;
 }
 
-/** A way into an account. */
+/** A credential that unlocks an account's keys. */
 export type Unlock =
   | { readonly kind: 'passphrase'; readonly name: string; readonly passphrase: string }
   /** 32 bytes of the passkey's PRF for `passkeySalt`. */
   | { readonly kind: 'passkey'; readonly prf: Uint8Array }
   | { readonly kind: 'recovery-code'; readonly code: string };
 
+/** A passphrase, passkey or recovery code that the node stores for an account. */
 export interface CredentialInfo {
   /** Hex; names the wrap to its owner. */
   readonly lookup: string;
@@ -107,8 +108,8 @@ async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock): Promis
 }
 
 /**
- * The keys of an account, out of one way into it alone. A recovery code works without the node's help as long as the
- * keys were never changed. Takes about a second of one core for a passphrase.
+ * Returns the keys that a credential unlocks. `connect` calls this by itself. A passphrase takes about a second of one
+ * core.
  * @throws CryptoError `open-failed` when nothing opens here, `recovery-code-invalid`; ClientError when the node fails
  */
 export async function unlockAccount(

@@ -46,9 +46,8 @@ export interface VaultGrant {
 }
 
 /**
- * What a person's device remembers between sessions, in the clear and in memory only. Plain data: bytes, texts,
- * numbers and lists. `sealVault` makes the form that may lie on a disk. All of it but `newestHeight`,
- * `trust` and `grants` can be fetched again from the sealed keyring with the root key alone.
+ * The state that a device keeps between sessions. It is unencrypted, so store it only through `sealVault`. Everything
+ * except `newestHeight`, `trust` and `grants` can be fetched again with the person's keys.
  */
 export interface Vault {
   version: 1;
@@ -59,6 +58,7 @@ export interface Vault {
   grants: VaultGrant[];
 }
 
+/** The vault of a device that has not connected yet. */
 export const emptyVault = (): Vault => ({
   version: 1,
   newestHeight: 0,
@@ -74,6 +74,7 @@ export const sealedVaultSchema = z.strictObject({
   wrappedRoot: boundedBase64Url(0, 2048),
   contents: base64Url,
 });
+/** An encrypted vault, which can be stored as JSON. */
 export type SealedVault = z.infer<typeof sealedVaultSchema>;
 
 const VAULT_BYTES_MAX = 16 * 1024 * 1024;
@@ -141,7 +142,7 @@ function parseMemberTrust(value: unknown): MemberTrust | null {
   };
 }
 
-/** The vault as it may lie on a disk. Takes about a second of one core for the passphrase. */
+/** Encrypts the keys and the vault under a passphrase, for storage. It takes about a second of one core. */
 export async function sealVault(
   backend: Backend,
   init: { keys: PersonKeys; vault: Vault; passphrase: string; kdf?: PassphraseKdf },
@@ -162,7 +163,10 @@ export async function sealVault(
   };
 }
 
-/** Keys and vault again. @throws CryptoError `open-failed` (wrong passphrase or changed file), ClientError `input-invalid`. */
+/**
+ * Decrypts the keys and the vault that `sealVault` encrypted.
+ * @throws CryptoError `open-failed` (wrong passphrase or changed file), ClientError `input-invalid`.
+ */
 export async function openVault(
   backend: Backend,
   init: { sealed: unknown; passphrase: string },

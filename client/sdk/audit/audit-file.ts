@@ -52,12 +52,12 @@ export interface VerifiedAudit {
   readonly grantsHeight: number;
 }
 
-/** The same with the number of lines, for who does not keep them. */
+/** What an audit file proves, with the number of lines in place of the lines. */
 export interface AuditFileSummary extends Omit<VerifiedAudit, 'lines' | 'grants'> {
   readonly total: number;
 }
 
-/** What one proof of the file holds: lines from the position `first` on, or grants. */
+/** One verified part of an audit file: lines from the position `first` on, or grants. */
 export interface AuditFileSegment extends Pick<VerifiedAudit, 'lines' | 'grants'> {
   readonly first: number;
   /** Of the file, that are verified with this. */
@@ -119,8 +119,8 @@ export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Ui
 }
 
 /**
- * As `verifyAudit` for a file of any size, with one proof in memory at a time: first the lines, then the grants. Each stretch is
- * true when it is given; that none is missing is known at the end.
+ * Verifies an audit file of any size, one segment at a time: first the lines, then the grants. Each segment is
+ * verified when it is yielded. The file is known to be complete only when the generator returns.
  */
 export function* verifyAuditSegments(
   backend: Backend,

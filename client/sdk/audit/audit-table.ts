@@ -9,7 +9,7 @@ export interface HeightRange {
   readonly to: number;
 }
 
-/** A stretch of a verified audit. Nothing in it is left out: it is cut from a list whose length is proven. */
+/** All lines of a verified audit that lie in a range of blocks. */
 export interface AuditRange extends HeightRange {
   readonly patient: Uint8Array;
   /** Lines of the whole list up to the block that the file proves. */
@@ -34,7 +34,7 @@ const COLUMNS = [
 type Row = Readonly<Record<(typeof COLUMNS)[number], string | number | readonly string[] | null>>;
 
 /**
- * The lines of some blocks.
+ * Selects the lines of a verified audit that lie in a range of blocks.
  * @throws ClientError `input-invalid` when the file does not reach that far: then nobody can say what is missing.
  */
 export function auditRange(audit: VerifiedAudit, range: Partial<HeightRange> = {}): AuditRange {
@@ -91,10 +91,10 @@ export const auditTable = (format: keyof typeof TABLES): AuditTable => TABLES[fo
 const renderTable = (table: AuditTable, range: AuditRange): string =>
   table.head({ ...range, count: range.lines.length }) + table.rows(range.lines);
 
-/** A line of JSON that says what the list is, then one for each line of it. */
+/** Formats audit lines as NDJSON, after a first line that describes the list. */
 export const auditNdjson = (range: AuditRange): string => renderTable(TABLES.ndjson, range);
 
-/** RFC 4180 with a line of column names. Only ids, numbers, times and kinds: nothing that a table would execute. */
+/** Formats audit lines as CSV (RFC 4180) with a header. It holds only ids, numbers, times and kinds, so no formulas. */
 export const auditCsv = (range: AuditRange): string => renderTable(TABLES.csv, range);
 
 function rowOf(line: NumberedAuditLine): Row {

@@ -21,8 +21,10 @@ import {
 import { collectGrants } from './audit-grants.ts';
 import { AUDIT_SEGMENT_LINES, auditSegmentKeys } from './audit-segment.ts';
 
+/** A line of a patient's audit log, with its position. */
 export type NumberedAuditLine = AuditLine & { readonly position: number };
 
+/** A patient's complete audit log, oldest line first. */
 export interface AuditList {
   readonly patient: Uint8Array;
   /** Complete up to this block: the length of the list is proven, and so is every line. */
@@ -31,8 +33,9 @@ export interface AuditList {
 }
 
 /**
- * Whose word a line is. `ledger`: nothing of the kind happens without the line. `client`: what a person opened, searched,
- * exported or printed with keys of her own, which her client says and no node can see.
+ * Says who vouches for an audit line of this kind. `ledger`: the action cannot happen without the line. `client`: the
+ * reader's software reported that she opened, searched, exported or printed something with her own keys, which no node
+ * can see.
  */
 export function recordedBy(kind: TransactionKind): 'ledger' | 'client' {
   return kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';
@@ -46,7 +49,12 @@ export class Audit {
     this.#connection = connection;
   }
 
-  /** Every line about a patient, oldest first. */
+  /**
+   * Returns a patient's complete audit log, oldest line first, with a proof that no line is missing.
+   *
+   * @example
+   * const { lines } = await client.audit.whoHasSeen(client.keys.id);
+   */
   async whoHasSeen(patient: Uint8Array, options: CallOptions = {}): Promise<AuditList> {
     const lines: NumberedAuditLine[] = [];
     let height = 0;
@@ -57,12 +65,12 @@ export class Audit {
     return { patient, height, lines };
   }
 
-  /** The same one after the other, for a list that is too long to be held. */
+  /** Like `whoHasSeen`, but yields one line at a time, for a log that does not fit in memory. */
   async *eachLine(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<NumberedAuditLine> {
     for await (const { lines } of readAuditPages(this.#connection, patient, options)) yield* lines;
   }
 
-  /** The newest `limit` lines, or those before a position: as quick in a long list as in a short one. `height` as in `AuditList`. */
+  /** Returns the newest `limit` lines, or those before a position. The length of the log does not affect its speed. */
   async newest(
     patient: Uint8Array,
     {
@@ -97,7 +105,12 @@ export class Audit {
     return (await this.#connection.api.json(request, refusalsSchema, options)).refusals;
   }
 
-  /** The same list as a file that proves itself, see `verifyAudit`. */
+  /**
+   * Exports a patient's audit log as a file that anybody who has the genesis can verify offline.
+   *
+   * @example
+   * const { lines } = verifyAudit(client.backend, genesis, await client.audit.export(patient));
+   */
   async export(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
     const pieces: Uint8Array[] = [];
     try {

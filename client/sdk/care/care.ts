@@ -20,7 +20,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { readKeyringRecipients } from '../keyring/recipients.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
-/** The device's public keys, its root never leaves it, and its consent to be this patient's. */
+/** The argument of `care.enrolDevice`: the device's answer, and what it may write. */
 export interface EnrolDeviceInit extends DeviceAnswer {
   readonly categories: readonly string[];
   /** Months for which it may write; give some ahead. */
@@ -53,7 +53,7 @@ export class Care {
     this.#keyrings = keyrings;
   }
 
-  /** Asks the patient's home for an assignment: by the doctor herself, the patient or a guardian. */
+  /** Asks the patient's institution to assign a doctor. The doctor, the patient or a guardian can ask. */
   async requestAssignment(
     patient: Uint8Array,
     doctor: Uint8Array,
@@ -62,7 +62,7 @@ export class Care {
     return await this.#connection.submission.submit('assignment.request', { patient, doctor }, options);
   }
 
-  /** Requests about an institution's patients that nobody has answered yet, for its administrators. */
+  /** Lists the unanswered requests for an assignment at an institution, for its administrators. */
   async assignmentRequests(home: Uint8Array, options: CallOptions = {}): Promise<AssignmentRequest[]> {
     const ids = await readCountedList(this.#connection, 'assignment-requests-at', home, options);
     const asked = await readEntriesById(
@@ -85,11 +85,15 @@ export class Care {
     return newest.filter((one) => open.has(pairOf(one)));
   }
 
-  /** By an administrator of the patient's home, asked or not; nothing follows until the patient accepts. */
+  /**
+   * Proposes a doctor in charge, as an administrator of the patient's institution. The doctor has no access until the
+   * patient calls `acceptAssignment`.
+   */
   async assign(patient: Uint8Array, doctor: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('assignment.create', { patient, doctor }, options);
   }
 
+  /** Returns the assignment between a patient and a doctor, or undefined if there has never been one. */
   async assignment(
     patient: Uint8Array,
     doctor: Uint8Array,
@@ -117,7 +121,12 @@ export class Care {
     return await readCountedList(this.#connection, 'patients-of', doctor, options);
   }
 
-  /** Assignments of a doctor, with whether her keys are there yet: only then can she open anything. */
+  /**
+   * Lists a doctor's assignments. The doctor can open a patient's record only when `hasKeys` is true.
+   *
+   * @example
+   * const readable = (await doctor.care.patients(doctor.keys.id)).filter(({ hasKeys }) => hasKeys);
+   */
   async patients(
     doctor: Uint8Array,
     options: CallOptions = {},
@@ -190,8 +199,8 @@ export class Care {
   }
 
   /**
-   * Ends an assignment. A new generation starts, at once when the patient ends it and else before anybody in charge seals
-   * something: what is written from then on is out of the former doctor's reach; what she has read stays read.
+   * Ends an assignment. The patient's keys change before anything new is written, so the doctor cannot read later
+   * records. Records that the doctor has already read cannot be taken back.
    */
   async endAssignment(
     patient: Uint8Array,

@@ -35,6 +35,7 @@ const CODE_PREFIX = 'phr-enrol-';
 const CODE_BYTES_MAX = 1024;
 const ANSWER_BYTES_MAX = 4096;
 
+/** A patient's invitation to a device. */
 export interface EnrolmentCode {
   /** 32 bytes each. */
   readonly patient: Uint8Array;
@@ -47,7 +48,7 @@ export interface EnrolmentCode {
   readonly expiresAtMs: number;
 }
 
-/** A fresh code of the patient. Whoever keeps it must let `readDeviceAnswer` succeed once and then forget it. */
+/** Makes a code with which a device can enrol for a patient. Discard it once `readDeviceAnswer` has accepted an answer. */
 export function inviteDevice(
   backend: Backend,
   init: Omit<EnrolmentCode, 'secret' | 'expiresAtMs'> & { readonly nowMs: number },
@@ -62,7 +63,10 @@ export function encodeEnrolmentCode(code: EnrolmentCode): string {
   return `${CODE_PREFIX}${toBase64Url(encode({ version: 1, ...code }))}`;
 }
 
-/** @throws ClientError `input-invalid` */
+/**
+ * Parses the text that `encodeEnrolmentCode` made.
+ * @throws ClientError `input-invalid`
+ */
 export function readEnrolmentCode(text: string): EnrolmentCode {
   const trimmed = text.trim();
   if (!trimmed.startsWith(CODE_PREFIX)) throw new ClientError('input-invalid', { what: 'enrolment code' });
@@ -111,8 +115,8 @@ function macOf(code: EnrolmentCode, keys: PublicKeys): Uint8Array {
 }
 
 /**
- * The device's answer: its public keys and its consent to this patient, authenticated under the code's secret. About
- * 2,000 characters.
+ * A device's answer to an enrolment code, as about 2,000 characters. It holds the device's public keys and its
+ * consent, authenticated by the code's secret.
  */
 export function encodeDeviceAnswer(
   backend: Backend,
@@ -126,7 +130,7 @@ export function encodeDeviceAnswer(
 }
 
 /**
- * The device's keys and consent out of its answer, for `care.enrolDevice`.
+ * Verifies a device's answer and returns its keys and consent, for `care.enrolDevice`.
  * @throws ClientError `input-invalid` for an expired code, another code's answer, or keys that cannot be registered.
  */
 export function readDeviceAnswer(

@@ -14,7 +14,7 @@ import type { Connection } from '../connection.ts';
 import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
 import { readNewest, type NewestItems, type NewestOptions, type OwnedList } from '../ledger/newest-items.ts';
 
-/** What the reader is told of an emergency, and what she is to do about it. */
+/** An emergency access that concerns the signed-in person, and what she should do about it. */
 export interface EmergencyNotice {
   readonly emergency: Emergency & { readonly phase: EmergencyPhase };
   /**

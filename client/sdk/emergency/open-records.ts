@@ -43,6 +43,7 @@ import { readSummaryStatus, type SummaryStatus } from './summary-status.ts';
 /** Every patient has one emergency compartment; its generation is a label that no release tells. */
 export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as const;
 
+/** The result of `emergencies.open`. */
 export interface EmergencyOpening {
   /** Of each record the newest version that the deposit opens. */
   readonly records: readonly OpenedRecord[];

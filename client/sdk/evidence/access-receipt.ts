@@ -19,7 +19,7 @@ import {
   type AccessProof,
 } from './access-proof.ts';
 
-/** What a receipt proves to anybody who has the genesis: a delegate's access, and who made it possible. */
+/** What a receipt proves to anybody who has the genesis: a delegate's access, and the nodes that served it. */
 export interface VerifiedReceipt {
   /** Id of the access request's transaction: the line in the patient's audit list. */
   readonly access: Uint8Array;
@@ -53,7 +53,10 @@ export function encodeAccessReceipt(
   return encodeProofEnvelope('phr-mesh-receipt', checkReceipt(backend, genesis, proof).facts, proof);
 }
 
-/** Verifies a receipt offline. @throws ClientError `input-invalid`, `proof-invalid`. */
+/**
+ * Verifies the receipt of an access under a grant, offline.
+ * @throws ClientError `input-invalid`, `proof-invalid`.
+ */
 export function verifyReceipt(backend: Backend, genesis: Uint8Array, file: Uint8Array): VerifiedReceipt {
   return verifyProofEnvelope('phr-mesh-receipt', { genesis, file }, (known, proof) =>
     checkReceipt(backend, known, proof),

@@ -39,7 +39,10 @@ export function encodeFalseConversion(
   return encodeProofEnvelope('phr-mesh-false-conversion', facts, proof);
 }
 
-/** Verifies such a file offline. @throws ClientError `input-invalid`, `proof-invalid`. */
+/**
+ * Verifies, offline, the evidence that a node signed a false conversion.
+ * @throws ClientError `input-invalid`, `proof-invalid`.
+ */
 export function verifyFalseConversion(
   backend: Backend,
   genesis: Uint8Array,

@@ -6,7 +6,7 @@ import type { OpenedRecord } from '../records/open-record.ts';
 
 type ReferencingRecord = Pick<OpenedRecord, 'hit' | 'resource'>;
 
-/** A file that a record names. */
+/** A file that a record refers to. */
 export interface AttachedFile extends FileLocation {
   readonly url: string;
   readonly title: string;
@@ -15,7 +15,7 @@ export interface AttachedFile extends FileLocation {
   readonly size: number;
 }
 
-/** What the DocumentReferences among these records name as a file, newest first. */
+/** Lists the files that the DocumentReferences among these records refer to, newest first. */
 export function listAttachedFiles(records: readonly ReferencingRecord[]): AttachedFile[] {
   const newestFirst = records.toSorted((a, b) => b.hit.height - a.hit.height);
   return newestFirst.flatMap(({ resource, hit }) => {
@@ -26,6 +26,7 @@ export function listAttachedFiles(records: readonly ReferencingRecord[]): Attach
   });
 }
 
+/** The result of `openAttached`. */
 export interface AttachedFiles {
   readonly found: readonly (AttachedFile & { readonly stored: StoredFile })[];
   /** Bytes of all that were found. */
@@ -34,7 +35,10 @@ export interface AttachedFiles {
   readonly missing: number;
 }
 
-/** Every file that the records of a patient name, once; nothing of their contents is in memory yet. @throws ClientError */
+/**
+ * Looks up each file that these records refer to. A file's contents are fetched only when they are read.
+ * @throws ClientError
+ */
 export async function openAttached(
   files: Pick<Files, 'open'>,
   init: { readonly patient: Uint8Array; readonly records: readonly ReferencingRecord[] },

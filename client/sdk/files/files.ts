@@ -20,7 +20,7 @@ import type { Sharing } from '../sharing/sharing.ts';
 
 const ATTEMPTS_MAX = 3;
 
-/** Which file, and where the record that shows it lies. */
+/** A file, and the category and month of the record that refers to it. */
 export interface FileLocation {
   /** Hex, see `fileInUrl`. */
   readonly file: string;
@@ -28,7 +28,7 @@ export interface FileLocation {
   readonly month: string;
 }
 
-/** A file that can be read; nothing of it is in memory yet. */
+/** A stored file, whose contents are fetched when they are read. */
 export interface StoredFile {
   readonly mediaType: string;
   /** Bytes. */

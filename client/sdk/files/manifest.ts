@@ -24,7 +24,7 @@ import { CONTENT_BYTES_MAX } from '../records/content.ts';
  * full blocks.
  */
 export const FILE_PART_BYTES = 15 * 1024 * 1024 - 8 * 1024;
-/** Largest file: a byte less than 2 GiB, which is as much as FHIR can name. */
+/** The size of the largest file: one byte less than 2 GiB, which is FHIR's limit. */
 export const FILE_BYTES_MAX = 2 ** 31 - 1;
 const PARTS_MAX = 4096;
 const MANIFEST_BYTES_MAX = PARTS_MAX * 96;
@@ -32,14 +32,14 @@ const MANIFEST_BYTES_MAX = PARTS_MAX * 96;
 export const FILE_MANIFEST_TYPE = 'application/vnd.phr-mesh.file';
 export const FILE_PART_TYPE = 'application/vnd.phr-mesh.file-part';
 
-/** Bytes that can be read again: a Blob, or a file of this machine. */
+/** Bytes that can be read more than once, such as a Blob or a local file. */
 export interface FileSource {
   readonly size: number;
   /** Exactly the bytes from `start` up to `end`. */
   read(start: number, end: number): Promise<Uint8Array>;
 }
 
-/** A Blob or File of a browser. */
+/** Wraps a Blob or a File for `files.upload`. */
 export const blobSource = (blob: Blob): FileSource => ({
   size: blob.size,
   read: async (start, end) => {

@@ -27,6 +27,7 @@ const PARTS_AT_ONCE = 8;
 /** Nonces tried for a part; the record of each but the last was erased. */
 const ATTEMPTS_MAX = 16;
 
+/** The progress of a file's upload. */
 export interface FileProgress {
   /** `reading`: what the file is; `storing`; `waiting`: the node does not answer, and is asked again. */
   readonly phase: 'reading' | 'storing' | 'waiting';
@@ -43,6 +44,7 @@ export interface FileProgress {
   readonly institutions: number;
 }
 
+/** The argument of `files.upload`. */
 export interface FileUpload {
   readonly patient: Uint8Array;
   readonly source: FileSource;
@@ -60,6 +62,7 @@ export interface FileUpload {
   readonly onProgress?: (progress: FileProgress) => void;
 }
 
+/** The result of `files.upload`. */
 export interface UploadedFile {
   /** Hex. */
   readonly file: string;

@@ -19,7 +19,7 @@ export interface AccessReview {
   readonly mailAddress: string | null;
 }
 
-/** For a patient to check after she has replaced her keys. */
+/** Lists who and what has access to a patient's account. She should check this after replacing her keys. */
 export async function reviewAccess(client: PhrClient, options: CallOptions = {}): Promise<AccessReview> {
   const { id } = client.keys;
   const { time } = await client.head(options);

@@ -33,6 +33,7 @@ import { resealAfterKeyChange, type Resealing } from './resealing.ts';
 /** A node keeps 16 credentials for a person, and a replacement adds three before it removes any. */
 const OLD_CREDENTIALS_MAX = 13;
 
+/** The argument of `rotation.replaceKeys`. */
 export interface ReplaceKeysInit {
   /** From `newRecoveryCode`. The person must have stored it before the call: it resumes an interrupted replacement. */
   readonly recoveryCode: string;
@@ -40,6 +41,7 @@ export interface ReplaceKeysInit {
   readonly credential?: { readonly name: string; readonly passphrase: string } | undefined;
 }
 
+/** The result of `rotation.replaceKeys`. */
 export interface ReplacedKeys extends Resealing {
   /** A signed-in client of the new keys. The client of the old keys no longer works. */
   readonly client: PhrClient;
@@ -58,7 +60,7 @@ export interface AccountAccess {
   unlock(unlock: Unlock, options: CallOptions): Promise<PersonKeys>;
 }
 
-/** Draws a new root and returns it as a recovery code, for `rotation.replaceKeys`. */
+/** Draws a new root key and returns it as a recovery code, for `createAccount` or `rotation.replaceKeys`. */
 export const newRecoveryCode = (backend: Backend = nobleBackend): string =>
   recoveryCodeOf(backend.random(ROOT_BYTES));
 

@@ -3,7 +3,7 @@ import { listCountKey, listItemKey, readCount, readItem, type ListName } from '#
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** The newest of some lists. */
+/** The newest entries of a list, and the number of older ones. */
 export interface NewestItems<T> {
   /** Newest first. */
   readonly entries: readonly T[];

@@ -20,6 +20,7 @@ import { fetchInclusionProof } from './inclusion-proof.ts';
 const EXPIRY_HEIGHTS = 1_000;
 const ATTEMPTS_MAX = 5;
 
+/** A transaction that the network has committed. */
 export interface Submitted {
   /** Id of the transaction, 32 bytes. */
   readonly hash: Uint8Array;

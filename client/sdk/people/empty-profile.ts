@@ -1,4 +1,4 @@
-/** A profile in which nothing was said yet. On its own, because forms of the pages begin with it. */
+/** A profile with every field empty, as the initial value of a form. */
 export const emptyProfile = {
   family: '',
   given: '',

@@ -1,7 +1,7 @@
 import { identityInput } from '#crypto/identity';
 import { ClientError } from '#node/api';
 
-/** What an identity document says about a person. Never leaves the client but blinded. */
+/** The details of an identity document. They leave the client only in blinded form. */
 export interface Identity {
   readonly familyName: string;
   readonly givenNames: string;

@@ -33,6 +33,7 @@ export interface IdentitySearch {
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
 }
 
+/** The result of `identities.check`. */
 export interface IdentityCheck extends IdentitySearch {
   /** For `people.approve`: the home institution's tags of this identity. */
   readonly identifiers: Uint8Array[];

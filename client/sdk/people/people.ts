@@ -20,6 +20,7 @@ import type { Submitted } from '../ledger/submission.ts';
 import { readRoster } from '../consortium/roster.ts';
 import { storeSealedNote } from '../sharing/sealed-note.ts';
 
+/** The argument of `people.register`. */
 export interface RegisterInit {
   readonly role: PersonRole;
   /** Institution (node) id. */
@@ -38,17 +39,20 @@ export class People {
     this.#directory = new Directory(connection);
   }
 
-  /** People who came to some institutions, newest first, see `Directory.people`. */
+  /** Lists the people who registered at some institutions, newest first. */
   async listed(...asked: Parameters<Directory['people']>): Promise<NewestItems<ListedPerson>> {
     return await this.#directory.people(...asked);
   }
 
-  /** What somebody did about people, and what was decided about her, newest first. */
+  /** Lists the decisions that a person made and those that were made about her, newest first. */
   async acts(person: Uint8Array, options: NewestOptions = {}): Promise<NewestItems<PersonEvent>> {
     return await this.#directory.acts(person, options);
   }
 
-  /** Applies at the home institution, then signs in, and proves that the application is in the state. */
+  /**
+   * Registers the client's keys at an institution and signs in. The account is pending until it is approved.
+   * `createAccount` does this too, and also creates the keys and credentials.
+   */
   async register(init: RegisterInit, options: CallOptions = {}): Promise<Submitted & { person: Person }> {
     const { keys, submission, session } = this.#connection;
     const { role, home, profile } = init;
@@ -73,18 +77,26 @@ export class People {
     return found.administrators;
   }
 
-  /** This client's own entry; undefined when the ledger does not know it (proven). */
+  /**
+   * Returns the signed-in person's entry, or undefined if she is not registered. Its `status` shows whether she is
+   * approved.
+   */
   async myself(options: CallOptions = {}): Promise<Person | undefined> {
     return await this.find(this.#connection.keys.id, options);
   }
 
-  /** A person or device by id; undefined when there is none (proven). */
+  /** Returns the entry of a person or a device, or undefined if the ledger proves that there is none. */
   async find(id: Uint8Array, options: CallOptions = {}): Promise<Person | undefined> {
     const proven = await this.#connection.state.read([stateKeys.person(id)], options);
     return readPerson(proven.get, id);
   }
 
-  /** Applications that wait at an institution. */
+  /**
+   * Lists the applications that await a decision at an institution.
+   *
+   * @example
+   * for (const person of await admin.people.waiting(admin.nodeId)) show(await admin.profiles.of(person));
+   */
   async waiting(home: Uint8Array, options: CallOptions = {}): Promise<Person[]> {
     const ids = await readCountedList(this.#connection, 'pending-at', home, options);
     return await readEntriesById(this.#connection, ids, stateKeys.person, readPerson, options);
@@ -141,8 +153,12 @@ export class People {
   }
 
   /**
-   * One administrator's approval; `remaining` says how many more distinct administrators it takes. `identifiers` of
-   * `identities.check` let a second registration of a patient be found.
+   * Approves an application, as an administrator of its institution. Doctors and administrators need two
+   * administrators and everybody else needs one; `remaining` is the number still missing. Pass the `identifiers` from
+   * `identities.check` so that a second registration of the patient can be detected.
+   *
+   * @example
+   * const { remaining } = await admin.people.approve(applicant.id);
    */
   async approve(
     person: Uint8Array,
@@ -163,10 +179,12 @@ export class People {
     return await this.#decide('person.refuse', person, reason, options);
   }
 
+  /** Suspends an account, as an administrator of its institution. Only its owner can read the reason. */
   async suspend(person: Uint8Array, reason?: string, options: CallOptions = {}): Promise<Submitted> {
     return await this.#decide('person.suspend', person, reason, options);
   }
 
+  /** Lifts a suspension. It needs as many administrators as an approval does. */
   async reinstate(person: Uint8Array, reason?: string, options: CallOptions = {}): Promise<Submitted> {
     return await this.#decide('person.reinstate', person, reason, options);
   }

@@ -57,6 +57,7 @@ export const profileSchema = z.strictObject({
   /** For the administrators who decide. */
   message: line(1000),
 });
+/** The details that a person registers with. A field that was not given is an empty string. */
 export type Profile = z.infer<typeof profileSchema>;
 
 /** A profile in which only the names are required. */

@@ -9,9 +9,9 @@ import { resourceRecord } from '../records/resource-record.ts';
 type OwnerWriterClient = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
 
 /**
- * Puts into the record who she is, by her own application, when it has no word of it: the application is sealed to the
- * office, and a doctor must never read a record without a name above it. A file about somebody else is no such word.
- * Writes nothing for who may not read the application.
+ * Writes a patient's profile into her record as a Patient resource, unless it is already there. Only she and her
+ * institution's administrators can read the profile itself. `care.acceptAssignment` calls this; call it yourself
+ * before `guardians.accept` and `emergencies.optIn`. It writes nothing for a caller who cannot read the profile.
  * @throws ClientError
  */
 export async function writeOwnerOnce(

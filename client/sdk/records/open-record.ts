@@ -33,7 +33,7 @@ export interface AnchoredHeader {
   readonly opened: OpenedSlot | undefined;
 }
 
-/** A record in the clear, with what it was found as. */
+/** A decrypted record, with the search hit that led to it. */
 export interface OpenedRecord extends RecordContent {
   readonly hit: Hit;
 }

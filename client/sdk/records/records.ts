@@ -30,7 +30,7 @@ import type { SearchSeed } from '../search/tag-match.ts';
 import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
 import { laneStateKeys, listWriters } from '../search/record-log.ts';
 
-/** Which of one patient's records to search: what the patient or a custodian asks for. */
+/** Some categories and months of one patient's record. */
 export interface RecordSelection {
   readonly patient: Uint8Array;
   readonly categories: readonly string[];
@@ -53,12 +53,14 @@ export class Records {
   }
 
   /**
-   * Seals, stores and anchors. A patient's first record of a new category starts its first generation, which is
-   * sealed to her custodians before anything is written into it.
+   * Encrypts and stores records of any format, and resolves when the network has committed them. For a single FHIR
+   * resource, `client.createResource` is simpler.
    *
-   * Where emergency access is on, it also updates the emergency summary; see `CallOptions.summary`.
+   * If a call fails, this client can send the same bytes again without storing them twice. The call also updates the
+   * patient's emergency summary, if she has one; see `CallOptions.summary`.
    *
-   * What got no answer and is sent again by this client, byte for byte, is there once.
+   * @example
+   * await client.records.upload({ patient, records: resources.map((resource) => resourceRecord(resource)) });
    */
   async upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
     const mine = await this.#keyrings.loadToSeal(init.patient, options);
@@ -120,9 +122,9 @@ export class Records {
   }
 
   /**
-   * Uploads what this patient does not have yet, as `withoutAnchored` says, also when another import of the same writer
-   * runs beside this one or an earlier call was given up with its answer under way: nothing is anchored twice.
-   * @throws ClientError as `upload` does. What was anchored before stays anchored.
+   * Uploads only those records that the patient does not already have, byte for byte. Use it for imports: it is safe
+   * to repeat, and to run beside another import by the same writer.
+   * @throws ClientError as `upload` does. Records that were committed before the error stay committed.
    */
   async uploadOnce(
     init: UnanchoredInit,
@@ -132,8 +134,13 @@ export class Records {
   }
 
   /**
-   * Proven search in all generations that this person holds, see `search`. Without months: of a whole life.
-   * @throws ClientError `no-access` for another's record; in her own, a category that has no keys yet is an empty one
+   * Searches the record of a patient whose keys this person holds, and proves that nothing was left out. Without
+   * `months` it searches all of them. Open the hits with `openAll`, or use `client.searchResources`, which does both.
+   *
+   * @example
+   * const { hits, complete } = await client.records.search({ patient, categories: ['laboratory'], keywords: 'loinc:4548-4' });
+   * const records = await client.records.openAll(hits);
+   * @throws ClientError `no-access` without the patient's keys
    */
   async search(
     init: Omit<RecordSelection, 'months'> & {
@@ -255,8 +262,8 @@ export class Records {
   }
 
   /**
-   * Opens hits with the seeds held; those that were erased are left out. Somebody else's records are returned only once
-   * their audit line is committed, or queued in `ConnectionInit.reportStore`.
+   * Decrypts the records of these hits, leaving out erased ones. Somebody else's records are returned only after their
+   * audit line is committed, or queued in `ConnectionInit.reportStore`.
    * @throws ClientError `no-access`, `proof-invalid`, `record-invalid`, and whatever keeps the line from being written
    */
   async openAll(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecord[]> {
@@ -276,8 +283,8 @@ export class Records {
   }
 
   /**
-   * As `openAll`, one after the other, for records too large to be held together: the next is fetched when it is asked
-   * for. Each audit line names the next 64 records before the first of them is opened, even if the caller stops early.
+   * Like `openAll`, but fetches one record at a time, for results that do not fit in memory. Each audit line names the
+   * next 64 records before the first of them is opened, even if the caller stops early.
    */
   async *openEach(hits: readonly Hit[], options: CallOptions = {}): AsyncGenerator<OpenedRecord> {
     const { anchored, open } = await this.#anchored(hits, options);

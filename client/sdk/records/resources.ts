@@ -168,10 +168,15 @@ async function resolvePatient(
   patient: Uint8Array | undefined,
   options: CallOptions,
 ): Promise<Uint8Array> {
-  if (patient !== undefined && !isId(patient)) throw invalid('patient must be an id of 32 bytes');
-  if (patient === undefined && (await people.myself(options))?.role !== 'patient')
-    throw invalid('patient is required, because this account is not a patient');
-  return patient ?? keys.id;
+  if (patient !== undefined) {
+    if (!isId(patient)) throw invalid('patient must be an id of 32 bytes');
+    return patient;
+  }
+  const me = await people.myself(options);
+  if (me?.status === 'pending')
+    throw new ClientError('no-access', { what: 'the account is not approved yet' });
+  if (me?.role !== 'patient') throw invalid('patient is required, because this account is not a patient');
+  return keys.id;
 }
 
 const isId = (value: unknown): boolean => value instanceof Uint8Array && value.length === 32;

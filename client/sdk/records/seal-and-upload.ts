@@ -48,6 +48,7 @@ export interface LazyResource {
   read(): Promise<Uint8Array>;
 }
 
+/** A record for `records.upload`. `resourceRecord` makes one from a FHIR resource. */
 export interface UploadRecord {
   /** Kept byte for byte. */
   readonly resource: Uint8Array;
@@ -93,6 +94,7 @@ export interface UploadInit {
   readonly onUploaded?: (record: UploadedRecord) => void;
 }
 
+/** A record that the network has stored and committed. */
 export interface UploadedRecord {
   readonly recordId: Uint8Array;
   readonly header: CID;

@@ -12,7 +12,7 @@ import { ClientError } from '#node/api';
 /** One line in the patient's audit list stands for the searches of one person for so long. */
 export const SEARCH_WINDOW_MS = 3_600_000;
 
-/** A record that was found, as anchored: everything here is proven but the compartment's name. */
+/** A record that a search found, not yet opened. Every field except `compartment` is proven by the ledger. */
 export interface Hit {
   readonly recordId: Uint8Array;
   readonly patient: Uint8Array;
@@ -28,6 +28,7 @@ export interface Hit {
   readonly compartment: CompartmentName;
 }
 
+/** The result of a search. An empty result means "none" only if it is `complete`. */
 export interface SearchResult {
   /** In the order of the compartments that were named, then of the lanes; of a whole life the newest first. */
   readonly hits: readonly Hit[];

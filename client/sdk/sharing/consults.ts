@@ -30,6 +30,7 @@ import {
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
+/** One message between the issuer and the delegate of a grant. */
 export interface ConsultNote {
   readonly id: Uint8Array;
   readonly isOwn: boolean;

@@ -1,8 +1,8 @@
 import { ClientError } from '#node/api';
 
 /**
- * What an issuer tells the delegate: whose records these are, and what to do. It is sealed together with the terms, in the
- * keywords for which they always have room: nobody else reads it, or sees that there is one.
+ * The issuer's letter to the delegate of a grant: whose records these are, and what to do with them. It is encrypted
+ * with the grant's terms, so nobody else can read it or tell that it exists.
  */
 export interface CoveringLetter {
   /** As a list names the patient: `KELLER, Pia`. */
@@ -31,7 +31,7 @@ export function encodeCoveringLetter(letter: Partial<CoveringLetter>): string[] 
   return FIELDS.flatMap((field) => splitText(fields[field] ?? '').map((piece) => `${field}:${piece}`));
 }
 
-/** The letter in the keywords of opened terms; texts are empty where the issuer said nothing. */
+/** Reads the letter from `terms.keywords` of a grant that `sharing.open` returned. Omitted fields are empty. */
 export function parseCoveringLetter(keywords: readonly string[]): CoveringLetter {
   const textOf = (field: (typeof FIELDS)[number]): string =>
     keywords

@@ -37,7 +37,7 @@ import { purposeCommitment } from './sealed-note.ts';
 import type { Hit } from '../search/search.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
-/** A node that signed a conversion which its own proof does not support. */
+/** A node that signed a conversion whose proof is invalid. */
 export interface FaultyProxy {
   readonly node: Uint8Array;
   readonly access: Uint8Array;
@@ -47,6 +47,7 @@ export interface FaultyProxy {
   readonly evidence: Uint8Array;
 }
 
+/** The result of `sharing.openShared`. */
 export interface SharedOpening {
   readonly records: readonly OpenedRecord[];
   /** Transactions of the access requests: the audit entries that the patient sees. */

@@ -21,6 +21,7 @@ import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 import { checkCategories } from '../records/resources.ts';
 
+/** The terms of a new grant. `sharing.grant` has defaults for `months` and `purpose`. */
 export interface GrantInit extends RecordSelection {
   readonly delegate: Uint8Array;
   readonly expiresAtMs: number;
@@ -63,7 +64,10 @@ export class Sharing {
     keyrings.afterRenewal((patient, options) => this.#issuer.extendAll(patient, options));
   }
 
-  /** Asks the patient or a custodian; the message is sealed to whom is asked. `request` is the id to answer. */
+  /**
+   * Asks the patient or a doctor in charge (`to`) for access. Only that person can read the message. To agree, she
+   * passes the returned `request` to `grant`.
+   */
   async requestAccess(
     init: { patient: Uint8Array; to: Uint8Array; message?: string },
     options: CallOptions = {},
@@ -182,7 +186,7 @@ export class Sharing {
     return { months: monthsUntil(nowMs, nowMs), further: [...filled, ...further] };
   }
 
-  /** Grants of a patient, revoked and expired ones too. */
+  /** Lists the grants of a patient's record, including revoked and expired ones. */
   async grantsOf(patient: Uint8Array, options: CallOptions = {}): Promise<Grant[]> {
     return await this.#grantsIn('grants-of', patient, options);
   }
@@ -192,7 +196,7 @@ export class Sharing {
     return await this.#issuer.running(patient, options);
   }
 
-  /** Grants to this person. */
+  /** Lists the grants to the signed-in person, including revoked and expired ones. */
   async received(options: CallOptions = {}): Promise<Grant[]> {
     return await this.#grantsIn('grants-to', this.#connection.keys.id, options);
   }
@@ -207,8 +211,8 @@ export class Sharing {
   }
 
   /**
-   * Ends a grant, or others of the same patient with it: every proxy refuses from that block on. Then a new generation
-   * starts, for what is written afterwards.
+   * Revokes a grant, together with any `others` of the same patient. Every node refuses it from that block on, and the
+   * patient's keys change for the records that are written afterwards.
    */
   async revoke(
     grantId: Uint8Array,
@@ -222,10 +226,7 @@ export class Sharing {
     return revoked;
   }
 
-  /**
-   * Opens the terms of a grant to us and checks them against the ledger: the issuer's signature, the commitment, and
-   * for every compartment that its re-encryption key is one for it (d * C_0 = A).
-   */
+  /** Decrypts the terms of a grant to the signed-in person, and verifies them against the ledger. */
   async open(grantId: Uint8Array, options: CallOptions = {}): Promise<ReceivedGrant> {
     return await this.#received.open(grantId, options);
   }
@@ -245,8 +246,14 @@ export class Sharing {
     this.#announced.set(name, clock.now());
   }
 
-  /** Search in what a grant covers, narrowed to categories and months if given: the same code as the owner's. It is not
-   * `complete` when some of those are outside the grant, or records were written under keys that the grant does not reach. */
+  /**
+   * Searches what a grant covers, optionally narrowed to categories and months. The result is not `complete` if some
+   * of those are outside the grant, or if records were written under keys that the grant does not reach.
+   *
+   * @example
+   * const { hits } = await client.sharing.search({ grant, keywords: '*' });
+   * const { records } = await client.sharing.openShared({ grant, hits });
+   */
   async search(
     init: {
       grant: Uint8Array;
@@ -288,9 +295,11 @@ export class Sharing {
   }
 
   /**
-   * Opens records under a grant, through the proxies of other institutions: one committed access request (the audit
-   * entry), t conversions, combination. Every access yields a receipt. False conversions are found, dropped and named.
-   * `access`: a request of exactly these hits, at most 64, that was committed before; nothing new is asked for then.
+   * Decrypts records under a grant. The request is first committed to the patient's audit log, and then the
+   * institutions convert the keys. False conversions are dropped and reported in `liars`. Every access yields a
+   * receipt.
+   *
+   * To resume, pass as `access` the committed request for exactly these hits (at most 64).
    * @throws ClientError `no-access` outside the grant, `refused` by ledger or node, `not-enough-conversions`.
    */
   async openShared(

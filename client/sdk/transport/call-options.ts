@@ -4,14 +4,14 @@ import { ClientError, type ClientFacts } from '#node/api';
 /** Long enough for a committed block with one dead proposer, short enough that nobody stares at a blank screen. */
 export const CALL_TIMEOUT_MS = 30_000;
 
-/** One step of a long work: `done` of `total` units of `what`. */
+/** The progress of a long call: `done` of `total` units have reached the step `what`. */
 export interface Progress {
   readonly what: 'sealed' | 'stored' | 'anchored' | 'searched' | 'opened' | 'read' | 'waiting';
   readonly done: number;
   readonly total: number;
 }
 
-/** Common to every call that waits on the network. */
+/** The options that every call to the network takes as its last argument. */
 export interface CallOptions {
   readonly signal?: AbortSignal;
   /** Limit of each request to the node, not of the whole work; what it sends has its time besides. Default CALL_TIMEOUT_MS. */

@@ -39,6 +39,7 @@ export const ASSIGNMENT_STATE = {
     doctors: listShape(objectShape({ doctor: idShape, untilMs: timeShape }), 0, CUSTODIANS_MAX),
   }),
 };
+/** The relationship between a patient and a doctor in charge, as the ledger records it. */
 export type Assignment = EntryOf<typeof ASSIGNMENT_STATE.assignment>;
 export type AssignmentRequest = EntryOf<typeof ASSIGNMENT_STATE.assignmentRequest>;
 export const readAssignment = ASSIGNMENT_STATE.assignment.read;

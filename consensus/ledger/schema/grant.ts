@@ -172,11 +172,14 @@ export const GRANT_STATE = {
     timeMs: timeShape,
   }),
 };
+/** The ledger's entry for a request for access. */
 export type GrantRequest = EntryOf<typeof GRANT_STATE.request>;
+/** The ledger's entry for a grant. It reveals neither categories nor months. */
 export type Grant = EntryOf<typeof GRANT_STATE.grant>;
 export type Access = EntryOf<typeof GRANT_STATE.access>;
 export const readRequest = GRANT_STATE.request.read;
 export const readOpenRequest = GRANT_STATE.openRequest.read;
+/** Decodes the entry `stateKeys.grant(id)`. Returns undefined if there is none. */
 export const readGrant = GRANT_STATE.grant.read;
 export const readAccess = GRANT_STATE.access.read;
 export type RunningGrant = EntryOf<typeof GRANT_STATE.runningGrant>;

@@ -16,6 +16,7 @@ import { kind, type BodyOf, type Sent } from './kind.ts';
 
 /** Roles that a person can register in. A device is enrolled, never registered. */
 export const PERSON_ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;
+/** The role that a person registers with. */
 export type PersonRole = (typeof PERSON_ROLES)[number];
 /** Roles in the state: a device is a sender whose patient is `owner`. */
 export const ROLES = [...PERSON_ROLES, 'device'] as const;
@@ -101,7 +102,9 @@ export const PERSON_STATE = {
   /** The tags of a person's identity, so that an erasure finds them. */
   identifiersOf: at<[person: Id]>('identifiers-of', 1).holds(256, { ids: identifiersShape }),
 };
+/** The ledger's entry for a person or a device. It holds no name. */
 export type Person = EntryOf<typeof PERSON_STATE.person>;
+/** Decodes the entry `stateKeys.person(id)`. Returns undefined if there is none. */
 export const readPerson = PERSON_STATE.person.read;
 export const readIdentified = PERSON_STATE.identifier.read;
 

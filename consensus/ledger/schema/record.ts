@@ -121,6 +121,7 @@ export const RECORD_STATE = {
 export type RecordEntry = EntryOf<typeof RECORD_STATE.record>;
 export type Lane = EntryOf<typeof RECORD_STATE.lane>;
 export type Provisional = EntryOf<typeof RECORD_STATE.provisional>;
+/** Decodes the entry `stateKeys.record(id)`. Returns undefined if there is none. */
 export const readRecord = RECORD_STATE.record.read;
 export const readLane = RECORD_STATE.lane.read;
 export const readIndex = RECORD_STATE.index.read;

@@ -35,7 +35,7 @@ export const STATE = {
   ...AUDIT_STATE,
 };
 
-/** Where everything lies, for who asks a node for proofs. */
+/** The key of each kind of entry in the ledger's state, for `client.read`. */
 export const stateKeys = Object.fromEntries(Object.entries(STATE).map(([name, { key }]) => [name, key])) as {
   readonly [Name in keyof typeof STATE]: (typeof STATE)[Name]['key'];
 };

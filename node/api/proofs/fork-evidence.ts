@@ -93,7 +93,10 @@ export function encodeTwoCertificates(
   return encodeProofEnvelope('phr-mesh-two-certificates', facts, proof);
 }
 
-/** Verifies such a file offline. @throws ClientError `input-invalid`, `proof-invalid`. */
+/**
+ * Verifies, offline, the evidence that two blocks of one height were certified.
+ * @throws ClientError `input-invalid`, `proof-invalid`.
+ */
 export function verifyTwoCertificates(
   backend: Backend,
   genesis: Uint8Array,

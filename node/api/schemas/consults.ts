@@ -32,7 +32,7 @@ export const adviceThreadsSchema = z.object({
     .check(z.maxLength(ADVICE_THREADS_MAX)),
 });
 
-/** A grant under which something was written: the node's word. */
+/** A conversation between the issuer and the delegate of a grant, as the node reports it. */
 export interface ConsultThread {
   readonly grant: Uint8Array;
   readonly patient: Uint8Array;

@@ -87,6 +87,7 @@ export const statusSchema = z.object({
   /** The end of the certificate for TLS, where the node itself serves one. */
   certificateExpiresAtMs: z.optional(integer),
 });
+/** A node's report on itself and the network. */
 export type NodeStatus = z.infer<typeof statusSchema>;
 
 /**

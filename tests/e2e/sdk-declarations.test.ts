@@ -1,0 +1,126 @@
+/** What an editor shows a developer who has installed the package. It asks TypeScript's language server about `lib/`. */
+import { spawn } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+const [ERROR, DEPRECATED] = [1, 2];
+
+/** surface.txt lists values only, so the types that 7e0c392 exported are listed here. They include those of 0.1.0. */
+const RELEASED_TYPES =
+  `AccountNode Act AdviceNote AdviceThread ApiErrorBody AttachedFile AttachedFiles AuditFacts AuditList
+  AuditRange AuditStretch BlockEvent ByteSource CallOptions CertifiedBlock ClientErrorCode ClientFacts
+  ConnectInit ConnectionInit ConsortiumView CopyStatus CoveringLetter Departure Directory EmergencyNotice
+  EmergencyOpening EmergencyReasonText EnrolDeviceInit EnrolmentCode EventRange EventStretch
+  FalseConversion FalseRelease FilePlace FileProgress FileSource FileUpload Files ForkHeads GrantInit
+  HeightRange Hit Identity IdentityBasis IdentityCheck IdentityMatch IdentitySearch KeptKeyrings
+  KnownValue LaneStretch LedgerLine Liar LostPart MailChoice MailLanguage MailTopic Newest NodeBackup
+  NodeRefusal NodeStatus OpenedRecord PhrClient PlacedLine Profile Progress ProofFormat ProvenValues
+  ProxyAnswer ProxyAnswerItem ReceivedGrant RecordContent RegisterInit ReleaseGround ReleaseItem
+  ReleaseRequest ReplayReport ReplayedEvent Resealed RosterEntry SealedVault SearchResult Selection
+  SessionLine SharedOpening StateEvidence StoredBlock StoredFile Submitted Topic TwoCertificates Unlock
+  UnverifiedProxyAnswer UploadRecord UploadedFile UploadedRecord Vault VaultGrant VaultKeyring
+  VerifiedAudit VerifiedEmergency VerifiedReceipt WrapKind WrapLine`.split(/\s+/);
+const RELEASED_VALUES = read('tests/fixtures/released/7e0c392/surface.txt').match(
+  /(?<=^export phr-mesh )\w+$/gm,
+)!;
+const RELEASED = [...RELEASED_VALUES, ...RELEASED_TYPES];
+const CHOSEN = read('client/index.ts').match(/(?<=^export [^;]*)\b(?!type\b)\w+(?=,| }| =)/gm)!;
+
+const folder = mkdtempSync(join(tmpdir(), 'phr-declarations-'));
+const server = spawn(join(ROOT, 'node_modules/.bin/tsc'), ['--lsp', '--stdio'], {
+  stdio: ['pipe', 'pipe', 'ignore'],
+});
+const waiting = new Map<number, (message: any) => void>();
+let received = Buffer.alloc(0);
+server.stdout.on('data', (chunk) => {
+  received = Buffer.concat([received, chunk]);
+  for (;;) {
+    const [header, length] = /^Content-Length: (\d+)\r\n\r\n/.exec(received.toString('latin1', 0, 64)) ?? [];
+    if (header === undefined || received.length < header.length + Number(length)) return;
+    const message = JSON.parse(received.toString('utf8', header.length, header.length + Number(length)));
+    received = received.subarray(header.length + Number(length));
+    if (message.method === undefined) waiting.get(message.id)!(message);
+    else if (message.id !== undefined) send({ id: message.id, result: null });
+  }
+});
+
+function send(message: object): void {
+  const body = JSON.stringify({ jsonrpc: '2.0', ...message });
+  server.stdin.write(`Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
+}
+
+async function request(method: string, params: object) {
+  const id = waiting.size;
+  const { result, error } = await new Promise((resolve) => {
+    waiting.set(id, resolve);
+    send({ id, method, params });
+  });
+  expect(error).toBeUndefined();
+  return result;
+}
+
+/** Opens a file that imports each name on a line of its own. Returns the names that are flagged, and a way to hover. */
+async function importAll(file: string, names: string[]) {
+  const text = names.map((name) => `import { ${name} } from 'phr-mesh';\n`).join('');
+  writeFileSync(join(folder, file), text);
+  const textDocument = { uri: pathToFileURL(join(folder, file)).href };
+  send({
+    method: 'textDocument/didOpen',
+    params: { textDocument: { ...textDocument, languageId: 'typescript', version: 1, text } },
+  });
+  const { items } = await request('textDocument/diagnostic', { textDocument });
+  const flagged = (test) => [...new Set(items.filter(test).map(({ range }) => names[range.start.line]))];
+  return {
+    errors: flagged(({ severity }) => severity === ERROR),
+    deprecated: flagged(({ tags }) => tags?.includes(DEPRECATED)),
+    async hover(name: string): Promise<string> {
+      const position = { line: names.indexOf(name), character: 'import { '.length };
+      return (await request('textDocument/hover', { textDocument, position })).contents.value;
+    },
+  };
+}
+
+beforeAll(async () => {
+  mkdirSync(join(folder, 'node_modules'));
+  symlinkSync(ROOT, join(folder, 'node_modules/phr-mesh'));
+  writeFileSync(
+    join(folder, 'tsconfig.json'),
+    JSON.stringify({ compilerOptions: { strict: true, module: 'nodenext' } }),
+  );
+  const textDocument = {
+    diagnostic: { tagSupport: { valueSet: [DEPRECATED] } },
+    hover: { contentFormat: ['markdown'] },
+  };
+  await request('initialize', {
+    processId: process.pid,
+    rootUri: pathToFileURL(folder).href,
+    capabilities: { textDocument },
+  });
+  send({ method: 'initialized', params: {} });
+});
+afterAll(() => {
+  server.kill();
+  rmSync(folder, { recursive: true });
+});
+
+it('every released value and type compiles, and is struck through unless client/index.ts lists it', async () => {
+  const { errors, deprecated } = await importAll('released.mts', [...RELEASED, 'NeverReleased']);
+  expect(errors).toEqual(['NeverReleased']);
+  expect(deprecated).toEqual(expect.arrayContaining(['withLine', 'Liar', 'statusSchema', 'wire']));
+  expect(deprecated.toSorted()).toEqual(RELEASED.filter((name) => !CHOSEN.includes(name)).toSorted());
+});
+
+it('every name of client/index.ts is documented and not deprecated', async () => {
+  const { errors, deprecated, hover } = await importAll('chosen.mts', CHOSEN);
+  expect([...errors, ...deprecated]).toEqual([]);
+  const hovers = await Promise.all(CHOSEN.map(hover));
+  expect(
+    CHOSEN.filter((_, i) => hovers[i].trimEnd().endsWith('```') && !hovers[i].includes('@example')),
+  ).toEqual([]);
+  expect(await hover('createAccount')).toContain('@example');
+});
