@@ -6,15 +6,16 @@ import { readFileSync } from 'node:fs';
 import { connect, createAccount } from 'phr-mesh';
 import { createNativeBackend } from 'phr-mesh/native';
 
-const [node = '', genesisFile = '', ...administrators] = process.argv.slice(2);
+const [node = '', genesisFile = '', first = '', firstFile = '', second = '', secondFile = ''] =
+  process.argv.slice(2);
 const network = { node, genesis: readFileSync(genesisFile), backend: await createNativeBackend() };
 
-async function signIn([name = '', passphraseFile = ''] = ['']) {
+async function signIn(name: string, passphraseFile: string) {
   const [passphrase = ''] = readFileSync(passphraseFile, 'utf8').split('\n');
   return await connect({ ...network, unlock: { kind: 'passphrase', name, passphrase } });
 }
-const admin = await signIn(administrators.slice(0, 2));
-const secondAdmin = await signIn(administrators.slice(2));
+const admin = await signIn(first, firstFile);
+const secondAdmin = await signIn(second, secondFile);
 
 // 1. Register. A real app has each person store the `recoveryCode` that the call returns.
 const { client: maria } = await createAccount({

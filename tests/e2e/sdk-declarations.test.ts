@@ -35,7 +35,7 @@ const folder = mkdtempSync(join(tmpdir(), 'phr-declarations-'));
 const server = spawn(join(ROOT, 'node_modules/.bin/tsc'), ['--lsp', '--stdio'], {
   stdio: ['pipe', 'pipe', 'ignore'],
 });
-const waiting = new Map<number, (message: any) => void>();
+const waiting = new Map();
 let received = Buffer.alloc(0);
 server.stdout.on('data', (chunk) => {
   received = Buffer.concat([received, chunk]);
