@@ -1,5 +1,4 @@
 import { toHex } from '#crypto';
-import { writeOwnerOnce } from '#client/sdk';
 import { institutionDisplayName, parseHexId, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
@@ -52,9 +51,7 @@ export async function acceptDoctor(
   context: WorkerContext,
   input: { doctor: string },
 ): Promise<{ height: number }> {
-  const chart = ownChartAccess(context);
-  const { client, options } = chart;
-  await writeOwnerOnce(chart.client, chart.patient, chart.options);
+  const { client, options } = ownChartAccess(context);
   const { height } = await client.care.acceptAssignment(parseHexId(input.doctor), options);
   return { height };
 }
