@@ -21,7 +21,14 @@ import {
   type Caller,
 } from './api/pipeline.ts';
 import { allowedMethods, routeKey } from './api/schemas.ts';
-import { ASSETS_PREFIX, loadAssets, MISSING_PAGE, SERVICE_WORKER_PATH, type Assets } from './assets.ts';
+import {
+  ASSETS_PREFIX,
+  loadAssets,
+  MISSING_PAGE,
+  sendAsset,
+  SERVICE_WORKER_PATH,
+  type Assets,
+} from './assets.ts';
 import { SseHub } from './server-sent-events.ts';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import { MailNotifier, type MailMetrics } from './mail/mail-notifier.ts';
@@ -49,7 +56,6 @@ import { PassphraseBudget } from './security/passphrase-budget.ts';
 import { addressKey, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
 import { plainCookie, readSessionToken, Sessions } from './security/sessions.ts';
-import { sendAsset } from './send-asset.ts';
 import { openTlsListener } from './tls-listener.ts';
 
 /** Of a refused body: one of 100 MB arrives in that time on a hospital's own lines. */

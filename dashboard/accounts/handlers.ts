@@ -19,7 +19,10 @@ import type { EncryptedViewCache } from './view-cache.ts';
 import type { WrapStore } from './wrap-store.ts';
 
 export interface AccountHandlerDeps extends CredentialProofDeps {
-  services: Pick<NodeServices, 'account' | 'hardenings' | 'signHost' | 'chainId' | 'nodeId'>;
+  services: Pick<
+    NodeServices,
+    'account' | 'hardenings' | 'recoveredAccount' | 'signHost' | 'chainId' | 'nodeId'
+  >;
   wraps: WrapStore;
   formerWraps: LegacyWrapMigration;
   budget: PassphraseBudget;
@@ -33,7 +36,8 @@ type WrapRoutes =
   | 'POST /wraps'
   | 'POST /wraps/removal'
   | 'POST /unlock'
-  | 'POST /unlock/evaluations';
+  | 'POST /unlock/evaluations'
+  | 'POST /unlock/recovered';
 type SessionRoutes =
   | 'GET /sessions'
   | 'DELETE /sessions'
@@ -93,6 +97,11 @@ function wrapHandlers(parts: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes
       return replyJson(found, isKnown ? {} : { event: { name: 'unlock-missed' } });
     },
     'POST /unlock/evaluations': (call) => evaluatePassphrase(parts, call),
+    // Needs no session: only the holder of the new recovery code can compute the hash of its keys.
+    'POST /unlock/recovered': ({ body }) => {
+      const person = parts.services.recoveredAccount(fromHex(body.keys));
+      return replyJson({ person: person === undefined ? null : toHex(person) });
+    },
   };
 }
 

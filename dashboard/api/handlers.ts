@@ -2,7 +2,6 @@ import { DOMAIN, encode, fromHex, linkOf, parseLink, toBase64Url, toHex, verifyT
 import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.ts';
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
-import { recoveredHandler } from '../accounts/recovered-handler.ts';
 import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, sessionStatement, STORE_READ_BYTES_MAX } from '#node/api';
 import {
   ServiceError,
@@ -47,7 +46,6 @@ export function createHandlers(parts: HandlerDeps): RouteHandlers {
     ...identityHandlers(parts),
     ...accountHandlers(parts),
     ...consultHandlers(parts.services),
-    ...recoveredHandler(parts.services),
     ...mailHandlers(parts.mailing),
   };
 }
