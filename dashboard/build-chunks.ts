@@ -5,7 +5,7 @@ import type { Plugin } from 'vite';
 export interface Chunk {
   /** Sources in it, relative to the repository, packages as `node_modules/...`. */
   modules: string[];
-  /** The source that it is loaded for, when it is the door to one. */
+  /** The source file whose entry point this chunk is, if any. */
   entry: string | null;
   /** Scripts that a browser fetches before the first line of this one runs. */
   imports: string[];

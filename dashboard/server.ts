@@ -77,20 +77,20 @@ interface NodeDashboard extends Dashboard {
  */
 export function createDashboard(options: DashboardOptions): NodeDashboard {
   const { host, limits } = checkOptions(options);
-  let running: { core: RequestRouter; stop(): Promise<void> } | undefined;
+  let running: { router: RequestRouter; stop(): Promise<void> } | undefined;
   let isStarting = false;
   return {
-    certificateExpiresAtMs: () => running?.core.certificateExpiresAtMs(),
-    mailFigures: () => running?.core.mailing?.figures,
+    certificateExpiresAtMs: () => running?.router.certificateExpiresAtMs(),
+    mailFigures: () => running?.router.notifier?.figures,
     start: async () => {
       if (running !== undefined || isStarting)
         throw new DashboardError('state', 'The dashboard runs already.');
       isStarting = true;
       try {
-        const core = new RequestRouter(options, limits);
-        const { port, tlsPort, stop } = await openListeners(options, { host, limits, core });
-        core.open(port);
-        running = { core, stop };
+        const router = new RequestRouter(options, limits);
+        const { port, tlsPort, stop } = await openListeners(options, { host, limits, router });
+        router.open(port);
+        running = { router, stop };
         options.logger.info({ port, ...(tlsPort && { tlsPort }) }, 'dashboard-started');
         return { port };
       } finally {
@@ -99,9 +99,9 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
     },
     stop: async () => {
       if (running === undefined) return;
-      const { core, stop } = running;
+      const { router, stop } = running;
       running = undefined;
-      await Promise.all([core.close(), stop()]);
+      await Promise.all([router.close(), stop()]);
       options.logger.info({}, 'dashboard-stopped');
     },
   };
@@ -110,12 +110,12 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
 /** Plain HTTP for this machine or a proxy, and TLS where there is a certificate: the same behind both. */
 async function openListeners(
   options: DashboardOptions,
-  { host, limits, core }: { host: string; limits: DashboardLimits; core: RequestRouter },
+  { host, limits, router }: { host: string; limits: DashboardLimits; router: RequestRouter },
 ): Promise<{ port: number; tlsPort: number | undefined; stop(): Promise<void> }> {
   const { clock, tls } = options;
-  const init = { ...options, limits, handle: core.listener(), headers: core.headersOf('data') };
+  const init = { ...options, limits, handle: router.listener(), headers: router.headersOf('data') };
   const secure = tls && openTlsListener({ ...init, tls });
-  core.certificateExpiresAtMs = () => secure?.expiresAtMs();
+  router.certificateExpiresAtMs = () => secure?.expiresAtMs();
   const plain = createHttpServer(init.handle, limits, init.headers);
   const port = await startListening(plain, host, options.port);
   try {
@@ -143,13 +143,13 @@ class RequestRouter {
   readonly #wraps: WrapStore;
   readonly #views: EncryptedViewCache;
   readonly #budget: PassphraseBudget;
-  readonly #formerWraps: LegacyWrapMigration;
+  readonly #legacyWraps: LegacyWrapMigration;
   /** Undefined when the app was not built. */
   readonly #assets: Assets | undefined;
   readonly #accounts: RateLimiter;
   readonly #addresses: RateLimiter;
   readonly #log: SecurityLog;
-  readonly #exchanges = new WeakMap<IncomingMessage, RequestState>();
+  readonly #states = new WeakMap<IncomingMessage, RequestState>();
   readonly #dataHeaders: Map<string, string>;
   /** See `NodeDashboard`. */
   certificateExpiresAtMs: NodeDashboard['certificateExpiresAtMs'] = () => undefined;
@@ -157,7 +157,7 @@ class RequestRouter {
   #hosts: AllowedHosts | undefined;
   #unsubscribe: (() => void) | undefined;
   #kept: ReturnType<NodeServices['startPeerBackup']> | undefined;
-  mailing: MailNotifier | undefined;
+  notifier: MailNotifier | undefined;
 
   constructor(options: DashboardOptions, limits: DashboardLimits) {
     const { services, backend, clock, logger } = options;
@@ -173,7 +173,7 @@ class RequestRouter {
     this.#assets = assetsOf(logger, options.assets);
     this.#wraps = new WrapStore(options.accountsFile ?? ':memory:', backend.random(32), () => clock.now());
     this.#budget = new PassphraseBudget(options.trustedNetworks ?? [], clock);
-    this.#formerWraps = new LegacyWrapMigration({ ...options, wraps: this.#wraps, budget: this.#budget });
+    this.#legacyWraps = new LegacyWrapMigration({ ...options, wraps: this.#wraps, budget: this.#budget });
     this.#views = new EncryptedViewCache(options.accountsFile);
     this.#accounts = new RateLimiter(limits.accountRate, clock);
     this.#addresses = new RateLimiter(limits.addressRate, clock);
@@ -183,9 +183,9 @@ class RequestRouter {
     const { name, host, publicOrigin, services, mail, accountsFile = ':memory:' } = this.#options;
     this.#hosts = new AllowedHosts({ name, host, port, publicOrigin });
     this.#hub.start();
-    this.#formerWraps.start();
+    this.#legacyWraps.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
-    this.mailing = MailNotifier.open({ ...this.#options, options: mail, file: accountsFile, url });
+    this.notifier = MailNotifier.open({ ...this.#options, options: mail, file: accountsFile, url });
     this.#kept = services.startPeerBackup(this.#wraps.pages);
     this.#wraps.pages.onChange(() => this.#kept?.changed());
     const endSessions = throttle(this.#options.clock, END_PAUSE_MS, () => this.#endSessions());
@@ -198,11 +198,11 @@ class RequestRouter {
     this.#unsubscribe?.();
     this.#hub.stop();
     this.#sessions.endAll();
-    this.#formerWraps.stop();
+    this.#legacyWraps.stop();
     this.#kept?.end();
     this.#wraps.close();
     this.#views.close();
-    await this.mailing?.stop();
+    await this.notifier?.stop();
   }
 
   listener(): RequestListener {
@@ -230,7 +230,7 @@ class RequestRouter {
         if (ctx.method === 'OPTIONS') return answerPreflight(ctx);
       }
       const caller = this.#callerOf(ctx, client);
-      this.#exchangeOf(ctx.req).caller = caller;
+      this.#stateOf(ctx.req).caller = caller;
       const account = accountKey(caller.actor);
       if (account === undefined) enforceRateLimit(this.#addresses, caller.address);
       else enforceRateLimit(this.#accounts, account);
@@ -238,12 +238,12 @@ class RequestRouter {
       const cookie = ctx.res.getHeader('Set-Cookie');
       if (typeof cookie === 'string' && this.#isPlain(ctx)) ctx.set('Set-Cookie', plainCookie(cookie));
     });
-    app.use(this.#router());
+    app.use(this.#apiRoutes());
     app.use((ctx) => this.#servePage(ctx));
     return app;
   }
 
-  #router(): Middleware {
+  #apiRoutes(): Middleware {
     const { services, backend, clock } = this.#options;
     const limits = this.#limits;
     const browsers = new KnownBrowsers(this.#wraps.browserKey, clock);
@@ -253,16 +253,16 @@ class RequestRouter {
       challenges: new Challenges(backend, clock),
       sessions: this.#sessions,
       wraps: this.#wraps,
-      formerWraps: this.#formerWraps,
+      legacyWraps: this.#legacyWraps,
       budget: this.#budget,
       browsers,
       views: this.#views,
       clock,
       certificateExpiresAtMs: () => this.certificateExpiresAtMs(),
-      mailing: () => this.mailing,
+      notifier: () => this.notifier,
       openApi: () => openApiDocument(services.status().version),
     });
-    const parts = {
+    const deps = {
       services,
       clock,
       limits,
@@ -279,8 +279,8 @@ class RequestRouter {
     for (const route of ROUTES) {
       const handler = handlers[routeKey(route)] as AnyHandler;
       const answer = (ctx: Context): Promise<void> => {
-        const exchange = Object.assign(this.#exchangeOf(ctx.req), { route: routeKey(route) });
-        return handleApiRequest(ctx, route, handler, exchange.caller, parts);
+        const state = Object.assign(this.#stateOf(ctx.req), { route: routeKey(route) });
+        return handleApiRequest(ctx, route, handler, state.caller, deps);
       };
       if (route.path.includes(':')) router.register(route.path, [route.method], answer);
       else plain.set(`${route.method} ${API_PREFIX}${route.path}`, answer);
@@ -300,7 +300,7 @@ class RequestRouter {
 
   async #answerErrors(ctx: Context, next: Next): Promise<void> {
     ctx.res.setHeaders(this.#dataHeaders);
-    const { request } = this.#exchangeOf(ctx.req).caller;
+    const { request } = this.#stateOf(ctx.req).caller;
     const startedAtMs = this.#options.clock.now();
     let refusal: { code?: string } = {};
     try {
@@ -309,7 +309,7 @@ class RequestRouter {
       const answer = toErrorResponse(error);
       if (answer.status === 500)
         this.#options.logger.error({ request, ...describeFailure(error) }, 'request-failed');
-      const { route, caller } = this.#exchangeOf(ctx.req);
+      const { route, caller } = this.#stateOf(ctx.req);
       refusal = { code: answer.body.error.code };
       this.#log.refused({ route, status: answer.status, code: answer.body.error.code }, logSubject(caller));
       ctx.set(this.headersOf('data'));
@@ -320,7 +320,7 @@ class RequestRouter {
       ctx.type = 'application/json; charset=utf-8';
     }
     const durationMs = this.#options.clock.now() - startedAtMs;
-    this.#options.answered?.({ route: this.#exchangeOf(ctx.req).route, durationMs, ...refusal });
+    this.#options.answered?.({ route: this.#stateOf(ctx.req).route, durationMs, ...refusal });
     this.#options.logger.debug(
       { request, method: ctx.method, status: ctx.status, durationMs },
       'request-answered',
@@ -335,8 +335,8 @@ class RequestRouter {
   }
 
   /** What is known of a request so far: at first that it came, and from where. */
-  #exchangeOf(request: IncomingMessage): RequestState {
-    const known = this.#exchanges.get(request);
+  #stateOf(request: IncomingMessage): RequestState {
+    const known = this.#states.get(request);
     if (known !== undefined) return known;
     this.#requests += 1;
     const ip = this.#addressOf(request);
@@ -349,9 +349,9 @@ class RequestRouter {
       token: undefined,
       session: undefined,
     };
-    const exchange = { route: '', caller };
-    this.#exchanges.set(request, exchange);
-    return exchange;
+    const state = { route: '', caller };
+    this.#states.set(request, state);
+    return state;
   }
 
   /** Refuses foreign hosts and origins before anything else in the request is believed, and says who sent it. */
@@ -376,7 +376,7 @@ class RequestRouter {
     const presented = readSessionToken(ctx.headers, { isPlain: this.#isPlain(ctx) });
     const session = presented === undefined ? undefined : 'ended';
     const stranger: Caller = {
-      ...this.#exchangeOf(ctx.req).caller,
+      ...this.#stateOf(ctx.req).caller,
       client,
       session,
       agent: ctx.get('User-Agent'),

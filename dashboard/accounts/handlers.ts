@@ -24,7 +24,7 @@ export interface AccountHandlerDeps extends CredentialProofDeps {
     'account' | 'hardenings' | 'recoveredAccount' | 'signHost' | 'chainId' | 'nodeId'
   >;
   wraps: WrapStore;
-  formerWraps: LegacyWrapMigration;
+  legacyWraps: LegacyWrapMigration;
   budget: PassphraseBudget;
   browsers: KnownBrowsers;
   views: EncryptedViewCache;
@@ -48,15 +48,15 @@ type ViewRoutes = 'GET /views/:view' | 'POST /views';
 
 /** A person's own wrapped roots, sessions and sealed pages. Whose they are is said by the session, never by the request. */
 export const accountHandlers = (
-  parts: AccountHandlerDeps,
+  deps: AccountHandlerDeps,
 ): Pick<RouteHandlers, WrapRoutes | SessionRoutes | ViewRoutes> => ({
-  ...wrapHandlers(parts),
-  ...viewHandlers(parts),
-  ...sessionHandlers(parts),
+  ...wrapHandlers(deps),
+  ...viewHandlers(deps),
+  ...sessionHandlers(deps),
 });
 
-function wrapHandlers(parts: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes> {
-  const { wraps, clock } = parts;
+function wrapHandlers(deps: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes> {
+  const { wraps, clock } = deps;
   return {
     'GET /wraps': ({ actor }) =>
       replyJson({
@@ -68,7 +68,7 @@ function wrapHandlers(parts: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes
         })),
       }),
     'POST /wraps': (call) => {
-      requireCredentialProof(parts, call);
+      requireCredentialProof(deps, call);
       const { actor, body } = call;
       const wrap = {
         lookup: fromHex(body.lookup),
@@ -76,37 +76,40 @@ function wrapHandlers(parts: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes
         box: decodeBase64Field(body.box, 'box'),
         label: decodeBase64Field(body.label, 'label'),
       };
-      const doors = (body.doors ?? []).map(({ lookup, box }) => ({
+      const hardened = (body.doors ?? []).map(({ lookup, box }) => ({
         lookup: fromHex(lookup),
         box: decodeBase64Field(box, 'box'),
       }));
-      const kept = wraps.put(sessionPersonId(actor), wrap, clock.now(), doors);
+      const kept = wraps.put(sessionPersonId(actor), wrap, clock.now(), hardened);
       if (kept !== 'kept') throw new HttpError('wrap-refused', { why: kept });
       return replyEmpty('way-in-added', { facts: { kind: body.kind } });
     },
     'POST /wraps/removal': (call) => {
-      requireCredentialProof(parts, call);
+      requireCredentialProof(deps, call);
       const isRemoved = wraps.remove(sessionPersonId(call.actor), fromHex(call.body.lookup));
       return isRemoved ? replyEmpty('way-in-removed') : { kind: 'none' };
     },
     'POST /unlock': ({ body }) => {
       const lookup = fromHex(body.lookup);
       const { box, isKnown } = wraps.find(lookup);
-      // Only doors get `isFormer`: clients of release 0.1.0, which never ask for a door, reject the field.
-      const found = { box: toBase64Url(box), ...(wraps.isDoorToFormer(lookup) ? { isFormer: true } : {}) };
+      // Only hardened wraps get `isFormer`: clients of release 0.1.0 never ask for one, and would reject the field.
+      const found = {
+        box: toBase64Url(box),
+        ...(wraps.isHardenedLegacyWrap(lookup) ? { isFormer: true } : {}),
+      };
       return replyJson(found, isKnown ? {} : { event: { name: 'unlock-missed' } });
     },
-    'POST /unlock/evaluations': (call) => evaluatePassphrase(parts, call),
+    'POST /unlock/evaluations': (call) => evaluatePassphrase(deps, call),
     // Needs no session: only the holder of the new recovery code can compute the hash of its keys.
     'POST /unlock/recovered': ({ body }) => {
-      const person = parts.services.recoveredAccount(fromHex(body.keys));
+      const person = deps.services.recoveredAccount(fromHex(body.keys));
       return replyJson({ person: person === undefined ? null : toHex(person) });
     },
   };
 }
 
 async function evaluatePassphrase(
-  { services, wraps, formerWraps, budget, browsers }: AccountHandlerDeps,
+  { services, wraps, legacyWraps, budget, browsers }: AccountHandlerDeps,
   { actor, body, ip, host, browserTag, signal }: HandlerRequest<{ blinded: string; isNew: boolean }>,
 ): Promise<HandlerResponse> {
   const { isNew } = body;
@@ -120,7 +123,7 @@ async function evaluatePassphrase(
   if (!admission.admitted)
     throw new ServiceError('rate-limited', { what: 'passphrases', retryAfterMs: admission.retryAfterMs });
   const answers = await services.hardenings({ blinded: fromHex(body.blinded), isNew }, { signal });
-  if (!isNew && answers.length > 0) await formerWraps.catchUp();
+  if (!isNew && answers.length > 0) await legacyWraps.catchUp();
   return replyJson({
     answers: answers.map(({ node, evaluated, proof, publicKey, signature }) => ({
       node: toHex(node),
@@ -129,7 +132,7 @@ async function evaluatePassphrase(
       publicKey: toHex(publicKey),
       signature: toBase64Url(signature),
     })),
-    hasFormer: wraps.hasFormer(),
+    hasFormer: wraps.hasLegacy(),
     hostSignature: toBase64Url(services.signHost(host)),
   });
 }

@@ -20,8 +20,8 @@ interface LegacyWrapMigrationInit {
 }
 
 /**
- * Adds doors to the passphrases that earlier releases stored without another institution. Current clients sign in only
- * through a door. The unprotected wrap itself is replaced when its owner next signs in.
+ * Adds hardened wraps to the passphrases that earlier releases stored without another institution. Current clients sign in only
+ * with a hardened wrap. The unprotected wrap itself is replaced when its owner next signs in.
  */
 export class LegacyWrapMigration {
   readonly #init: LegacyWrapMigrationInit;
@@ -39,7 +39,7 @@ export class LegacyWrapMigration {
 
   /** Upgrades waiting passphrases now, because somebody may be signing in with one. Resolves within a few seconds. */
   async catchUp(): Promise<void> {
-    if (this.#stopped.signal.aborted || !this.#init.wraps.hasFormer()) return;
+    if (this.#stopped.signal.aborted || !this.#init.wraps.hasLegacy()) return;
     const waited = Promise.withResolvers<void>();
     const cancel = this.#init.clock.setTimeout(() => waited.resolve(), SIGN_IN_WAIT_MS);
     await Promise.race([this.#run(), waited.promise]);
@@ -63,12 +63,12 @@ export class LegacyWrapMigration {
   async #work(): Promise<void> {
     const { wraps, budget, logger } = this.#init;
     try {
-      for (let left = wraps.former(AT_ONCE); left.length > 0; left = wraps.former(AT_ONCE)) {
+      for (let left = wraps.listLegacy(AT_ONCE); left.length > 0; left = wraps.listLegacy(AT_ONCE)) {
         for (const one of left) {
           if (!budget.takeForUpgrade()) return;
-          const doors = await this.#doorsTo(one);
-          if (this.#stopped.signal.aborted || doors.length === 0) return;
-          wraps.addDoors(one.lookup, doors);
+          const hardened = await this.#harden(one);
+          if (this.#stopped.signal.aborted || hardened.length === 0) return;
+          wraps.addHardenedWraps(one.lookup, hardened);
         }
       }
     } catch (error) {
@@ -78,17 +78,17 @@ export class LegacyWrapMigration {
     }
   }
 
-  async #doorsTo(wrap: StoredHardenedWrap): Promise<StoredHardenedWrap[]> {
+  async #harden(wrap: StoredHardenedWrap): Promise<StoredHardenedWrap[]> {
     const { services, backend } = this.#init;
     const item = blindSecrets(backend, wrap);
-    const question = { blinded: item.blinded, isNew: true };
-    const answers = await services.hardenings(question, { signal: this.#stopped.signal });
+    const query = { blinded: item.blinded, isNew: true };
+    const answers = await services.hardenings(query, { signal: this.#stopped.signal });
     return answers.flatMap(({ evaluated, proof, publicKey }) => {
       try {
-        const door = hardenedSecrets(item, { evaluated: [evaluated], proof }, publicKey);
-        return [{ lookup: door.lookup, box: sealAccountBox(door, wrap.box) }];
+        const secrets = hardenedSecrets(item, { evaluated: [evaluated], proof }, publicKey);
+        return [{ lookup: secrets.lookup, box: sealAccountBox(secrets, wrap.box) }];
       } catch {
-        // An institution that answers falsely opens no door; others do.
+        // A false answer of one institution is skipped; the other answers are enough.
         return [];
       }
     });

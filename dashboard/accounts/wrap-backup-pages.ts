@@ -17,7 +17,7 @@ const REVISIONS =
 const PAGE_BYTES_MAX = 7 * 1024 * 1024;
 const FIELD_BYTES_MAX = 4096;
 const ROWS_MAX = 100_000;
-const DOORS_MAX = 64;
+const HARDENED_WRAPS_MAX = 64;
 /** The first byte of its id says on which page a wrap is. */
 const ON_PAGE = 'lookup >= ? AND lookup < ?';
 
@@ -59,7 +59,9 @@ export class WrapBackupPages implements PeerBackupSource {
 
   read(page: number): Uint8Array {
     const wraps = this.#database.prepare(`SELECT * FROM wraps WHERE ${ON_PAGE} ORDER BY lookup`);
-    const doors = this.#database.prepare('SELECT lookup, box FROM doors WHERE wrap = ? ORDER BY lookup');
+    const hardenedWraps = this.#database.prepare(
+      'SELECT lookup, box FROM doors WHERE wrap = ? ORDER BY lookup',
+    );
     return encode(
       wraps.all(...boundsOf(page)).map((row) => ({
         lookup: blob(row['lookup']),
@@ -68,9 +70,9 @@ export class WrapBackupPages implements PeerBackupSource {
         box: blob(row['box']),
         label: blob(row['label']),
         created: Number(row['created']),
-        doors: doors
+        doors: hardenedWraps
           .all(blob(row['lookup']))
-          .map((door) => ({ lookup: blob(door['lookup']), box: blob(door['box']) })),
+          .map((hardened) => ({ lookup: blob(hardened['lookup']), box: blob(hardened['box']) })),
       })),
     );
   }
@@ -93,7 +95,7 @@ export class WrapBackupPages implements PeerBackupSource {
       const open = database.prepare('INSERT OR IGNORE INTO doors VALUES (?, ?, ?)');
       for (const { lookup, person, kind, box, label, created, doors } of rows) {
         const isTaken = Number(insert.run(lookup, person, kind, box, label, created).changes) === 0;
-        if (!isTaken) for (const door of doors) open.run(door.lookup, lookup, door.box);
+        if (!isTaken) for (const hardened of doors) open.run(hardened.lookup, lookup, hardened.box);
       }
       database.prepare('INSERT OR REPLACE INTO pages VALUES (?, ?)').run(page, revision);
       // The others have to have that as well.
@@ -139,8 +141,8 @@ function wrapOf(value: unknown) {
     box: expectBytesUpTo(map.box, FIELD_BYTES_MAX, 'box'),
     label: expectBytesUpTo(map.label, FIELD_BYTES_MAX, 'label'),
     created: expectInteger(map.created, 0, Number.MAX_SAFE_INTEGER, 'created'),
-    doors: expectList(map.doors, 0, DOORS_MAX, 'doors').map((door) => {
-      const { lookup, box } = expectMap(door, ['lookup', 'box'], 'door');
+    doors: expectList(map.doors, 0, HARDENED_WRAPS_MAX, 'doors').map((hardened) => {
+      const { lookup, box } = expectMap(hardened, ['lookup', 'box'], 'door');
       return { lookup: expectBytes(lookup, 32, 'door'), box: expectBytesUpTo(box, FIELD_BYTES_MAX, 'door') };
     }),
   };

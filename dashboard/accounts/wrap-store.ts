@@ -30,10 +30,10 @@ const SCHEMA = `
 `;
 
 /**
- * Ways to one wrap: for each institution that takes part in a passphrase its own id and box. Beside the tables of the
- * first release, which does not know it and goes on with the rest.
+ * The table of hardened wraps: a passphrase has one id and box for each institution that took part in it. The first
+ * release ignores this table.
  */
-const DOORS = `
+const HARDENED_WRAPS = `
   CREATE TABLE IF NOT EXISTS doors (
     lookup BLOB PRIMARY KEY,
     wrap BLOB NOT NULL,
@@ -71,8 +71,8 @@ export class WrapStore {
   readonly pages: WrapBackupPages;
   readonly #database: DatabaseSync;
   readonly #decoyKey: Uint8Array;
-  /** Whether there may be wraps without doors; looked up again after a change. */
-  #hasFormer: boolean | undefined;
+  /** Whether there is a legacy wrap that still waits for hardening; looked up again after a change. */
+  #hasLegacy: boolean | undefined;
 
   /**
    * @param file path of the database, or `:memory:`
@@ -87,7 +87,7 @@ export class WrapStore {
       this.#database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON');
       this.#database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
       this.#decoyKey = this.#prepare(random);
-      this.#database.exec(DOORS);
+      this.#database.exec(HARDENED_WRAPS);
       this.pages = new WrapBackupPages(this.#database, now);
       // What was removed while a backup was reading is still in the log.
       this.#scrub();
@@ -105,60 +105,61 @@ export class WrapStore {
     person: Uint8Array,
     wrap: Omit<StoredWrap, 'createdAtMs'>,
     nowMs: number,
-    doors: readonly StoredHardenedWrap[] = [],
+    hardened: readonly StoredHardenedWrap[] = [],
   ): 'kept' | 'taken' | 'full' {
     const outcome = this.#transaction(() => {
-      const known = [wrap.lookup, ...doors.map(({ lookup }) => this.#wrapOf(lookup))];
+      const known = [wrap.lookup, ...hardened.map(({ lookup }) => this.#wrapOf(lookup))];
       const owners = known
         .map((id) => this.#get('SELECT person FROM wraps WHERE lookup = ?', id))
         .filter((row) => row !== undefined);
       if (owners.some((owner) => !Buffer.from(person).equals(blob(owner['person'])))) return 'taken';
       for (const id of known) {
-        const former = this.#database.prepare(`DELETE FROM wraps WHERE lookup = ? AND ${IS_LEGACY}`);
-        if (Number(former.run(id).changes) > 0) this.pages.changed(id);
+        const legacy = this.#database.prepare(`DELETE FROM wraps WHERE lookup = ? AND ${IS_LEGACY}`);
+        if (Number(legacy.run(id).changes) > 0) this.pages.changed(id);
       }
       if (owners.length === 0 && this.#isFull(person)) return 'full';
       this.#database
         .prepare('INSERT OR REPLACE INTO wraps VALUES (?, ?, ?, ?, ?, ?)')
         .run(wrap.lookup, person, wrap.kind, wrap.box, wrap.label, nowMs);
-      this.#putDoors(wrap.lookup, doors);
+      this.#putHardenedWraps(wrap.lookup, hardened);
       return 'kept';
     });
     if (outcome === 'kept') this.#scrub();
     return outcome;
   }
 
-  /** Whether a passphrase here has no door yet, so that current clients cannot sign in with it. */
-  hasFormer(): boolean {
-    this.#hasFormer ??= this.#get(`SELECT 1 FROM wraps WHERE ${IS_UNHARDENED} LIMIT 1`) !== undefined;
-    return this.#hasFormer;
+  /** Whether a passphrase here has no hardened wrap yet, so that current clients cannot sign in with it. */
+  hasLegacy(): boolean {
+    this.#hasLegacy ??= this.#get(`SELECT 1 FROM wraps WHERE ${IS_UNHARDENED} LIMIT 1`) !== undefined;
+    return this.#hasLegacy;
   }
 
-  /** Some of the wraps without doors. */
-  former(most: number): StoredHardenedWrap[] {
+  /** Up to `limit` legacy wraps that have not been hardened yet. */
+  listLegacy(limit: number): StoredHardenedWrap[] {
     const rows = this.#database.prepare(`SELECT lookup, box FROM wraps WHERE ${IS_UNHARDENED} LIMIT ?`);
-    return rows.all(most).map((row) => ({ lookup: blob(row['lookup']), box: blob(row['box']) }));
+    return rows.all(limit).map((row) => ({ lookup: blob(row['lookup']), box: blob(row['box']) }));
   }
 
-  /** Further ways to a wrap that is there. */
-  addDoors(wrap: Uint8Array, doors: readonly StoredHardenedWrap[]): void {
+  /** Sets the hardened wraps of an existing wrap. */
+  addHardenedWraps(wrap: Uint8Array, hardened: readonly StoredHardenedWrap[]): void {
     this.#transaction(() => {
-      if (this.#get('SELECT 1 FROM wraps WHERE lookup = ?', wrap) !== undefined) this.#putDoors(wrap, doors);
+      if (this.#get('SELECT 1 FROM wraps WHERE lookup = ?', wrap) !== undefined)
+        this.#putHardenedWraps(wrap, hardened);
     });
   }
 
-  #putDoors(wrap: Uint8Array, doors: readonly StoredHardenedWrap[]): void {
-    this.#hasFormer = undefined;
+  #putHardenedWraps(wrap: Uint8Array, hardened: readonly StoredHardenedWrap[]): void {
+    this.#hasLegacy = undefined;
     this.pages.changed(wrap);
     this.#database.prepare('DELETE FROM doors WHERE wrap = ?').run(wrap);
     const insert = this.#database.prepare('INSERT OR REPLACE INTO doors VALUES (?, ?, ?)');
-    for (const { lookup, box } of doors) insert.run(lookup, wrap, box);
+    for (const { lookup, box } of hardened) insert.run(lookup, wrap, box);
   }
 
-  /** The wrap that this id is a door to, or the id itself. */
+  /** The id of the wrap that a hardened wrap belongs to. Any other id is returned unchanged. */
   #wrapOf(lookup: Uint8Array): Uint8Array {
-    const door = this.#get('SELECT wrap FROM doors WHERE lookup = ?', lookup);
-    return door === undefined ? lookup : blob(door['wrap']);
+    const hardened = this.#get('SELECT wrap FROM doors WHERE lookup = ?', lookup);
+    return hardened === undefined ? lookup : blob(hardened['wrap']);
   }
 
   /** A person's wraps, oldest first. */
@@ -180,7 +181,7 @@ export class WrapStore {
     const isGone = this.#transaction(() => {
       const gone = this.#database.prepare('DELETE FROM wraps WHERE lookup = ? AND person = ?');
       const isHers = Number(gone.run(lookup, person).changes) > 0;
-      if (isHers) this.#putDoors(lookup, []);
+      if (isHers) this.#putHardenedWraps(lookup, []);
       return isHers;
     });
     if (isGone) this.#scrub();
@@ -192,8 +193,8 @@ export class WrapStore {
    * so the answer does not say whether there is an account. `isKnown` is for the node's own log.
    */
   find(lookup: Uint8Array): { box: Uint8Array; isKnown: boolean } {
-    const door = this.#get('SELECT box FROM doors WHERE lookup = ?', lookup);
-    const row = door ?? this.#get('SELECT box FROM wraps WHERE lookup = ?', lookup);
+    const hardened = this.#get('SELECT box FROM doors WHERE lookup = ?', lookup);
+    const row = hardened ?? this.#get('SELECT box FROM wraps WHERE lookup = ?', lookup);
     if (row !== undefined) return { box: blob(row['box']), isKnown: true };
     const bytes = kdf(DOMAIN.account, this.#decoyKey, [utf8('decoy'), lookup], 136);
     const nonce = bytes.subarray(0, DECOY.nonce);
@@ -202,8 +203,8 @@ export class WrapStore {
     return { box: encode({ version: 1, nonce, commitment, box: sealed }), isKnown: false };
   }
 
-  /** Whether this id is a door to a wrap that was made with a passphrase alone. */
-  isDoorToFormer(lookup: Uint8Array): boolean {
+  /** Whether this id belongs to a hardened copy of a wrap that was made with a passphrase alone. */
+  isHardenedLegacyWrap(lookup: Uint8Array): boolean {
     const sql = `SELECT 1 FROM wraps WHERE lookup = (SELECT wrap FROM doors WHERE lookup = ?) AND ${IS_LEGACY}`;
     return this.#get(sql, lookup) !== undefined;
   }

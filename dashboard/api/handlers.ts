@@ -32,21 +32,21 @@ export interface HandlerDeps extends AccountHandlerDeps {
   /** Undefined where the node serves no certificate for TLS. */
   certificateExpiresAtMs: () => number | undefined;
   /** Undefined where the institution has no mail server for it. */
-  mailing: () => MailNotifier | undefined;
+  notifier: () => MailNotifier | undefined;
 }
 
 /** One handler for every route of ROUTES: the type demands all of them and no other. */
-export function createHandlers(parts: HandlerDeps): RouteHandlers {
+export function createHandlers(deps: HandlerDeps): RouteHandlers {
   return {
-    ...networkHandlers(parts),
-    ...sessionHandlers(parts),
-    ...ledgerHandlers(parts),
-    ...storeHandlers(parts),
-    ...recordHandlers(parts),
-    ...identityHandlers(parts),
-    ...accountHandlers(parts),
-    ...consultHandlers(parts.services),
-    ...mailHandlers(parts.mailing),
+    ...networkHandlers(deps),
+    ...sessionHandlers(deps),
+    ...ledgerHandlers(deps),
+    ...storeHandlers(deps),
+    ...recordHandlers(deps),
+    ...identityHandlers(deps),
+    ...accountHandlers(deps),
+    ...consultHandlers(deps.services),
+    ...mailHandlers(deps.notifier),
   };
 }
 
@@ -224,7 +224,7 @@ function ledgerHandlers({
     },
     'GET /chain/:height': ({ parameters }) => {
       const height = heightOf(parameters['height'] ?? '');
-      const blocks = stretchFrom(services, height);
+      const blocks = blocksFrom(services, height);
       if (blocks.length === 0) throw new ServiceError('not-found', { height });
       return replyJson({ blocks });
     },
@@ -252,7 +252,7 @@ const blockJson = ({ block, certificate }: CertifiedBytes) => ({
 });
 
 /** As many blocks as fit one answer, and one whatever its size. */
-function stretchFrom(services: NodeServices, first: number): ReturnType<typeof blockJson>[] {
+function blocksFrom(services: NodeServices, first: number): ReturnType<typeof blockJson>[] {
   const found: ReturnType<typeof blockJson>[] = [];
   let bytes = 0;
   while (found.length < CHAIN_BLOCKS_MAX) {

@@ -60,17 +60,17 @@ export async function handleApiRequest(
   route: ApiRoute,
   handler: AnyHandler,
   caller: Caller,
-  parts: PipelineDeps,
+  deps: PipelineDeps,
 ): Promise<void> {
-  if (route.path === '/session' && route.method === 'POST') enforceRateLimit(parts.signIns, caller.address);
-  if (SIGN_IN_ROUTES.has(route.path)) enforceRateLimit(parts.signIns, caller.address);
+  if (route.path === '/session' && route.method === 'POST') enforceRateLimit(deps.signIns, caller.address);
+  if (SIGN_IN_ROUTES.has(route.path)) enforceRateLimit(deps.signIns, caller.address);
   if (route.access !== 'register-or-session') enforce(caller.actor, { access: route.access });
-  const received = await parts.bodies.receive(ctx.req, bodyKindOf(route));
+  const received = await deps.bodies.receive(ctx.req, bodyKindOf(route));
   try {
     const body = checked(route, received.value);
-    if (route.access === 'register-or-session') enforceTransaction(body, caller, parts);
+    if (route.access === 'register-or-session') enforceTransaction(body, caller, deps);
     const parameters: unknown = ctx['params'];
-    const answer = await withDeadline(ctx, route, parts, (signal) => {
+    const answer = await withDeadline(ctx, route, deps, (signal) => {
       const call: HandlerRequest<unknown> = {
         actor: caller.actor,
         body,
@@ -81,13 +81,13 @@ export async function handleApiRequest(
         client: caller.client,
         ip: caller.ip,
         host: ctx.get('Host').toLowerCase(),
-        browserTag: () => parts.browserTagOf(ctx),
+        browserTag: () => deps.browserTagOf(ctx),
         signal,
       };
       return (handler as (call: HandlerRequest<unknown>) => HandlerResponse | Promise<HandlerResponse>)(call);
     });
-    if ('event' in answer && answer.event !== undefined) parts.log.note(answer.event, logSubject(caller));
-    send(ctx, route, answer, caller, parts.hub);
+    if ('event' in answer && answer.event !== undefined) deps.log.note(answer.event, logSubject(caller));
+    send(ctx, route, answer, caller, deps.hub);
   } finally {
     received.release();
   }
@@ -104,11 +104,11 @@ function enforce(actor: Requester, action: RequestedAction): void {
   if (!decision.allowed) throw new ServiceError(decision.code, decision.facts);
 }
 
-function enforceTransaction(body: unknown, caller: Caller, parts: PipelineDeps): void {
+function enforceTransaction(body: unknown, caller: Caller, deps: PipelineDeps): void {
   const { transaction } = body as { transaction: string };
-  const described = parts.services.describe(decodeBase64Field(transaction, 'transaction'));
+  const described = deps.services.describe(decodeBase64Field(transaction, 'transaction'));
   enforce(caller.actor, { access: 'register-or-session', transaction: described });
-  if (caller.actor.kind === 'stranger') enforceRateLimit(parts.registrations, caller.address);
+  if (caller.actor.kind === 'stranger') enforceRateLimit(deps.registrations, caller.address);
 }
 
 function checked(route: ApiRoute, value: unknown): unknown {

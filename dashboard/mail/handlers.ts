@@ -6,17 +6,17 @@ import type { MailNotifier } from './mail-notifier.ts';
 type MailRoutes = 'GET /mail' | 'POST /mail' | 'POST /mail/confirmation' | 'DELETE /mail';
 
 /** What the institution mails to a person. Whose address it is is said by the session, never by the request. */
-export function mailHandlers(mailing: () => MailNotifier | undefined): Pick<RouteHandlers, MailRoutes> {
+export function mailHandlers(notifier: () => MailNotifier | undefined): Pick<RouteHandlers, MailRoutes> {
   const offered = (): MailNotifier => {
-    const found = mailing();
+    const found = notifier();
     if (found === undefined) throw new ServiceError('not-found');
     return found;
   };
   return {
     'GET /mail': ({ actor }) => {
-      const { address, topics = [] } = mailing()?.find(accountOf(actor).id) ?? {};
+      const { address, topics = [] } = notifier()?.find(accountOf(actor).id) ?? {};
       return replyJson({
-        isOffered: mailing() !== undefined,
+        isOffered: notifier() !== undefined,
         topics,
         ...(address !== undefined && { address }),
       });
@@ -32,7 +32,7 @@ export function mailHandlers(mailing: () => MailNotifier | undefined): Pick<Rout
     'POST /mail/confirmation': ({ actor, body }) =>
       replyJson({ isConfirmed: offered().confirm(accountOf(actor), body.code) }),
     'DELETE /mail': ({ actor }) => {
-      mailing()?.forget(accountOf(actor).id);
+      notifier()?.forget(accountOf(actor).id);
       return { kind: 'none' };
     },
   };

@@ -264,9 +264,9 @@ export class MailNotifier {
   /** @throws MailError */
   async #send({ address, language }: Subscriber, message: MailContent): Promise<void> {
     const { options, services, logger, url } = this.#init;
-    const letter = renderMail(message, language, { institution: services.status().name, url });
+    const email = renderMail(message, language, { institution: services.status().name, url });
     try {
-      await sendMail(options, { ...letter, to: address }, this.#stopping.signal);
+      await sendMail(options, { ...email, to: address }, this.#stopping.signal);
       this.#sent += 1;
     } catch (error) {
       this.#failed += 1;

@@ -58,11 +58,11 @@ export class MailError extends Error {
 /** Hands over one mail. @throws MailError */
 export async function sendMail(
   options: MailOptions,
-  letter: OutgoingMail,
+  email: OutgoingMail,
   signal: AbortSignal,
 ): Promise<void> {
   const { host, port, security, user, passwordFile, from } = options;
-  const { to, subject, text, language } = letter;
+  const { to, subject, text, language } = email;
   try {
     // Loaded by the nodes that mail.
     const { createTransport } = await import('nodemailer');

@@ -1,3 +1,4 @@
+/** The entries of the directory's lists, which every node derives from committed blocks, and the hash chain over each list. */
 import {
   decode,
   DOMAIN,

@@ -1,10 +1,10 @@
 import * as z from 'zod/mini';
 import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
-/** Doors of one passphrase: one for each institution but the account's own. */
+/** Hardened wraps of one passphrase: one for each institution but the account's own. */
 const HARDENED_WRAPS_MAX = 255;
 
-/** Of what a person calls a way into her account. */
+/** Maximum length of a credential's label. */
 export const LABEL_LENGTH_MAX = 80;
 /** How a root is wrapped; every kind opens the account alone. */
 export const WRAP_KINDS = ['passphrase', 'passkey', 'recovery-code'] as const;
@@ -20,7 +20,7 @@ const credentialProof = z.strictObject({
 export type CredentialProof = z.infer<typeof credentialProof>;
 
 /**
- * `box` holds the root, `label` what the person calls this way in; the node opens neither. `doors`: the same under the
+ * `box` holds the root, `label` the person's name for this credential; the node opens neither. `doors`: the same under the
  * evaluation of each institution that took part, the one of `lookup` among them.
  */
 export const wrapRequestSchema = z.strictObject({
@@ -48,7 +48,7 @@ export const wrapsSchema = z.object({
 });
 export const unlockRequestSchema = z.strictObject({ lookup: hex32 });
 /**
- * An unknown id gets a box too, which nothing opens. `isFormer`: this door leads to a wrap that was made with a passphrase
+ * An unknown id gets a box too, which nothing opens. `isFormer`: this hardened wrap belongs to a wrap that was made with a passphrase
  * alone and should be replaced.
  */
 export const unlockedSchema = z.object({ box: base64Url, isFormer: z.optional(z.boolean()) });

@@ -9,8 +9,8 @@ export const LOG_ANCHORS_MAX = 16_384;
 export const LOG_BYTES_MAX = 4 * 1024 * 1024;
 export const LOG_ANSWER_BYTES_MAX = 2 * LOG_BYTES_MAX;
 /**
- * Stretches of a patient's lanes, `to` left out. The answer is a DAG-CBOR list of anchors with their places in certified
- * blocks, see committed.ts: of each stretch the newest first.
+ * Ranges of a patient's lanes, excluding `to`. The answer is a DAG-CBOR list of anchors with their places in certified
+ * blocks (see committed-transaction.ts), newest first within each range.
  */
 export const logRequestSchema = z.strictObject({
   patient: hex32,
@@ -19,7 +19,7 @@ export const logRequestSchema = z.strictObject({
     .check(z.minLength(1), z.maxLength(LOG_STRETCHES_MAX)),
 });
 
-/** Tags in a question: filled up to one of these, so that how much is looked for shows roughly. */
+/** A query is padded to one of these numbers of tags, so that the node learns only its rough size. */
 export const TAG_QUERY_SIZES = [512, 1024, 2048, 4096] as const;
 const textLengthOf = (tags: number): number => Math.ceil((tags * SEARCH_TAG_BYTES * 4) / 3);
 

@@ -59,7 +59,7 @@ export function holdSampleBlock(services: FakeServices): void {
 /** Routes that answer at once; a live view has no end and is tested by itself. */
 export const FINITE_ROUTES = ROUTES.filter(({ path }) => path !== '/events');
 
-/** Answers 404 here: mailing.test.ts has a mail server. */
+/** Answers 404 here: mail-notifier.slow.test.ts has a mail server. */
 export const wantsMailServer = ({ method, path }: Route): boolean =>
   method === 'POST' && path.startsWith('/mail');
 
