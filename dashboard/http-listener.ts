@@ -1,8 +1,8 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import { TLS_1_2_CIPHERS } from '#node/services';
-import type { DashboardClock, DashboardLimits } from './options.ts';
+import { TLS_1_2_CIPHERS, type Clock } from '#node/services';
+import type { DashboardLimits } from './options.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
 const HEADERS_MAX = 64;
@@ -94,7 +94,7 @@ export function startListening(server: Server, host: string, port: number): Prom
 }
 
 /** Lets running requests finish for a second: what waits for a block may never have one when a whole network stops. */
-export async function closeGracefully(server: Server, clock: DashboardClock): Promise<void> {
+export async function closeGracefully(server: Server, clock: Clock): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   server.close(() => resolve());
   server.closeIdleConnections();

@@ -1,16 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { NodeStatus } from '#node/api';
-import type { NodeServices } from '#node/services';
+import type { NodeServices, Clock, Logger } from '#node/services';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import type { MailMetrics } from './mail/mail-notifier.ts';
-import {
-  DEFAULT_LIMITS,
-  type Dashboard,
-  type DashboardClock,
-  type DashboardLogger,
-  type ResponseMetric,
-} from './options.ts';
+import { DEFAULT_LIMITS, type Dashboard, type ResponseMetric } from './options.ts';
 
 /** Seconds: a proven read takes a few milliseconds, an answer that waits for a block some tenths of a second. */
 const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
@@ -26,8 +20,8 @@ export interface MetricsServerOptions {
   readonly certificateExpiresAtMs: () => number | undefined;
   /** Undefined where the institution mails nothing. */
   readonly mailFigures: () => MailMetrics | undefined;
-  readonly clock: DashboardClock;
-  readonly logger: DashboardLogger;
+  readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 export interface MetricsServer extends Dashboard {

@@ -1,22 +1,6 @@
 import type { Backend } from '#crypto';
-import type { CertificateFiles, NodeServices } from '#node/services';
+import type { CertificateFiles, NodeServices, Clock, Logger } from '#node/services';
 import type { MailOptions } from './mail/smtp-client.ts';
-
-/** Time as an injected capability: tests own it, sessions and limits hang on it. */
-export interface DashboardClock {
-  /** Unix milliseconds. */
-  now(): number;
-  /** Calls `run` once after `ms`; the returned function cancels. */
-  setTimeout(run: () => void, ms: number): () => void;
-}
-
-/** Facts first, then an event name in kebab-case. Facts hold ids, counts and codes only. */
-export interface DashboardLogger {
-  debug(facts: Record<string, unknown>, event: string): void;
-  info(facts: Record<string, unknown>, event: string): void;
-  warn(facts: Record<string, unknown>, event: string): void;
-  error(facts: Record<string, unknown>, event: string): void;
-}
 
 /** A token bucket: `perSecond` tokens flow in, at most `burst` lie in it. */
 export interface TokenBucketRate {
@@ -110,8 +94,8 @@ export interface DashboardOptions {
   assets?: URL;
   /** Told of every answer. */
   answered?: (answer: ResponseMetric) => void;
-  clock: DashboardClock;
-  logger: DashboardLogger;
+  clock: Clock;
+  logger: Logger;
   limits?: Partial<DashboardLimits>;
 }
 

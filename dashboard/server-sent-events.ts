@@ -1,9 +1,9 @@
 import type { ServerResponse } from 'node:http';
 import { toHex } from '#crypto';
 import { blockEventSchema, statusSchema, type BlockEvent } from '#node/api';
-import type { NodeServices, ServiceEvent } from '#node/services';
+import type { NodeServices, ServiceEvent, Clock, Logger } from '#node/services';
 import { describeFailure, HttpError } from './api/errors.ts';
-import type { DashboardClock, DashboardLimits, DashboardLogger } from './options.ts';
+import type { DashboardLimits } from './options.ts';
 
 /** A viewer that has heard nothing for longer than two of these may say that the connection is lost. */
 export const SSE_HEARTBEAT_MS = 5_000;
@@ -34,8 +34,8 @@ const SESSION_CLOSED = frame('session', JSON.stringify({ state: 'closed' }));
  */
 export class SseHub {
   readonly #services: NodeServices;
-  readonly #clock: DashboardClock;
-  readonly #logger: DashboardLogger;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
   readonly #limits: Pick<DashboardLimits, 'streamsMax' | 'streamsPerAddressMax'>;
   readonly #viewers = new Set<Viewer>();
   readonly #recent: BlockEvent[] = [];
@@ -48,8 +48,8 @@ export class SseHub {
 
   constructor(init: {
     services: NodeServices;
-    clock: DashboardClock;
-    logger: DashboardLogger;
+    clock: Clock;
+    logger: Logger;
     limits: Pick<DashboardLimits, 'streamsMax' | 'streamsPerAddressMax'>;
   }) {
     this.#services = init.services;

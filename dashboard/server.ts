@@ -4,7 +4,7 @@ import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES } from '#node/api';
-import { ServiceError, throttle, type NodeServices } from '#node/services';
+import { ServiceError, throttle, type NodeServices, type Logger } from '#node/services';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
@@ -37,7 +37,6 @@ import {
   DashboardError,
   type Dashboard,
   type DashboardLimits,
-  type DashboardLogger,
   type DashboardOptions,
 } from './options.ts';
 import { isCurrentSessionKey } from './security/authorize.ts';
@@ -433,7 +432,7 @@ class RequestRouter {
 }
 
 /** A node whose app was not built goes on with its API. */
-function assetsOf(logger: DashboardLogger, directory: URL | undefined): Assets | undefined {
+function assetsOf(logger: Logger, directory: URL | undefined): Assets | undefined {
   try {
     return loadAssets(directory);
   } catch (error) {

@@ -4,9 +4,11 @@ import {
   certificateValidity,
   readCertificate,
   type CertificateValidity,
+  type Clock,
+  type Logger,
 } from '#node/services';
 import { closeGracefully, createHttpsServer, startListening } from './http-listener.ts';
-import type { DashboardClock, DashboardLimits, DashboardLogger, TlsOptions } from './options.ts';
+import type { DashboardLimits, TlsOptions } from './options.ts';
 
 /** A renewed certificate is served this soon. */
 const CERTIFICATE_POLL_MS = 60_000;
@@ -16,8 +18,8 @@ interface TlsListenerInit {
   readonly handle: RequestListener;
   readonly limits: DashboardLimits;
   readonly headers: Readonly<Record<string, string>>;
-  readonly clock: DashboardClock;
-  readonly logger: DashboardLogger;
+  readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 interface TlsListener {

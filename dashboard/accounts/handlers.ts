@@ -1,5 +1,5 @@
 import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
-import { ServiceError, type LedgerAccount, type NodeServices } from '#node/services';
+import { ServiceError, type LedgerAccount, type NodeServices, type Clock } from '#node/services';
 import {
   decodeBase64Field,
   replyEmpty,
@@ -9,7 +9,6 @@ import {
   type RouteHandlers,
 } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
-import type { DashboardClock } from '../options.ts';
 import type { KnownBrowsers } from '../security/known-browsers.ts';
 import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import { SIGN_OUT_HEADERS } from '../security/sessions.ts';
@@ -28,7 +27,7 @@ export interface AccountHandlerDeps extends CredentialProofDeps {
   budget: PassphraseBudget;
   browsers: KnownBrowsers;
   views: EncryptedViewCache;
-  clock: Pick<DashboardClock, 'now'>;
+  clock: Pick<Clock, 'now'>;
 }
 
 type WrapRoutes =

@@ -1,7 +1,6 @@
 import { sealAccountBox, type Backend } from '#crypto';
 import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
-import type { NodeServices } from '#node/services';
-import type { DashboardClock, DashboardLogger } from '../options.ts';
+import type { NodeServices, Clock, Logger } from '#node/services';
 import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import type { StoredHardenedWrap, WrapStore } from './wrap-store.ts';
 
@@ -15,8 +14,8 @@ interface LegacyWrapMigrationInit {
   readonly services: Pick<NodeServices, 'hardenings'>;
   readonly budget: Pick<PassphraseBudget, 'takeForUpgrade'>;
   readonly backend: Backend;
-  readonly clock: DashboardClock;
-  readonly logger: DashboardLogger;
+  readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 /**

@@ -1,9 +1,9 @@
 import type { Context } from 'koa';
 import { toHex } from '#crypto';
 import { firstFault } from '#node/api';
-import { ServiceError, type NodeServices } from '#node/services';
+import { ServiceError, type NodeServices, type Clock } from '#node/services';
 import type { SseHub } from '../server-sent-events.ts';
-import type { DashboardClock, DashboardLimits } from '../options.ts';
+import type { DashboardLimits } from '../options.ts';
 import { authorize, type RequestedAction, type Requester } from '../security/authorize.ts';
 import type { ClientKind } from '../security/allowed-hosts.ts';
 import type { RateLimiter } from '../security/rate-limits.ts';
@@ -30,7 +30,7 @@ export interface Caller {
 
 export interface PipelineDeps {
   services: NodeServices;
-  clock: DashboardClock;
+  clock: Clock;
   limits: DashboardLimits;
   bodies: BodyReader;
   hub: SseHub;

@@ -1,7 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { toHex } from '#crypto';
-import { ServiceError } from '#node/services';
-import type { DashboardClock } from '../options.ts';
+import { ServiceError, type Clock } from '#node/services';
 import { RateLimiter } from '../security/rate-limits.ts';
 import type { Subscriber } from './subscriber-store.ts';
 
@@ -21,12 +20,12 @@ interface PendingVerification {
 
 /** Addresses that nobody has confirmed yet: in memory alone, for half an hour. */
 export class AddressVerification {
-  readonly #clock: DashboardClock;
+  readonly #clock: Clock;
   readonly #open = new Map<string, PendingVerification>();
   readonly #people: RateLimiter;
   readonly #addresses: RateLimiter;
 
-  constructor(clock: DashboardClock) {
+  constructor(clock: Clock) {
     this.#clock = clock;
     const rate = { perSecond: CODES_PER_HOUR / 3600, burst: CODES_PER_HOUR };
     this.#people = new RateLimiter(rate, clock);

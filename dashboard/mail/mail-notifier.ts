@@ -1,7 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
-import type { LedgerAccount, NodeServices, NotificationTarget } from '#node/services';
+import type { LedgerAccount, NodeServices, NotificationTarget, Clock, Logger } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
-import type { DashboardClock, DashboardLogger } from '../options.ts';
 import { AddressVerification } from './address-verification.ts';
 import { renderMail, type MailContent } from './templates.ts';
 import { SubscriberStore, type PendingNotifications, type Subscriber } from './subscriber-store.ts';
@@ -21,8 +20,8 @@ const SEND_CONCURRENCY = 50;
 interface MailNotifierInit {
   readonly options: MailOptions;
   readonly services: NodeServices;
-  readonly clock: DashboardClock;
-  readonly logger: DashboardLogger;
+  readonly clock: Clock;
+  readonly logger: Logger;
   /** Of the accounts. */
   readonly file: string;
   /** Where people sign in. */

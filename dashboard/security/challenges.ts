@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { concatBytes, toHex, type Backend } from '#crypto';
-import type { DashboardClock } from '../options.ts';
+import type { Clock } from '#node/services';
 
 export const CHALLENGE_BYTES = 32;
 export const CHALLENGE_LIFETIME_MS = 60_000;
@@ -21,12 +21,12 @@ export type Redemption = 'redeemed' | 'invalid' | 'full';
  */
 export class Challenges {
   readonly #backend: Backend;
-  readonly #clock: Pick<DashboardClock, 'now'>;
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #key: Uint8Array;
   readonly #spentMax: number;
   readonly #spent = new Map<string, number>();
 
-  constructor(backend: Backend, clock: Pick<DashboardClock, 'now'>, spentMax = SPENT_CHALLENGES_MAX) {
+  constructor(backend: Backend, clock: Pick<Clock, 'now'>, spentMax = SPENT_CHALLENGES_MAX) {
     this.#backend = backend;
     this.#clock = clock;
     this.#spentMax = spentMax;

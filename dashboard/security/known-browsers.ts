@@ -1,5 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { DashboardClock } from '../options.ts';
+import type { Clock } from '#node/services';
 import { readCookie } from './sessions.ts';
 
 const COOKIE = '__Host-phr-browser';
@@ -13,10 +13,10 @@ const VALUE = /^([0-9a-f]{32})\.(\d{1,15})\.([0-9a-f]{32})$/;
  */
 export class KnownBrowsers {
   readonly #key: Uint8Array;
-  readonly #clock: Pick<DashboardClock, 'now'>;
+  readonly #clock: Pick<Clock, 'now'>;
 
   /** @param key 32 secret bytes that survive a restart */
-  constructor(key: Uint8Array, clock: Pick<DashboardClock, 'now'>) {
+  constructor(key: Uint8Array, clock: Pick<Clock, 'now'>) {
     this.#key = key;
     this.#clock = clock;
   }

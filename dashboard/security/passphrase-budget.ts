@@ -1,5 +1,6 @@
 import { BlockList, isIP } from 'node:net';
-import type { DashboardClock, TokenBucketRate } from '../options.ts';
+import type { Clock } from '#node/services';
+import type { TokenBucketRate } from '../options.ts';
 import { networkKeys, RateLimiter, type RateLimitResult } from './rate-limits.ts';
 
 const hourly = (perHour: number, burst: number): TokenBucketRate => ({ perSecond: perHour / 3600, burst });
@@ -30,12 +31,12 @@ type Charge = readonly [limit: keyof typeof LIMITS, key?: string];
 
 /** Divides the passphrase checks that other institutions perform for this node among those who ask for one. */
 export class PassphraseBudget {
-  readonly #clock: Pick<DashboardClock, 'now'>;
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #limiters = new Map<keyof typeof LIMITS, RateLimiter>();
   readonly #trusted = new BlockList();
 
   /** @param trustedNetworks IP addresses or CIDR ranges; loopback addresses are always trusted */
-  constructor(trustedNetworks: readonly string[], clock: Pick<DashboardClock, 'now'>) {
+  constructor(trustedNetworks: readonly string[], clock: Pick<Clock, 'now'>) {
     this.#clock = clock;
     for (const network of [...LOOPBACK, ...trustedNetworks]) {
       const [address = '', bits] = network.split('/');

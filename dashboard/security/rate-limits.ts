@@ -1,5 +1,6 @@
 import { isIPv4, isIPv6 } from 'node:net';
-import type { DashboardClock, TokenBucketRate } from '../options.ts';
+import type { Clock } from '#node/services';
+import type { TokenBucketRate } from '../options.ts';
 
 export const BUCKETS_MAX = 10_000;
 const OVERFLOW_KEY = '';
@@ -19,12 +20,12 @@ export type RateLimitResult = { admitted: true } | { admitted: false; retryAfter
  */
 export class RateLimiter {
   readonly #rate: TokenBucketRate;
-  readonly #clock: Pick<DashboardClock, 'now'>;
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #bucketsMax: number;
   readonly #buckets = new Map<string, Bucket>();
   #sweptAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(rate: TokenBucketRate, clock: Pick<DashboardClock, 'now'>, bucketsMax = BUCKETS_MAX) {
+  constructor(rate: TokenBucketRate, clock: Pick<Clock, 'now'>, bucketsMax = BUCKETS_MAX) {
     this.#rate = rate;
     this.#clock = clock;
     this.#bucketsMax = bucketsMax;

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import type { DashboardClock, DashboardLogger } from '../options.ts';
+import type { Clock, Logger } from '#node/services';
 
 /** Lines of one event that are written in a minute; what comes beyond is counted and said with the next line. */
 export const LINES_PER_MINUTE_MAX = 120;
@@ -35,13 +35,13 @@ const REFUSALS = new Set([400, 401, 403, 405, 413, 415, 421, 429]);
  * of one attacker can be told from those of another, and a log that gets away says nothing of who was at the node.
  */
 export class SecurityLog {
-  readonly #logger: DashboardLogger;
-  readonly #clock: Pick<DashboardClock, 'now'>;
+  readonly #logger: Logger;
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #key: Uint8Array;
   readonly #minutes = new Map<SecurityEventName, { sinceMs: number; lines: number; leftOut: number }>();
 
   /** @param key 32 random bytes of this process */
-  constructor(logger: DashboardLogger, clock: Pick<DashboardClock, 'now'>, key: Uint8Array) {
+  constructor(logger: Logger, clock: Pick<Clock, 'now'>, key: Uint8Array) {
     this.#logger = logger;
     this.#clock = clock;
     this.#key = key;

@@ -1,7 +1,7 @@
 import { fromBase64Url, sha256, toBase64Url, toHex, type Backend } from '#crypto';
 import { SESSION_COOKIE, type SessionInfo } from '#node/api';
+import type { Clock } from '#node/services';
 import type { UserAgentSummary } from '../accounts/user-agent.ts';
-import type { DashboardClock } from '../options.ts';
 import { WrappingKey } from './wrapping-key.ts';
 
 export const TOKEN_BYTES = 32;
@@ -35,7 +35,7 @@ interface Session {
  */
 export class Sessions {
   readonly #backend: Backend;
-  readonly #clock: DashboardClock;
+  readonly #clock: Clock;
   readonly #perAccountMax: number;
   readonly #sessionsMax: number;
   readonly #byHash = new Map<string, Session>();
@@ -47,7 +47,7 @@ export class Sessions {
 
   constructor(
     backend: Backend,
-    clock: DashboardClock,
+    clock: Clock,
     limits: { sessionsPerAccountMax: number; sessionsMax: number },
   ) {
     this.#backend = backend;

@@ -1,5 +1,5 @@
 import { wipe, type Backend } from '#crypto';
-import type { DashboardClock } from '../options.ts';
+import type { Clock } from '#node/services';
 
 const KEY_BYTES = 32;
 /** A reload takes seconds. Then what the browser kept opens no more. */
@@ -12,12 +12,12 @@ export const UNWATCHED_MS = 30_000;
  */
 export class WrappingKey {
   readonly #backend: Backend;
-  readonly #clock: DashboardClock;
+  readonly #clock: Clock;
   #bytes: Uint8Array | undefined;
   #isWatched = false;
   #stopWaiting: (() => void) | undefined;
 
-  constructor(backend: Backend, clock: DashboardClock) {
+  constructor(backend: Backend, clock: Clock) {
     this.#backend = backend;
     this.#clock = clock;
   }

@@ -2,7 +2,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createDashboard, type DashboardClock } from '#dashboard';
+import { createDashboard } from '#dashboard';
+import type { Clock } from '#node/services';
 import { backend, FakeServices, hexOf, personOf } from '../../unit/dashboard/fake-services.ts';
 import {
   eventually,
@@ -16,7 +17,7 @@ import { findChromium, launchChromium } from './support/chromium.ts';
 import { measureContrast } from './support/contrast.ts';
 import { uiText } from './support/ui-text.ts';
 
-const clock: DashboardClock = {
+const clock: Clock = {
   now: () => Date.now(),
   setTimeout: (run, ms) => {
     const timer = setTimeout(run, ms);

@@ -1,14 +1,8 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { expect } from 'vitest';
-import {
-  createDashboard,
-  type Dashboard,
-  type DashboardClock,
-  type DashboardLimits,
-  type DashboardLogger,
-  type DashboardOptions,
-} from '#dashboard';
+import { createDashboard, type Dashboard, type DashboardLimits, type DashboardOptions } from '#dashboard';
 import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, utf8 } from '#crypto';
+import type { Clock, Logger } from '#node/services';
 import { backend, FakeServices, type Person } from './fake-services.ts';
 
 /** Waits for a claim to come true; on a busy machine that may take its time. */
@@ -17,7 +11,7 @@ export function eventually<T>(read: () => T) {
 }
 
 /** A clock that moves only when told to. */
-export class ManualClock implements DashboardClock {
+export class ManualClock implements Clock {
   #nowMs = Date.UTC(2026, 10, 22, 12, 0, 0);
   #timers = new Set<{ atMs: number; run: () => void }>();
 
@@ -57,7 +51,7 @@ export interface LogLine {
   event: string;
 }
 
-export function recordingLogger(): DashboardLogger & { lines: LogLine[] } {
+export function recordingLogger(): Logger & { lines: LogLine[] } {
   const lines: LogLine[] = [];
   const at = (level: string) => (facts: Record<string, unknown>, event: string) =>
     void lines.push({ level, facts, event });
