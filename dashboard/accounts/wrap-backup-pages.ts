@@ -9,6 +9,7 @@ import {
   expectMap,
   expectText,
 } from '#crypto';
+import { HARDENED_WRAPS_MAX } from '#node/api';
 import type { PeerBackupSource } from '#node/services';
 
 /** Beside the tables of the first release: when the wraps on each page were changed last. */
@@ -17,7 +18,6 @@ const REVISIONS =
 const PAGE_BYTES_MAX = 7 * 1024 * 1024;
 const FIELD_BYTES_MAX = 4096;
 const ROWS_MAX = 100_000;
-const HARDENED_WRAPS_MAX = 64;
 /** The first byte of its id says on which page a wrap is. */
 const ON_PAGE = 'lookup >= ? AND lookup < ?';
 

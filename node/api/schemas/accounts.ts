@@ -2,7 +2,7 @@ import * as z from 'zod/mini';
 import { base64Url, boundedBase64Url, hex32, integer } from './fields.ts';
 
 /** Hardened wraps of one passphrase: one for each institution but the account's own. */
-const HARDENED_WRAPS_MAX = 255;
+export const HARDENED_WRAPS_MAX = 255;
 
 /** Maximum length of a credential's label. */
 export const LABEL_LENGTH_MAX = 80;

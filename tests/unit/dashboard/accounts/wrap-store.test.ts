@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ACCOUNT_BOX_BYTES_MAX, decode, secretsFromPasskey, toHex, utf8, wrapAccount } from '#crypto';
+import { HARDENED_WRAPS_MAX } from '#node/api';
 import { WRAPS_PER_PERSON_MAX, WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
 import { backend, idOf } from '../fake-services.ts';
 
@@ -114,4 +115,15 @@ describe('the store of wrapped roots', () => {
       expect.objectContaining({ code: 'accounts-failed' }),
     );
   });
+});
+
+it('restores a backup page with as many hardened wraps as a request may have', () => {
+  const [store, restored] = [open(), open()];
+  const box = Uint8Array.of(1);
+  const wrap = { lookup: idOf('passphrase'), kind: 'passphrase', box, label: box } as const;
+  const hardened = Array.from({ length: HARDENED_WRAPS_MAX }, (_, i) => ({ lookup: idOf(`node ${i}`), box }));
+  expect(store.put(idOf('maria'), wrap, 1, hardened)).toBe('kept');
+  const [page] = wrap.lookup;
+  restored.pages.merge(page, store.pages.revisionOf(page), store.pages.read(page));
+  expect(restored.find(hardened.at(-1).lookup)).toEqual({ box, isKnown: true });
 });
