@@ -7,10 +7,9 @@ export {
   type BundleEntry,
 } from './parse-bundle.ts';
 export { CATEGORIES, categoryOf, type Category } from './category.ts';
-export { clinicalMonthOf } from './clinical-month.ts';
+export { clinicalMonthOf, monthsBetween, PERIOD_ALL } from './clinical-month.ts';
 export { unitText } from './display/datatypes/value.ts';
 export { completeQueryYear } from './search/query-dates.ts';
-export { monthsBetween, PERIOD_ALL } from './months.ts';
 export {
   appointmentResource,
   cancelledAppointment,
@@ -33,7 +32,14 @@ export {
   type KeyInformationEntry,
   type KeyInformationEntryKind,
 } from './fhir/key-information-entry.ts';
-export { messageResource, type MessageInit, type MessageParty } from './fhir/communication.ts';
+export {
+  MESSAGE_LENGTH_MAX,
+  messageKeyword,
+  messageResource,
+  messageTextOf,
+  type MessageInit,
+  type MessageParty,
+} from './fhir/communication.ts';
 export type { SummaryEntry, SummaryInit } from './fhir/ips-composition.ts';
 export { linkSummaryEntries } from './fhir/ips-entries.ts';
 export { elementsOf, type ElementDefinition } from './fhir/structure.ts';
@@ -75,7 +81,8 @@ export {
   type RejectDetails,
 } from './import/import-item.ts';
 export { openRecords, type OpenedFile } from './import/open-records.ts';
-export { convertFhirXml, type OpenRecordsOptions } from './import/parse-file.ts';
+export type { OpenRecordsOptions } from './import/parse-file.ts';
+export { convertFhirXml } from './import/fhir/xml-parser.ts';
 export {
   buildImportOverview,
   importFailure,
@@ -97,7 +104,6 @@ export { REJECT_TEXTS, rejectText, unitName } from './import/reject-messages.ts'
 export { flagsOf } from './vitals/legacy-flags.ts';
 export { KEYWORDS_MAX, keywordsOf, type KeywordContext } from './search/keywords.ts';
 export { escapeMarkup } from './escape-markup.ts';
-export { MESSAGE_LENGTH_MAX, messageKeyword, messageTextOf } from './message.ts';
 export { isInRange, rangeKeywordsOf } from './search/numeric-buckets.ts';
 export { isInRangesOf, rangeFaultOf, type RangeFault } from './search/range-query.ts';
 export {
@@ -117,17 +123,6 @@ export {
 } from './purpose.ts';
 export { RECORDS_ERROR_CODES, RecordsError, type RecordsErrorCode } from './records-error.ts';
 export { at, isObject, numberOf, objectsOf, textOf, type JsonObject, type Resource } from './resource.ts';
-export {
-  BLOOD_PRESSURE_PANEL,
-  DIASTOLIC,
-  LOINC,
-  OBSERVATION_CATEGORY,
-  PULSE_OXIMETRY,
-  SYSTOLIC,
-  UCUM,
-  vitalSignOf,
-  type VitalSign,
-} from './vitals/vital-sign-codes.ts';
 export { decodeSamples, encodeSamples } from './vitals/sampled-data.ts';
 export * from './display/index.ts';
 export { csvCell } from './export/csv-cell.ts';

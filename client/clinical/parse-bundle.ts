@@ -1,4 +1,4 @@
-import { findJsonMember, jsonElements, jsonValueSpan } from './json-span.ts';
+import { findJsonMember, jsonElements, jsonValueSpan } from './json-bytes.ts';
 import { isObject, type Resource } from './resource.ts';
 import { RecordsError } from './records-error.ts';
 

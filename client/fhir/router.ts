@@ -6,9 +6,13 @@ import { capabilityStatement } from './handlers/capability-statement.ts';
 import { WriteHandlers } from './handlers/write-handlers.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { FhirError } from './fhir-error.ts';
-import { operationParameters, validateOperation } from './handlers/operations.ts';
+import {
+  everythingOperation,
+  lastNOperation,
+  operationParameters,
+  validateOperation,
+} from './handlers/operations.ts';
 import { ReadHandlers } from './handlers/read-handlers.ts';
-import { everythingOperation, lastNOperation } from './handlers/record-operations.ts';
 import { isSupportedType } from './search/parameters.ts';
 import {
   SubscriptionManager,

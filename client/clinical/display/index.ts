@@ -18,18 +18,17 @@ export { upcomingAppointments, type UpcomingAppointment } from './summary/upcomi
 export {
   absencePhrase,
   buildKeyInformation,
+  KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_CODES,
+  KEY_INFORMATION_KEYWORDS,
   KEY_INFORMATION_SECTIONS,
+  keyInformationPhrases,
   type KeyInformationGroup,
   type KeyInformationSectionId,
 } from './summary/key-information.ts';
-export { keyInformationPhrases } from './summary/key-information-lines.ts';
-export { KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from './summary/key-information-search.ts';
-export { headPhrase, timePhrase, valuePhrase } from './line.ts';
-export { renderDisplayLine } from './line-text.ts';
+export { headPhrase, renderDisplayLine, timePhrase, valuePhrase } from './line.ts';
 export { parseJsonKeepingDecimals } from './datatypes/decimal.ts';
-export { renderPhrase, renderPhraseInline } from './render-phrase.ts';
-export type { Phrase } from './phrase.ts';
+export { renderPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
 export { displayResource, otherSubjects } from './display-resource.ts';
 export type {
   DisplayKind,

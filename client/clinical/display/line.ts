@@ -1,5 +1,6 @@
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from './phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
 import type { DisplayTime, ResourceDisplay, ResultFlag } from './types.ts';
+import type { DisplayMessages } from './english.ts';
 
 /** `critical, high`: the worst first. */
 export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
@@ -42,4 +43,17 @@ export function headPhrase({ about, labels, statement, qualifiers, isSafe }: Res
     statement,
     isEmptyPhrase(aside) ? '' : [' (', aside, ')'],
   ];
+}
+
+/**
+ * A resource in one line: about whom, standing, statement, qualifiers, value, time. `Planned: Total hip replacement
+ * (Left hip), 30-Dec-2026`; `Fetus: Heart rate: 158 beats/minute, 10-Dec-2026 08:00 UTC`.
+ */
+export function renderDisplayLine(reading: ResourceDisplay, words: DisplayMessages): string {
+  const found = valuePhrase(reading);
+  const head = headPhrase(reading);
+  return renderPhraseInline(
+    joinPhrases([isEmptyPhrase(found) ? head : [head, ': ', found], timePhrase(reading.time)]),
+    words,
+  );
 }

@@ -1,4 +1,4 @@
-import type { DisplayMessageKey } from './english.ts';
+import type { DisplayMessage, DisplayMessageKey, DisplayMessages } from './english.ts';
 
 /**
  * What a person reads, before it is in her language: the record's own words stay as they are, ours are named by key,
@@ -33,4 +33,52 @@ export function joinPhrases(phrases: readonly (Phrase | null | undefined)[], bet
 /** What two codes or entries say alike is said once. */
 export function uniquePhrases(phrases: readonly Phrase[]): Phrase[] {
   return [...new Map(phrases.map((phrase) => [JSON.stringify(phrase), phrase])).values()];
+}
+
+const WRITTEN =
+  /^(\d{4})(?:-(\d{2})(?:-(\d{2})(?:[T ](\d{2}:\d{2})(?::\d{2}(?:\.\d+)?)?\s*(Z|[+-]\d{2}:?\d{2})?)?)?)?$/;
+
+/**
+ * A FHIR date as precise as it was written, in the zone in which it was written: `1995`, `Mar-1995`, `24-Dec-2026`,
+ * `24-Dec-2026 09:00 UTC`. Nothing moves it to another day. What is no such date stays as it is.
+ * @param months twelve names with spaces between them @param after a date before it: of the same day the clock is enough
+ */
+function dateText(written: string, months: string, after = ''): string {
+  const [, year, month, day, clock, zone] = WRITTEN.exec(written.trim()) ?? [];
+  const name = month === undefined ? undefined : months.split(' ')[Number(month) - 1];
+  if (year === undefined || (month !== undefined && name === undefined)) return written;
+  const date = [day, name, year].filter((part) => part !== undefined).join('-');
+  if (clock === undefined) return date;
+  const isUtc = zone === 'Z' || zone === '+00:00' || zone === '-00:00';
+  const isSameDay = after.slice(0, 10) === written.trim().slice(0, 10) && after.length > 10;
+  return [isSameDay ? undefined : date, clock, isUtc ? 'UTC' : zone]
+    .filter((part) => part !== undefined)
+    .join(' ');
+}
+
+/** The same without a break, for lists. */
+export const renderPhraseInline = (phrase: Phrase, words: DisplayMessages): string =>
+  renderPhrase(phrase, words).replaceAll(/\s*\n\s*/g, ' ');
+
+/** A phrase in the language of these words. */
+export function renderPhrase(phrase: Phrase, words: DisplayMessages): string {
+  // The record's own words keep their direction inside a sentence from right to left (Unicode FSI, PDI).
+  if (typeof phrase === 'string')
+    return words.language === 'ar' && /\p{L}|\d/u.test(phrase) ? `\u2068${phrase}\u2069` : phrase;
+  if ('date' in phrase) return dateText(phrase.date, messageText(words.months, 1, words), phrase.after);
+  if (!('word' in phrase)) return phrase.map((part) => renderPhrase(part, words)).join('');
+  const { facts = {} } = phrase;
+  const count = facts['count'];
+  return messageText(words[phrase.word], typeof count === 'number' ? count : 0, words).replaceAll(
+    /\{(\w+)\}/g,
+    (whole, name: string) => {
+      const fact = facts[name];
+      return fact === undefined ? whole : typeof fact === 'number' ? String(fact) : renderPhrase(fact, words);
+    },
+  );
+}
+
+function messageText(message: DisplayMessage, count: number, { language }: DisplayMessages): string {
+  if (typeof message === 'string') return message;
+  return message[new Intl.PluralRules(String(language)).select(count)] ?? message.other;
 }

@@ -1,13 +1,10 @@
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessageKey, DisplayMessages } from './english.ts';
-import { keyInformationPhrases } from './summary/key-information-lines.ts';
-import { buildKeyInformation } from './summary/key-information.ts';
-import { flagsPhrase } from './line.ts';
-import { renderDisplayLine } from './line-text.ts';
+import { buildKeyInformation, keyInformationPhrases } from './summary/key-information.ts';
+import { flagsPhrase, renderDisplayLine } from './line.ts';
 import { decimalText } from './datatypes/decimal.ts';
 import { boundedText } from './resources/observation.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from './phrase.ts';
-import { renderPhraseInline } from './render-phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
 import { displayResource } from './display-resource.ts';
 import type { RecordContext } from './record-context.ts';
 import {

@@ -4,7 +4,7 @@ import { bundleSchema } from '../fhir/schemas/documents.ts';
 import { attach, toBase64 } from '../fhir/attachment.ts';
 import { encodeResource } from '../fhir/encode-resource.ts';
 import { composeSummary, summaryPatient, type SummaryInit } from '../fhir/ips-composition.ts';
-import { compactJson } from '../json-compact.ts';
+import { compactJson } from '../json-bytes.ts';
 import { RecordsError } from '../records-error.ts';
 import { textOf } from '../resource.ts';
 

@@ -1,11 +1,7 @@
 import { RecordsError } from '../records-error.ts';
 import type { Checkpoint, ImportFormat, ImportItem, ImportOptions, ParsedItem } from './import-item.ts';
 import { digest64, DigestSet } from './digest-set.ts';
-
-/** What the counting of bytes and the parsing share. */
-export interface ByteCounter {
-  bytesRead: number;
-}
+import type { ByteCounter } from './streams/byte-reader.ts';
 
 const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0');
 

@@ -1,11 +1,14 @@
 import { RecordsError } from '../records-error.ts';
+import { gunzip } from './archive/gzip.ts';
+import { openArchive } from './archive/open-archive.ts';
 import { detectFormat } from './detect-format.ts';
 import { parseFile, type OpenRecordsOptions } from './parse-file.ts';
 import type { ByteSource, ImportFormat, ImportItem, ParsedItem } from './import-item.ts';
 import { peek } from './streams/peek.ts';
 import { at, objectsOf } from '../resource.ts';
 import { subjectPatientId } from './file-people.ts';
-import { deduplicate, type ByteCounter } from './deduplicate.ts';
+import { deduplicate } from './deduplicate.ts';
+import type { ByteCounter } from './streams/byte-reader.ts';
 
 /** What a file is, and what is in it. */
 export interface OpenedFile {
@@ -34,7 +37,6 @@ export async function openRecords(
   let { name } = options;
   let kind = detectFormat(file.head, file.isWhole, name);
   if (kind === 'gzip') {
-    const { gunzip } = await import('./archive/gzip.ts');
     const open = await rereadable(file.source, reopen, options.signal);
     for await (const _ of gunzip(open()));
     reopen = () => gunzip(open());
@@ -45,11 +47,10 @@ export async function openRecords(
   }
   const format = kind === 'zip' ? kind : (options.format ?? kind);
   const named = { ...options, name };
-  let found: AsyncIterable<ParsedItem>;
-  if (format === 'zip') {
-    const { openArchive } = await import('./archive/open-archive.ts');
-    found = await openArchive(await rereadable(file.source, reopen, options.signal), named, reading);
-  } else found = parseFile(format, file, named, reading);
+  const found =
+    format === 'zip'
+      ? await openArchive(await rereadable(file.source, reopen, options.signal), named, reading)
+      : parseFile(format, file, named, reading);
   return { format, items: deduplicate(format, filterByPeople(found, options), reading, options) };
 }
 

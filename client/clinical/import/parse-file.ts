@@ -1,11 +1,15 @@
 import { parseAppleEcg } from './apple-health/ecg.ts';
 import { parseAppleHealthExport } from './apple-health/export-parser.ts';
 import { parseCsv, type TableImportOptions } from './table/csv-parser.ts';
+import { parseJsonTable } from './table/json-parser.ts';
+import { parseXlsx } from './table/xlsx-parser.ts';
+import { parseCda } from './cda/cda-parser.ts';
+import { convertFhirXml } from './fhir/xml-parser.ts';
 import { decodeTextStream } from './streams/text-decoding.ts';
 import { parseFhirJson, parseFhirNdjson } from './fhir/json-parser.ts';
 import type { DetectedFormat } from './detect-format.ts';
 import type { ByteSource, ImportFormat, ParsedItem } from './import-item.ts';
-import type { ByteCounter } from './deduplicate.ts';
+import type { ByteCounter } from './streams/byte-reader.ts';
 
 export interface OpenRecordsOptions extends TableImportOptions {
   /** Of the file: it decides where the content leaves the format open. */
@@ -20,16 +24,7 @@ async function* inUtf8(source: ByteSource, reading: ByteCounter): AsyncGenerator
   for await (const text of decodeTextStream(source, reading)) yield encoder.encode(text);
 }
 
-/** FHIR as XML in the JSON that says the same. @throws RecordsError `breaks-off`, `too-large` */
-export async function convertFhirXml(
-  source: ByteSource,
-  reading: ByteCounter = { bytesRead: 0 },
-): Promise<Uint8Array> {
-  const { fhirXmlToJson } = await import('./fhir/xml-parser.ts');
-  return fhirXmlToJson(source, reading);
-}
-
-/** What is in a file of one kind; readers of rare kinds are loaded when the first such file is there. */
+/** The items in a file of one format. */
 export async function* parseFile(
   kind: Exclude<DetectedFormat, 'gzip' | 'zip'>,
   { source, head }: { readonly source: ByteSource; readonly head: Uint8Array },
@@ -51,9 +46,9 @@ export async function* parseFile(
     case 'csv':
       return yield* parseCsv(source, options, reading);
     case 'xlsx':
-      return yield* (await import('./table/xlsx-parser.ts')).parseXlsx(source, options, reading);
+      return yield* parseXlsx(source, options, reading);
     case 'json':
-      return yield* (await import('./table/json-parser.ts')).parseJsonTable(
+      return yield* parseJsonTable(
         hasHalves ? inUtf8(source, reading) : source,
         options,
         hasHalves ? { bytesRead: 0 } : reading,
@@ -61,7 +56,7 @@ export async function* parseFile(
     case 'fhir-xml':
       return yield* parseFhirJson([await convertFhirXml(source, reading)], { bytesRead: 0 });
     case 'cda':
-      return yield* (await import('./cda/cda-parser.ts')).parseCda(source, options.subject, reading);
+      return yield* parseCda(source, options.subject, reading);
     case 'ecg':
       return yield* parseAppleEcg(source, options.subject, reading);
   }

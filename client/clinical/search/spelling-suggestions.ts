@@ -1,5 +1,5 @@
 import { keywordsOf } from './keywords.ts';
-import { messageTextOf } from '../message.ts';
+import { messageTextOf } from '../fhir/communication.ts';
 import { isObject, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 

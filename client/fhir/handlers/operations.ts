@@ -2,6 +2,13 @@ import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { FhirError, operationOutcome } from '../fhir-error.ts';
+import { searchBundle } from './response-bundles.ts';
+import { tokenValues } from '../search/element-values.ts';
+import { parsePagingQuery, parseSince, type ReadHandlers } from './read-handlers.ts';
+import { createMatcher, matchesAnyValue, parameterValues } from '../search/matchers.ts';
+import { latestUpdateMs } from '../search/search.ts';
+import { searchParametersFor } from '../search/parameters.ts';
+import type { ResourceView } from '../account/resource-view.ts';
 
 /** What an operation is asked with: in the address, and as the resource Parameters when it is sent by POST. */
 export function operationParameters({ method, query, body }: FhirRequest): URLSearchParams {
@@ -32,3 +39,64 @@ const resourceIn = (body: JsonObject): unknown =>
   body['resourceType'] === 'Parameters'
     ? objectsOf(body['parameter']).find(({ name }) => name === 'resource')?.['resource']
     : body;
+
+/** Whole records: http://hl7.org/fhir/R4/patient-operation-everything.html */
+export async function everythingOperation(
+  reading: ReadHandlers,
+  request: FhirRequest,
+  patients: readonly string[],
+): Promise<FhirResponse> {
+  request.access.require('Patient', 'r');
+  const { query: asked } = request;
+  const types = asked.get('_type')?.split(',');
+  const query = parsePagingQuery(asked);
+  const sinceMs = parseSince(asked);
+  const views = await Promise.all(patients.map((patient) => reading.patientChart(request, patient)));
+  const isCared = caredBetween(asked.get('start'), asked.get('end'));
+  const isAsked = (shown: ResourceView): boolean =>
+    (types?.includes(shown.resource.resourceType) ?? true) &&
+    shown.updatedMs >= sinceMs &&
+    shown.createdMs <= (query.untilMs ?? Number.POSITIVE_INFINITY) &&
+    isCared(shown);
+  const all = views.flatMap((view) => view.all).filter(isAsked);
+  const paged = asked.has('_count') ? query : { ...query, count: all.length };
+  const matches = all.slice(paged.offset, paged.offset + paged.count);
+  await reading.auditReads(matches, request);
+  const found = { matches, included: [], total: all.length, untilMs: query.untilMs ?? latestUpdateMs(all) };
+  return { status: 200, resource: searchBundle(request, paged, found, views, Date.now()) };
+}
+
+/** By the date that a search of its type takes; what has none is there whenever. */
+function caredBetween(start: string | null, end: string | null): (shown: ResourceView) => boolean {
+  const bounds = [start && `ge${start}`, end && `le${end}`].filter((bound) => typeof bound === 'string');
+  return ({ resource }) => {
+    const date = searchParametersFor(resource.resourceType).get('date');
+    if (date?.kind !== 'date' || !matchesAnyValue(resource, date, () => true)) return true;
+    return bounds.every((bound) => matchesAnyValue(resource, date, createMatcher(date, undefined, bound)));
+  };
+}
+
+/** The last results of each code: http://hl7.org/fhir/R4/observation-operation-lastn.html */
+export async function lastNOperation(reading: ReadHandlers, request: FhirRequest): Promise<FhirResponse> {
+  const parameters = new URLSearchParams(request.query);
+  const max = parameters.get('max') ?? '1';
+  if (!/^[1-9]\d{0,3}$/.test(max))
+    throw new FhirError(400, { code: 'value', diagnostics: 'max takes a number', expression: 'max' });
+  parameters.delete('max');
+  if (!parameters.has('_sort')) parameters.set('_sort', '-date');
+  const { found, query, views } = await reading.searchAll(request, 'Observation', parameters);
+  const counts = new Map<string, number>();
+  const code = searchParametersFor('Observation').get('code');
+  const matches = found.filter(({ resource, patient }) => {
+    const [token] = code === undefined ? [] : parameterValues(resource, code).flatMap(tokenValues);
+    const name = `${patient} ${token?.system ?? ''}|${token?.code ?? token?.texts[0] ?? ''}`;
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    return (counts.get(name) ?? 0) <= Number(max);
+  });
+  await reading.auditReads(matches, request);
+  const last = { matches, included: [], total: matches.length, untilMs: latestUpdateMs(matches) };
+  return {
+    status: 200,
+    resource: searchBundle(request, { ...query, count: matches.length, offset: 0 }, last, views, Date.now()),
+  };
+}

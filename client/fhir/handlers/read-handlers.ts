@@ -3,7 +3,13 @@ import type { CallOptions } from '#client/sdk';
 import { objectsOf, textOf, type Resource } from '#client/clinical';
 import type { FhirAccount } from '../account/account.ts';
 import { rawBinaryResponse, wantsRawBinary } from './binary.ts';
-import { historyBundle, proofTagOf, searchBundle, type HistoryVersion } from './response-bundles.ts';
+import {
+  historyBundle,
+  patientSummaryBundle,
+  proofTagOf,
+  searchBundle,
+  type HistoryVersion,
+} from './response-bundles.ts';
 import type { ScopeInteraction } from '../auth/access.ts';
 import { filterChartView, type ChartScope, type ChartView } from '../account/chart-cache.ts';
 import { parseDateSpan } from '../search/element-values.ts';
@@ -19,7 +25,6 @@ import { searchCharts } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { parseFhirSearch, type FhirSearchFilter, type FhirSearchQuery } from '../search/query-parser.ts';
 import { buildVersionView, type ResourceView } from '../account/resource-view.ts';
-import { patientSummaryBundle } from './patient-summary.ts';
 
 const ID = /^[0-9a-f]{64}$/;
 

@@ -1,11 +1,11 @@
-import type { Resource } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest } from '../request-response.ts';
-import { operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
+import { FhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { isMarkedDeleted } from '../write/meta-tags.ts';
 import { subsetResource, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import type { ResourceView } from '../account/resource-view.ts';
+import { encodeSummary, type Resource } from '#client/clinical';
 
 /** How far an answer is proven, for whoever relies on what is not in it. */
 const PROOF_SYSTEM = 'urn:phr-mesh:search';
@@ -108,4 +108,37 @@ export function historyBundle(
   const untilMs = query.untilMs ?? sorted[0]?.timeMs ?? 0;
   const link = linksOf(place, query, { total: all.length, untilMs });
   return { resourceType: 'Bundle', type: 'history', total: all.length, link, entry };
+}
+
+/** An International Patient Summary of a record: http://hl7.org/fhir/uv/ips/OperationDefinition/summary */
+export function patientSummaryBundle(
+  base: string,
+  patient: string,
+  view: ChartView,
+  nowMs: number,
+): Resource {
+  // A summary is read as a statement about the whole patient, and few readers look at tags.
+  if (!view.isComplete)
+    throw new FhirError(409, {
+      code: 'incomplete',
+      diagnostics:
+        'some records of this patient cannot be read, so a summary could omit something important; $everything returns the rest',
+    });
+  const entries = view.all.map(({ key, resource }) => ({
+    fullUrl: `${base}/${key}`,
+    // Who reads values wants numbers, not how they were written.
+    resource: JSON.parse(JSON.stringify(resource)) as Resource,
+  }));
+  const fullUrl = `${base}/Patient/${patient}`;
+  const person = entries.find((entry) => entry.fullUrl === fullUrl);
+  if (person === undefined) throw new Error('a record without a patient');
+  const document = encodeSummary({
+    documentId: `urn:uuid:${crypto.randomUUID()}`,
+    compositionId: `urn:uuid:${crypto.randomUUID()}`,
+    patient: person,
+    author: fullUrl,
+    timeMs: nowMs,
+    entries: entries.filter((entry) => entry !== person),
+  });
+  return JSON.parse(new TextDecoder().decode(document)) as Resource;
 }

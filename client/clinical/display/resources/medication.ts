@@ -55,14 +55,12 @@ const INTENTS: Readonly<Record<string, DisplayMessageKey>> = {
   option: 'option',
 };
 
-const isForbidden = (resource: JsonObject): boolean =>
+export const isDoNotPerform = (resource: JsonObject): boolean =>
   resource['doNotPerform'] === true ||
   objectsOf(resource['modifierExtension']).some(
     ({ url, valueBoolean }) =>
       textOf(url)?.endsWith('/request-doNotPerform') === true && valueBoolean === true,
   );
-
-export const orderIsForbidden = isForbidden;
 
 const insideOf = (dosage: JsonObject): JsonObject[] =>
   [dosage, at(dosage, 'timing'), at(dosage, 'timing', 'repeat')].flatMap((one) =>
@@ -136,7 +134,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
       intent === undefined ? '' : keyedPhrase(intent),
       ...(draft.labels ?? []),
       over ? keyedPhrase('ended') : '',
-      isForbidden(request)
+      isDoNotPerform(request)
         ? keyedPhrase('do-not-give')
         : isOrder && intent === undefined
           ? keyedPhrase('prescribed')

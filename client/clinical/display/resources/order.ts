@@ -13,7 +13,7 @@ import {
   type DisplayDraft,
   type DisplayRule,
 } from './rule.ts';
-import { orderIsForbidden } from './medication.ts';
+import { isDoNotPerform } from './medication.ts';
 import { displayTimeAt, firstPhraseAt, phrasesAt } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { decimalText } from '../datatypes/decimal.ts';
@@ -59,7 +59,7 @@ export const orderRule: DisplayRule = (order, context) => {
   const status = statusFields(order, true);
   const intent = INTENTS[firstConceptCode(order['intent'])];
   const what = whatOf(order, context);
-  const isForbidden = orderIsForbidden(order) && !(typeof what === 'string' && NEGATIVE.test(what));
+  const isForbidden = isDoNotPerform(order) && !(typeof what === 'string' && NEGATIVE.test(what));
   const priority = firstConceptCode(order['priority']);
   const timing = timingText(order['occurrenceTiming'], language);
   const label =
@@ -73,7 +73,7 @@ export const orderRule: DisplayRule = (order, context) => {
     standing: intent !== undefined && status.standing === 'current' ? 'proposed' : status.standing,
     labels: [
       intent === undefined
-        ? orderIsForbidden(order) && status.labels.length === 0
+        ? isDoNotPerform(order) && status.labels.length === 0
           ? ''
           : label
         : keyedPhrase(intent),

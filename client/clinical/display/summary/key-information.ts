@@ -17,12 +17,14 @@ import {
 } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import type { DisplayMessageKey } from '../english.ts';
-import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import { displayResource, otherSubject } from '../display-resource.ts';
 import type { ResourceDisplay } from '../types.ts';
 import { isEnteredInError, type RecordContext } from '../record-context.ts';
 import { hasAntibody, isRedCellAntibody } from './red-cell-antibody.ts';
 import { hasKnownOwnModifiers, hasOnlyKnownModifiers } from '../status.ts';
+import { headPhrase, timePhrase, valuePhrase } from '../line.ts';
+import { CATEGORIES } from '../../category.ts';
 
 /** The key information of a person: what holds whatever its date, in the order in which a doctor in a hurry needs it. */
 export const KEY_INFORMATION_SECTIONS = [
@@ -291,3 +293,77 @@ export const absencePhrase = ({ absence, items }: KeyInformationGroup): Phrase =
       : absence.kind === 'none' && absence.isWhole
         ? keyedPhrase('none-known')
         : absence.text;
+
+/** Words that say what a section says already. */
+const OF_SECTION: ReadonlySet<DisplayMessageKey> = new Set([
+  'allergy',
+  'prescribed',
+  'family',
+  'alert',
+  'directive',
+]);
+
+/** What must not seem to be of today when nobody said when it was. */
+const DATED: ReadonlySet<KeyInformationSectionId> = new Set(['conditions', 'procedures']);
+
+/** `A+`, `Blood group 0 Rh(D) negative`: says by itself what it is. */
+const SELF_EXPLANATORY_BLOOD_GROUP = /^(blood )?(group |type )?(A|B|AB|O|0)\s?([+−-]|$|\s*\(?(rh|pos|neg))/i;
+
+/** `2026-11-22`: what holds for years needs no hour. */
+const DAY = 10;
+
+function itemPhrase(reading: ResourceDisplay, section: KeyInformationSectionId): Phrase {
+  if (
+    section === 'blood-group' &&
+    typeof reading.value === 'string' &&
+    SELF_EXPLANATORY_BLOOD_GROUP.test(reading.value)
+  )
+    return joinPhrases([reading.value, timePhrase(reading.time, DAY)]);
+  const labels = reading.labels.filter(
+    (label) => !(typeof label === 'object' && 'word' in label && OF_SECTION.has(label.word)),
+  );
+  const value = valuePhrase(reading);
+  const time = timePhrase(reading.time, DAY);
+  return joinPhrases([
+    joinPhrases([headPhrase({ ...reading, labels }), value], ': '),
+    isEmptyPhrase(time) && DATED.has(section) ? keyedPhrase('no-date') : time,
+  ]);
+}
+
+/** The lines of one section of the key information; one at least. */
+export function keyInformationPhrases(holding: KeyInformationGroup): Phrase[] {
+  const { section, items, unread } = holding;
+  return [
+    ...items.map(({ reading }) => itemPhrase(reading, section)),
+    unread === 0 ? absencePhrase(holding) : keyedPhrase('unread', { count: unread }),
+  ].filter((phrase) => !isEmptyPhrase(phrase));
+}
+
+const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
+
+/**
+ * What to open for it: by type, and by codes and words where a type would be half of the record. What is found too much
+ * does no harm: `buildKeyInformation` decides.
+ */
+export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
+  ...typesOf('Patient AllergyIntolerance Condition MedicationStatement MedicationRequest Medication List'),
+  ...typesOf(
+    'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
+  ),
+  ...KEY_INFORMATION_CODES.map((code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`),
+  ...'resuscitation resuscitate reanimation réanimation réanimer lata dnr dnacpr directive directives patientenverfügung'.split(
+    ' ',
+  ),
+  // A newer code status takes a directive back. `status` alone would be every answer on smoking.
+  ...'code cpr reanimatie reanimationsstatus'.split(' '),
+  ...'group groupage abo blutgruppe bloedgroep sanguin sanguineo sanguíneo'.split(' '),
+  ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
+    ' ',
+  ),
+  ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
+];
+
+/** Copies of what is shared lie in `administrative`. */
+export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
+  (category) => !['administrative', 'emergency'].includes(category),
+);

@@ -5,8 +5,7 @@ import type { DisplayMessages } from '../english.ts';
 import { absencePhrase, buildKeyInformation } from './key-information.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../datatypes/person.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
-import { renderPhraseInline } from '../render-phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 
 /** What every page of a record shows above it. */

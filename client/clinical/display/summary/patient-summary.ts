@@ -4,13 +4,13 @@ import { fhirDateStartMs } from '../datatypes/date.ts';
 import type { DisplayMessages } from '../english.ts';
 import {
   buildKeyInformation,
+  keyInformationPhrases,
   keyInformationSectionFor,
   type KeyInformationGroup,
   type KeyInformationSectionId,
 } from './key-information.ts';
-import { keyInformationPhrases } from './key-information-lines.ts';
-import { renderDisplayLine } from '../line-text.ts';
-import { renderPhraseInline } from '../render-phrase.ts';
+import { renderDisplayLine } from '../line.ts';
+import { renderPhraseInline } from '../phrase.ts';
 import { displayResource, otherSubject } from '../display-resource.ts';
 import type { ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';

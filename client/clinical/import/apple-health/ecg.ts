@@ -3,7 +3,7 @@ import { recordEcg } from '../../vitals/measure.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
 import { digest64 } from '../digest-set.ts';
-import type { ByteCounter } from '../deduplicate.ts';
+import type { ByteCounter } from '../streams/byte-reader.ts';
 import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { parseNumberCell } from '../table/parse-value.ts';
 

@@ -17,9 +17,15 @@ import { BloodPressurePairer } from './blood-pressure.ts';
 import { StepSourceByMinute } from './step-deduplication.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import { observationItem } from '../observation-item.ts';
-import type { ByteSource, ImportItem, ImportOptions, ParsedItem } from '../import-item.ts';
-import { WarningCounter } from '../warning-counter.ts';
-import { deduplicate, type ByteCounter } from '../deduplicate.ts';
+import {
+  WarningCounter,
+  type ByteSource,
+  type ImportItem,
+  type ImportOptions,
+  type ParsedItem,
+} from '../import-item.ts';
+import { deduplicate } from '../deduplicate.ts';
+import type { ByteCounter } from '../streams/byte-reader.ts';
 import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 

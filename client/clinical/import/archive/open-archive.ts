@@ -1,11 +1,9 @@
 import { RecordsError } from '../../records-error.ts';
-import { ByteReader, readSlices } from '../streams/byte-reader.ts';
+import { ByteReader, readSlices, type ByteCounter } from '../streams/byte-reader.ts';
 import { detectFormat } from '../detect-format.ts';
 import { parseFile, type OpenRecordsOptions } from '../parse-file.ts';
-import type { ByteSource, ParsedItem } from '../import-item.ts';
-import { WarningCounter } from '../warning-counter.ts';
+import { WarningCounter, type ByteSource, type ParsedItem } from '../import-item.ts';
 import { peek } from '../streams/peek.ts';
-import type { ByteCounter } from '../deduplicate.ts';
 import { StepSourceByDay } from '../table/step-deduplication.ts';
 import { unzip, verifyZip, type ZipEntry } from './zip.ts';
 

@@ -6,7 +6,7 @@ import { extractCdaNarrative, parseHl7Date } from './narrative.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
 import { digest64 } from '../digest-set.ts';
-import type { ByteCounter } from '../deduplicate.ts';
+import type { ByteCounter } from '../streams/byte-reader.ts';
 
 /** Half of what a record may be: base64 adds a third. */
 const DOCUMENT_BYTES_MAX = Math.floor(RESOURCE_BYTES_MAX / 2);

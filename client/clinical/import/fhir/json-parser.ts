@@ -10,14 +10,15 @@ import {
   jsonMemberStart,
   jsonValueSpan,
   type JsonSpan,
-} from '../../json-span.ts';
+} from '../../json-bytes.ts';
 import { RecordsError } from '../../records-error.ts';
 import { isObject, type Resource } from '../../resource.ts';
 import { bundleEntryRejections, hasNextPage } from './bundle-entries.ts';
 import { readByteLines } from '../streams/byte-lines.ts';
 import type { ByteSource, ImportItem, ImportOptions, ParsedItem, RejectCode } from '../import-item.ts';
-import { deduplicate, type ByteCounter } from '../deduplicate.ts';
+import { deduplicate } from '../deduplicate.ts';
 import { deletedResource } from '../retraction.ts';
+import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
 
 const REASONS: Readonly<Record<string, RejectCode>> = {
   'not-json': 'not-json',
@@ -175,24 +176,6 @@ export function importNdjson(source: ByteSource, options: ImportOptions = {}): A
   return deduplicate('ndjson', parseFhirNdjson(source, reading), reading, options);
 }
 
-/** @throws RecordsError `too-large` */
-export async function readAllBytes(source: ByteSource, reading: ByteCounter): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
-  for await (const part of source) {
-    reading.bytesRead += part.length;
-    if (reading.bytesRead > BUNDLE_BYTES_MAX)
-      throw new RecordsError('too-large', { bytesMax: BUNDLE_BYTES_MAX });
-    parts.push(part.slice());
-  }
-  const all = new Uint8Array(reading.bytesRead);
-  let at = 0;
-  for (const part of parts) {
-    all.set(part, at);
-    at += part.length;
-  }
-  return all;
-}
-
 /** The resources of a JSON list. */
 function* parseResourceList(bytes: Uint8Array, lineAt: LineAt): Generator<ParsedItem> {
   for (const { start, end } of jsonElements(bytes, jsonValueSpan(bytes, 0)))
@@ -210,7 +193,7 @@ const isJson = (bytes: Uint8Array): boolean => {
 
 /** One JSON text. @throws RecordsError as `importBundle` */
 export async function* parseFhirJson(source: ByteSource, reading: ByteCounter): AsyncGenerator<ParsedItem> {
-  const whole = await readAllBytes(source, reading);
+  const whole = await readAllBytes(source, reading, BUNDLE_BYTES_MAX);
   const marked = whole[0] === 0xef && whole[1] === 0xbb && whole[2] === 0xbf;
   const bytes = marked ? whole.subarray(3) : whole;
   const lineAt = lineCounter(bytes);

@@ -4,7 +4,7 @@ import { RecordsError } from '../../records-error.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import { elementsOf, type ElementDefinition } from '../../fhir/structure.ts';
 import type { ByteSource } from '../import-item.ts';
-import type { ByteCounter } from '../deduplicate.ts';
+import type { ByteCounter } from '../streams/byte-reader.ts';
 
 type Shape = Pick<ElementDefinition, 'isList' | 'type'>;
 
@@ -78,7 +78,10 @@ const XHTML = 'http://www.w3.org/1999/xhtml';
  * text its marks. The text lies in memory whole, at most `BUNDLE_BYTES_MAX`.
  * @throws RecordsError `breaks-off`, `too-large`
  */
-export async function fhirXmlToJson(source: ByteSource, reading: ByteCounter): Promise<Uint8Array> {
+export async function convertFhirXml(
+  source: ByteSource,
+  reading: ByteCounter = { bytesRead: 0 },
+): Promise<Uint8Array> {
   const parser = new SaxesParser({ xmlns: true });
   const open: OpenElement[] = [];
   let root = '';

@@ -1,5 +1,5 @@
 import type { ByteSource } from '../import-item.ts';
-import type { ByteCounter } from '../deduplicate.ts';
+import type { ByteCounter } from './byte-reader.ts';
 
 const NEWLINE = 0x0a;
 

@@ -58,3 +58,29 @@ export class ByteReader {
     await this.#slices.return();
   }
 }
+
+/** Progress through a file: a parser adds to it, and each import item reports it. */
+export interface ByteCounter {
+  bytesRead: number;
+}
+
+/** A whole source in memory. The counter must start at zero. @throws RecordsError `too-large` */
+export async function readAllBytes(
+  source: ByteSource,
+  reading: ByteCounter,
+  bytesMax: number,
+): Promise<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  for await (const part of source) {
+    reading.bytesRead += part.length;
+    if (reading.bytesRead > bytesMax) throw new RecordsError('too-large', { bytesMax });
+    parts.push(part.slice());
+  }
+  const all = new Uint8Array(reading.bytesRead);
+  let at = 0;
+  for (const part of parts) {
+    all.set(part, at);
+    at += part.length;
+  }
+  return all;
+}

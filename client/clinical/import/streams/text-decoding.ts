@@ -1,5 +1,5 @@
 import type { ByteSource } from '../import-item.ts';
-import type { ByteCounter } from '../deduplicate.ts';
+import type { ByteCounter } from './byte-reader.ts';
 
 /** What is decoded at a time. Always cut at the same places, so that the result does not depend on the pieces that come. */
 const BLOCK_BYTES = 64 * 1024;

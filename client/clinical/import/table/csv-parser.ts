@@ -1,7 +1,8 @@
 import { RecordsError } from '../../records-error.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import type { ByteSource, ImportAnswers, ImportItem, ImportOptions, ParsedItem } from '../import-item.ts';
-import { deduplicate, type ByteCounter } from '../deduplicate.ts';
+import { deduplicate } from '../deduplicate.ts';
+import type { ByteCounter } from '../streams/byte-reader.ts';
 import {
   isHeaderRow,
   isMeasureColumn,

@@ -1,9 +1,10 @@
 import Papa from 'papaparse';
 import { isObject, objectsOf, type JsonObject } from '../../resource.ts';
 import { parseCsv, type TableImportOptions } from './csv-parser.ts';
-import { parseFhirJson, readAllBytes } from '../fhir/json-parser.ts';
+import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
+import { parseFhirJson } from '../fhir/json-parser.ts';
+import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
-import type { ByteCounter } from '../deduplicate.ts';
 
 /** The members of an object as columns; of an object within it, each by its own name. */
 function cellsOf(row: JsonObject): Record<string, unknown> {
@@ -47,7 +48,7 @@ export async function* parseJsonTable(
   options: TableImportOptions,
   reading: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const bytes = await readAllBytes(source, reading);
+  const bytes = await readAllBytes(source, reading, BUNDLE_BYTES_MAX);
   const value = parsed(bytes);
   const tables = isFhir(value) ? [] : tablesIn(value);
   if (tables.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });

@@ -1,5 +1,12 @@
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
-import { minorUnit } from './compound-units.ts';
+import {
+  inferDecimalMark,
+  inferUnit,
+  isBlankCell,
+  minorUnit,
+  parseQuantityCell,
+  type DecimalMark,
+} from './parse-value.ts';
 import { DIASTOLIC, RESPIRATION, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import type { ImportAnswers } from '../import-item.ts';
 import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
@@ -10,13 +17,6 @@ import {
   type ColumnRole,
   type DeviceTableFormat,
 } from './column-names.ts';
-import {
-  inferDecimalMark,
-  inferUnit,
-  isBlankCell,
-  parseQuantityCell,
-  type DecimalMark,
-} from './parse-value.ts';
 import { inferDateOrder, parseTimeCell, type DateOrder, type TimeCell } from './parse-time.ts';
 import { parseTimeZone, resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
 

@@ -1,5 +1,4 @@
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
-import { minorUnit } from './compound-units.ts';
 import { STEPS, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 
 /** What parts whole from fraction in a table, where its numbers show it. */
@@ -120,3 +119,14 @@ export function inferUnit(
   );
   return possible.length > 0 && fitting.length === 1 ? fitting[0] : undefined;
 }
+
+/** Units that people write in two parts, `11 st 3 lb`: the smaller one, and how many of it make the larger. */
+const PARTS: Readonly<Record<string, readonly [string, number]>> = {
+  '[stone_av]': ['[lb_av]', 14],
+  '[lb_av]': ['[oz_av]', 16],
+  '[ft_i]': ['[in_i]', 12],
+};
+
+/** The unit in which people write what is left of a whole number of this one; undefined when they do not. */
+export const minorUnit = (ucum: string): readonly [string, number] | undefined =>
+  Object.hasOwn(PARTS, ucum) ? PARTS[ucum] : undefined;

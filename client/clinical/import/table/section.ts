@@ -1,11 +1,10 @@
 import { measure, measureBloodPressure } from '../../vitals/measure.ts';
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
-import { minorUnit } from './compound-units.ts';
+import { commonUnits, isBlankCell, minorUnit, parseQuantityCell, type CellQuantity } from './parse-value.ts';
 import { DIASTOLIC, STEPS, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import type { TableImportOptions } from './csv-parser.ts';
 import { observationItem } from '../observation-item.ts';
-import type { ParsedItem } from '../import-item.ts';
-import { WarningCounter } from '../warning-counter.ts';
+import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import {
   formatSerialDate,
   inferSpreadsheetEpoch,
@@ -24,7 +23,6 @@ import {
 } from './layout.ts';
 import type { CsvRow } from './csv-rows.ts';
 import { StepSourceByDay } from './step-deduplication.ts';
-import { commonUnits, isBlankCell, parseQuantityCell, type CellQuantity } from './parse-value.ts';
 import { parseTimeCell, toFhirDateTime, type TimeCell } from './parse-time.ts';
 import { parseTimeZone } from './time-zone.ts';
 

@@ -1,28 +1,9 @@
 import { RecordsError } from '../../records-error.ts';
 import { parseCsv, type TableImportOptions } from './csv-parser.ts';
-import type { ByteSource, ParsedItem } from '../import-item.ts';
-import { WarningCounter } from '../warning-counter.ts';
-import type { ByteCounter } from '../deduplicate.ts';
+import { WarningCounter, type ByteSource, type ParsedItem } from '../import-item.ts';
+import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
 import { Workbook, WORKBOOK_BYTES_MAX, WORKBOOK_PART_BYTES_MAX } from './xlsx-workbook.ts';
 import { verifyZip } from '../archive/zip.ts';
-
-async function bytesOf(source: ByteSource, reading: ByteCounter): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
-  let length = 0;
-  for await (const part of source) {
-    parts.push(part);
-    length += part.length;
-    reading.bytesRead += part.length;
-    if (length > WORKBOOK_BYTES_MAX) throw new RecordsError('too-large', { bytesMax: WORKBOOK_BYTES_MAX });
-  }
-  const bytes = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
-}
 
 /**
  * The readings on every sheet of an Excel workbook, each with its sheet.
@@ -33,7 +14,7 @@ export async function* parseXlsx(
   options: TableImportOptions,
   reading: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const bytes = await bytesOf(source, reading);
+  const bytes = await readAllBytes(source, reading, WORKBOOK_BYTES_MAX);
   // Larger parts are refused when they are used.
   await verifyZip(
     () => [bytes],
