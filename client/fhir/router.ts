@@ -43,8 +43,8 @@ export class FhirRouter {
   readonly #most: AccessScopes;
   readonly #startedMs = Date.now();
   readonly #account: FhirAccount;
-  readonly #reading: ReadHandlers;
-  readonly #changing: WriteHandlers;
+  readonly #readHandlers: ReadHandlers;
+  readonly #writeHandlers: WriteHandlers;
   readonly #transactions: TransactionHandler;
   readonly #exports: BulkExports;
   readonly #subscriptions: SubscriptionManager;
@@ -53,11 +53,16 @@ export class FhirRouter {
     this.#version = version;
     this.#account = account;
     this.#most = scopes === undefined ? AccessScopes.whole : new AccessScopes(scopes);
-    this.#reading = new ReadHandlers(this.#account);
-    this.#changing = new WriteHandlers(this.#account, this.#reading);
-    this.#exports = new BulkExports(account, this.#reading);
-    this.#subscriptions = new SubscriptionManager({ ...notify, onFailure, account, reading: this.#reading });
-    this.#transactions = new TransactionHandler(this.#changing, (request) => this.#route(request));
+    this.#readHandlers = new ReadHandlers(this.#account);
+    this.#writeHandlers = new WriteHandlers(this.#account, this.#readHandlers);
+    this.#exports = new BulkExports(account, this.#readHandlers);
+    this.#subscriptions = new SubscriptionManager({
+      ...notify,
+      onFailure,
+      account,
+      readHandlers: this.#readHandlers,
+    });
+    this.#transactions = new TransactionHandler(this.#writeHandlers, (request) => this.#route(request));
   }
 
   /** Loads the stored subscriptions and starts delivering to those that `authority` still allows. */
@@ -74,8 +79,8 @@ export class FhirRouter {
   /** By name, for the person who chooses one. */
   async patients(request: FhirRequest): Promise<{ id: string; name: string }[]> {
     const asker = { signal: request.signal, access: AccessScopes.whole };
-    const views = await this.#account.views(await this.#account.patients(asker), 'person', asker);
-    return [...views].map(([id, { all }]) => {
+    const charts = await this.#account.views(await this.#account.patients(asker), 'person', asker);
+    return [...charts].map(([id, { all }]) => {
       const context = createRecordContext(
         all.map(({ resource }) => resource),
         { nowMs: Date.now() },
@@ -109,10 +114,10 @@ export class FhirRouter {
     if (type === 'bulk' && (method === 'GET' || method === 'DELETE')) return this.#exports.answer(request);
     if (type === 'Subscription') return await this.#subscriptions.answer(request);
     if (request.path === '' && method === 'GET' && request.query.size > 0)
-      return await this.#reading.search(request, undefined);
+      return await this.#readHandlers.search(request, undefined);
     if (request.path === '_search' && method === 'POST')
-      return await this.#reading.search(formOf(request), undefined);
-    if (request.path === '_history' && method === 'GET') return await this.#reading.histories(request);
+      return await this.#readHandlers.search(formOf(request), undefined);
+    if (request.path === '_history' && method === 'GET') return await this.#readHandlers.histories(request);
     if (!isSupportedType(type))
       throw new FhirError(404, {
         code: 'not-supported',
@@ -126,11 +131,11 @@ export class FhirRouter {
     if (method === 'POST' && last === '$validate') return validateOperation(request, type);
     if (method === 'POST' && last.startsWith('$'))
       return await this.#get({ ...request, query: operationParameters(request), method: 'GET' }, type, rest);
-    if (method === 'POST' && id === undefined) return await this.#changing.create(request, type);
+    if (method === 'POST' && id === undefined) return await this.#writeHandlers.create(request, type);
     if ((method === 'PUT' || method === 'PATCH') && rest.length <= 1)
-      return await this.#changing.update(request, type, id);
+      return await this.#writeHandlers.update(request, type, id);
     if (method === 'DELETE' && id !== undefined && rest.length === 1)
-      return await this.#changing.remove(request, type, id);
+      return await this.#writeHandlers.remove(request, type, id);
     throw new FhirError(405, {
       code: 'not-supported',
       diagnostics: `no ${method} at /${request.path.slice(0, 128)}`,
@@ -149,20 +154,20 @@ export class FhirRouter {
 
   async #get(request: FhirRequest, type: string, rest: readonly string[]): Promise<FhirResponse> {
     const [id, what, version] = rest;
-    if (id === undefined) return await this.#reading.search(request, type);
-    if (id === '_history' && what === undefined) return await this.#reading.histories(request, type);
+    if (id === undefined) return await this.#readHandlers.search(request, type);
+    if (id === '_history' && what === undefined) return await this.#readHandlers.histories(request, type);
     if (request.path === 'Patient/$everything')
-      return await everythingOperation(this.#reading, request, await this.#account.patients(request));
-    if (request.path === 'Observation/$lastn') return await lastNOperation(this.#reading, request);
+      return await everythingOperation(this.#readHandlers, request, await this.#account.patients(request));
+    if (request.path === 'Observation/$lastn') return await lastNOperation(this.#readHandlers, request);
     if (!ID.test(id)) throw new FhirError(404, { code: 'not-found', diagnostics: 'this is no id' });
-    if (what === undefined) return await this.#reading.read(request, type, id);
+    if (what === undefined) return await this.#readHandlers.read(request, type, id);
     if (what === '_history' && rest.length <= 3)
-      return await this.#reading.history(request, [type, id], version);
+      return await this.#readHandlers.history(request, [type, id], version);
     if (type === 'Patient' && rest.length === 2) {
-      if (what === '$everything') return await everythingOperation(this.#reading, request, [id]);
-      if (what === '$summary') return await this.#reading.summary(request, id);
-      if (isSupportedType(what)) return await this.#reading.search(request, what, id);
-      if (what === '*') return await this.#reading.search(request, undefined, id);
+      if (what === '$everything') return await everythingOperation(this.#readHandlers, request, [id]);
+      if (what === '$summary') return await this.#readHandlers.summary(request, id);
+      if (isSupportedType(what)) return await this.#readHandlers.search(request, what, id);
+      if (what === '*') return await this.#readHandlers.search(request, undefined, id);
     }
     throw new FhirError(404, {
       code: 'not-supported',

@@ -49,7 +49,7 @@ export interface GatewayInit {
   /** Port for HTTP on loopback; 0 for any. */
   readonly port: number;
   readonly mqttUrl?: string;
-  /** Between segments while somebody looks at the patient, and while nobody does, see `Pace`. */
+  /** Time between segments while somebody views the patient, and while nobody does; see `FlushPolicy`. */
   readonly segmentMs?: number;
   readonly quietMs?: number;
   /** How long after its end a day is compacted. */
@@ -98,13 +98,13 @@ export class Gateway {
   readonly #intake: Intake;
   readonly #lanes: Map<string, GatewayLane>;
   readonly #line: RoundRobin<GatewayLane>;
-  readonly #door: IntakeRouter;
+  readonly #router: IntakeRouter;
   readonly #http: HttpIntake;
   readonly #mqtt: MqttIntake | undefined;
   readonly #onFailure: NonNullable<GatewayInit['onFailure']>;
   readonly #onEnrolment: NonNullable<GatewayInit['onEnrolment']>;
   readonly #directory: string;
-  readonly #laneOf: (home: GatewayEnrolment) => GatewayLane;
+  readonly #laneOf: (enrolment: GatewayEnrolment) => GatewayLane;
   readonly #watch: EnrolmentWatcher | undefined;
   /** Lanes of which it was said that they are withdrawn. */
   readonly #withdrawn = new Set<GatewayLane>();
@@ -136,21 +136,21 @@ export class Gateway {
       ...(fetch === undefined ? {} : { fetch }),
       ...(onAnchored === undefined ? {} : { onAnchored }),
     };
-    this.#laneOf = (home) => new GatewayLane({ home, ...shared });
-    this.#lanes = new Map(homes.map((home) => [home.name, this.#laneOf(home)]));
+    this.#laneOf = (enrolment) => new GatewayLane({ enrolment, ...shared });
+    this.#lanes = new Map(homes.map((enrolment) => [enrolment.name, this.#laneOf(enrolment)]));
     this.#dropKeyless(leftOut);
     this.#watch = this.#watchOf(init, first.genesis);
     this.#intake = new Intake({ file: this.#file, now: () => this.#clock.now() });
     this.#line = new RoundRobin((lane) => this.#turn(lane));
-    this.#door = new IntakeRouter({
+    this.#router = new IntakeRouter({
       lanes: this.#lanes,
       intake: this.#intake,
       monotonic: () => sources.monotonic(),
       statusOf: (lane) => this.#statusOf([lane], lane.refusals),
     });
-    this.#http = new HttpIntake({ door: this.#door, port });
+    this.#http = new HttpIntake({ router: this.#router, port });
     if (mqttUrl !== undefined)
-      this.#mqtt = new MqttIntake({ door: this.#door, url: mqttUrl, clientId: this.#clientId() });
+      this.#mqtt = new MqttIntake({ router: this.#router, url: mqttUrl, clientId: this.#clientId() });
   }
 
   #watchOf(
@@ -164,12 +164,12 @@ export class Gateway {
       open,
       leftOut,
       served: () => new Set(this.#lanes.keys()),
-      take: (home) => {
-        if (!equalBytes(genesis, home.genesis)) throw new GatewayError('other-network');
-        const lane = this.#laneOf(home);
-        this.#lanes.set(home.name, lane);
+      take: (enrolment) => {
+        if (!equalBytes(genesis, enrolment.genesis)) throw new GatewayError('other-network');
+        const lane = this.#laneOf(enrolment);
+        this.#lanes.set(enrolment.name, lane);
         void lane.pollViewers(this.#ended.signal);
-        this.#onEnrolment({ kind: 'taken-up', enrolment: home.name });
+        this.#onEnrolment({ kind: 'taken-up', enrolment: enrolment.name });
       },
       onLeftOut: (enrolment, error) => this.#onEnrolment({ kind: 'left-out', enrolment, error }),
     });
@@ -231,7 +231,7 @@ export class Gateway {
   status(): GatewayStatus & { readonly enrolments: Readonly<Record<string, string | null>> } {
     const lanes = [...this.#lanes.values()];
     return {
-      ...this.#statusOf(lanes, this.#door.refusals),
+      ...this.#statusOf(lanes, this.#router.refusals),
       enrolments: Object.fromEntries(lanes.map(({ name, failure }) => [name, failure])),
     };
   }

@@ -19,7 +19,7 @@ const VIEWER_POLL_MS = 15_000;
 const WATCHED_MS = 60_000;
 
 export interface GatewayLaneInit extends FlushPolicyInit {
-  readonly home: GatewayEnrolment;
+  readonly enrolment: GatewayEnrolment;
   readonly backend: Backend;
   readonly file: QueueDatabase;
   readonly clock: GatewayClock;
@@ -46,43 +46,43 @@ export class GatewayLane {
   failure: string | null = null;
   readonly #directory: string;
   readonly #monotonic: () => number;
-  readonly #pace: FlushPolicy;
-  readonly #mark: EnrolmentFingerprint;
+  readonly #flushPolicy: FlushPolicy;
+  readonly #fingerprint: EnrolmentFingerprint;
   readonly #file: QueueDatabase;
   readonly #client: PhrClient;
   readonly #segmenter: Segmenter;
   readonly #sender: QueueUploader;
 
   constructor(init: GatewayLaneInit) {
-    const { home, backend, file, clock, fetch, onAnchored } = init;
-    this.name = home.name;
-    this.patient = toHex(home.patient);
-    this.#directory = home.directory;
-    this.#mark = new EnrolmentFingerprint(home.directory);
+    const { enrolment, backend, file, clock, fetch, onAnchored } = init;
+    this.name = enrolment.name;
+    this.patient = toHex(enrolment.patient);
+    this.#directory = enrolment.directory;
+    this.#fingerprint = new EnrolmentFingerprint(enrolment.directory);
     this.#monotonic = init.monotonic;
-    this.#pace = new FlushPolicy(init);
+    this.#flushPolicy = new FlushPolicy(init);
     this.queue = new EnrolmentQueue(file, {
-      name: home.name,
-      seal: new DiskCipher(home.keys.root),
-      recordIdOf: (nonce) => recordIdOf(home.patient, home.keys.id, nonce),
+      name: enrolment.name,
+      seal: new DiskCipher(enrolment.keys.root),
+      recordIdOf: (nonce) => recordIdOf(enrolment.patient, enrolment.keys.id, nonce),
     });
-    home.vault.newestHeight = Math.max(home.vault.newestHeight, this.queue.number('height') ?? 0);
+    enrolment.vault.newestHeight = Math.max(enrolment.vault.newestHeight, this.queue.number('height') ?? 0);
     this.#file = file;
-    this.#client = createGatewayClient(home, backend, fetch);
+    this.#client = createGatewayClient(enrolment, backend, fetch);
     // The sealed vault is written only once, at enrolment, so the verified members are kept in the queue file.
-    home.vault.trust ??= file.memberTrust(this.#client.chainId);
-    const epochs = new SourceEpochs(home.directory, home.keys.root);
-    this.secrets = new SourceSecrets(home.keys.root, (source) => epochs.epochOf(source));
+    enrolment.vault.trust ??= file.memberTrust(this.#client.chainId);
+    const epochs = new SourceEpochs(enrolment.directory, enrolment.keys.root);
+    this.secrets = new SourceSecrets(enrolment.keys.root, (source) => epochs.epochOf(source));
     const { queue } = this;
     // Not all gateways in the same minute.
-    const graceMs = Math.round(init.graceMs * (1 + (home.keys.id[0] ?? 0) / 256));
+    const graceMs = Math.round(init.graceMs * (1 + (enrolment.keys.id[0] ?? 0) / 256));
     this.#segmenter = new Segmenter({ queue, random: (length) => backend.random(length), graceMs });
     this.#sender = new QueueUploader({
       queue,
       client: this.#client,
       clock,
-      patient: home.patient,
-      writer: home.keys.id,
+      patient: enrolment.patient,
+      writer: enrolment.keys.id,
       settle: () => this.#segmenter.settle(clock.now()),
       ...(onAnchored === undefined ? {} : { onAnchored }),
     });
@@ -100,7 +100,7 @@ export class GatewayLane {
 
   /** False when its files are gone, or are another enrolment's by now. */
   get hasFiles(): boolean {
-    return this.#mark.isSame();
+    return this.#fingerprint.isSame();
   }
 
   /** Nothing of it waits. */
@@ -110,14 +110,14 @@ export class GatewayLane {
 
   /** Whether what has come is to be sealed now, see `FlushPolicy`. */
   get isDue(): boolean {
-    return this.#pace.isDue(this.#monotonic());
+    return this.#flushPolicy.isDue(this.#monotonic());
   }
 
   readonly onTaken = (readings: readonly FlaggedReading[]): void =>
-    this.#pace.addReadings(readings, this.#monotonic());
+    this.#flushPolicy.addReadings(readings, this.#monotonic());
 
   segment(nowMs: number): void {
-    this.#pace.flush(this.#monotonic(), () => this.#segmenter.cut(nowMs));
+    this.#flushPolicy.flush(this.#monotonic(), () => this.#segmenter.cut(nowMs));
   }
 
   /** What still waits of a day that is over goes into its object, and into no segment. */
@@ -133,7 +133,7 @@ export class GatewayLane {
     while (!signal.aborted && this.hasFiles) {
       const askedMs = this.#monotonic();
       const isWatched = await this.#client.records.isWatched({ signal }).catch(() => true);
-      this.#pace.isWatched = isWatched;
+      this.#flushPolicy.isWatched = isWatched;
       const pauseMs = isWatched ? WATCHED_MS : Math.max(0, VIEWER_POLL_MS - (this.#monotonic() - askedMs));
       await delay(pauseMs, undefined, { signal }).catch(() => undefined);
     }

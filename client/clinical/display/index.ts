@@ -2,10 +2,10 @@
  * What a person reads of a record: the one place that decides it, for pages, command line, summaries and exports.
  *
  * - `createRecordContext(resources, { nowMs })` reads a whole record once: whose it is, which version of a resource counts.
- * - `displayResource(resource, context)` turns one FHIR R4 resource into a `Reading`: plain data, in the record's own words with
+ * - `displayResource(resource, context)` turns one FHIR R4 resource into a `ResourceDisplay`: plain data, in the record's own words with
  *   ours named by key, so that it can go from a worker to a page.
  * - `buildPatientBanner(context)` is what stands above every page of a record, `buildKeyInformation(context)` the key information.
- * - `renderDisplayLine(reading, words)` prints it; `ENGLISH` has our words, another language the same keys.
+ * - `renderDisplayLine(display, words)` prints it; `ENGLISH_DISPLAY_MESSAGES` has our words, another language the same keys.
  */
 export { bannerLines, buildPatientBanner, type PatientBannerData } from './summary/patient-banner.ts';
 export {

@@ -49,11 +49,11 @@ export function headPhrase({ about, labels, statement, qualifiers, isSafe }: Res
  * A resource in one line: about whom, standing, statement, qualifiers, value, time. `Planned: Total hip replacement
  * (Left hip), 30-Dec-2026`; `Fetus: Heart rate: 158 beats/minute, 10-Dec-2026 08:00 UTC`.
  */
-export function renderDisplayLine(reading: ResourceDisplay, words: DisplayMessages): string {
-  const found = valuePhrase(reading);
-  const head = headPhrase(reading);
+export function renderDisplayLine(display: ResourceDisplay, words: DisplayMessages): string {
+  const found = valuePhrase(display);
+  const head = headPhrase(display);
   return renderPhraseInline(
-    joinPhrases([isEmptyPhrase(found) ? head : [head, ': ', found], timePhrase(reading.time)]),
+    joinPhrases([isEmptyPhrase(found) ? head : [head, ': ', found], timePhrase(display.time)]),
     words,
   );
 }

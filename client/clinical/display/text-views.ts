@@ -106,9 +106,9 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
 
 /** The key information, each line under the name of its section. */
 export const keyInformationLines = (context: RecordContext, words: DisplayMessages): string[] =>
-  buildKeyInformation(context).flatMap((holding) =>
-    keyInformationPhrases(holding).map((phrase) =>
-      renderPhraseInline([keyedPhrase(`section.${holding.section}`), ': ', phrase], words),
+  buildKeyInformation(context).flatMap((group) =>
+    keyInformationPhrases(group).map((phrase) =>
+      renderPhraseInline([keyedPhrase(`section.${group.section}`), ': ', phrase], words),
     ),
   );
 

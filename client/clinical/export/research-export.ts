@@ -31,15 +31,15 @@ const LAST_MS = 8.64e15;
  * its diagnosis, a modifier that nobody understands or its result in words, it would be another statement.
  */
 function preservesMeaning(resource: Resource, kept: Resource): boolean {
-  const [said, left] = [resource, kept].map((one) =>
+  const [display, left] = [resource, kept].map((one) =>
     displayResource(one, createRecordContext([one], { nowMs: LAST_MS })),
   ) as [ResourceDisplay, ResourceDisplay];
   const parts = [resource, ...objectsOf(resource['component'])];
   return (
-    said.isSafe &&
-    said.about === null &&
-    said.standing === left.standing &&
-    JSON.stringify(said.labels) === JSON.stringify(left.labels) &&
+    display.isSafe &&
+    display.about === null &&
+    display.standing === left.standing &&
+    JSON.stringify(display.labels) === JSON.stringify(left.labels) &&
     parts.every((part) => part['valueString'] === undefined)
   );
 }

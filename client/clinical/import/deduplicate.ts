@@ -12,15 +12,15 @@ const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0')
  */
 export async function* deduplicate(
   format: ImportFormat,
-  found: AsyncIterable<ParsedItem>,
-  reading: ByteCounter,
+  parsed: AsyncIterable<ParsedItem>,
+  counter: ByteCounter,
   { checkpoint, signal }: ImportOptions,
 ): AsyncGenerator<ImportItem> {
   if (checkpoint && checkpoint.format !== format) throw new RecordsError('checkpoint-mismatch');
   const seen = new DigestSet();
   let items = 0;
   let [high, low] = [0, 0];
-  for await (const one of found) {
+  for await (const one of parsed) {
     signal?.throwIfAborted();
     const digest = digest64(one.kind === 'record' ? (one.key ?? one.bytes) : `${one.line}/${one.code}`);
     const isNew = one.kind !== 'record' || seen.add(...digest);
@@ -33,7 +33,7 @@ export async function* deduplicate(
     }
     const mark: Checkpoint = { format, items, fingerprint: `${hex(high)}${hex(low)}` };
     const part = one.part === undefined ? {} : { part: one.part };
-    const place = { line: one.line, ...part, checkpoint: mark, bytesRead: reading.bytesRead };
+    const place = { line: one.line, ...part, checkpoint: mark, bytesRead: counter.bytesRead };
     if (one.kind === 'reject')
       yield {
         kind: 'reject',

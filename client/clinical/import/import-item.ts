@@ -164,20 +164,23 @@ export type ParsedItem =
       readonly part?: string;
     };
 
-/** What is told once with its count, however often a file repeats it. */
+/** Collects warnings, so that each is reported once with its count. */
 export class WarningCounter {
-  readonly #told = new Map<string, { line: number; code: RejectCode; about: RejectDetails; count: number }>();
+  readonly #warnings = new Map<
+    string,
+    { line: number; code: RejectCode; about: RejectDetails; count: number }
+  >();
 
   add(code: RejectCode, line: number, about: RejectDetails): void {
     const key = `${code}|${about.column ?? ''}|${about.unit ?? ''}`;
-    const told = this.#told.get(key);
-    if (told) told.count += 1;
-    else this.#told.set(key, { line, code, about, count: 1 });
+    const known = this.#warnings.get(key);
+    if (known) known.count += 1;
+    else this.#warnings.set(key, { line, code, about, count: 1 });
   }
 
   *take(): Generator<ParsedItem> {
-    for (const { line, code, about, count } of this.#told.values())
+    for (const { line, code, about, count } of this.#warnings.values())
       yield { kind: 'reject', line, code, about: { ...about, ...(count > 1 ? { count } : {}) } };
-    this.#told.clear();
+    this.#warnings.clear();
   }
 }

@@ -31,7 +31,7 @@ export async function openRecords(
   source: ByteSource | (() => ByteSource),
   options: OpenRecordsOptions,
 ): Promise<OpenedFile> {
-  const reading: ByteCounter = { bytesRead: 0 };
+  const counter: ByteCounter = { bytesRead: 0 };
   let reopen = typeof source === 'function' ? source : undefined;
   let file = await peek(typeof source === 'function' ? source() : source);
   let { name } = options;
@@ -47,11 +47,11 @@ export async function openRecords(
   }
   const format = kind === 'zip' ? kind : (options.format ?? kind);
   const named = { ...options, name };
-  const found =
+  const items =
     format === 'zip'
-      ? await openArchive(await rereadable(file.source, reopen, options.signal), named, reading)
-      : parseFile(format, file, named, reading);
-  return { format, items: deduplicate(format, filterByPeople(found, options), reading, options) };
+      ? await openArchive(await rereadable(file.source, reopen, options.signal), named, counter)
+      : parseFile(format, file, named, counter);
+  return { format, items: deduplicate(format, filterByPeople(items, options), counter, options) };
 }
 
 /** A function that reads a file from its beginning: first from the stream that is open, then by `reopen`. */
@@ -82,12 +82,12 @@ async function chunksOf(source: ByteSource): Promise<Uint8Array[]> {
 }
 
 async function* filterByPeople(
-  found: AsyncIterable<ParsedItem>,
+  items: AsyncIterable<ParsedItem>,
   { people, subject }: OpenRecordsOptions,
 ): AsyncGenerator<ParsedItem> {
   /** Files that belong to a document of somebody else. */
   const files = new Set<unknown>();
-  for await (const one of found) {
+  for await (const one of items) {
     const about = people && one.kind === 'record' ? subjectPatientId(one.resource) : undefined;
     // What an import writes itself is about whoever imports: its reader has sorted out whose it is.
     const isOwn = about === undefined || about === subject.replace(/^.*\//, '');

@@ -19,9 +19,9 @@ export interface OpenRecordsOptions extends TableImportOptions {
 }
 
 /** JSON in UTF-16, which some programs on Windows write, as the UTF-8 that it has to be. */
-async function* inUtf8(source: ByteSource, reading: ByteCounter): AsyncGenerator<Uint8Array> {
+async function* inUtf8(source: ByteSource, counter: ByteCounter): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
-  for await (const text of decodeTextStream(source, reading)) yield encoder.encode(text);
+  for await (const text of decodeTextStream(source, counter)) yield encoder.encode(text);
 }
 
 /** The items in a file of one format. */
@@ -29,35 +29,35 @@ export async function* parseFile(
   kind: Exclude<DetectedFormat, 'gzip' | 'zip'>,
   { source, head }: { readonly source: ByteSource; readonly head: Uint8Array },
   options: OpenRecordsOptions,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
   const hasHalves = head.subarray(0, 64).includes(0);
   switch (kind) {
     case 'bundle':
       return yield* hasHalves
-        ? parseFhirJson(inUtf8(source, reading), { bytesRead: 0 })
-        : parseFhirJson(source, reading);
+        ? parseFhirJson(inUtf8(source, counter), { bytesRead: 0 })
+        : parseFhirJson(source, counter);
     case 'ndjson':
       return yield* hasHalves
-        ? parseFhirNdjson(inUtf8(source, reading), { bytesRead: 0 })
-        : parseFhirNdjson(source, reading);
+        ? parseFhirNdjson(inUtf8(source, counter), { bytesRead: 0 })
+        : parseFhirNdjson(source, counter);
     case 'apple-health':
-      return yield* parseAppleHealthExport(source, options.subject, reading);
+      return yield* parseAppleHealthExport(source, options.subject, counter);
     case 'csv':
-      return yield* parseCsv(source, options, reading);
+      return yield* parseCsv(source, options, counter);
     case 'xlsx':
-      return yield* parseXlsx(source, options, reading);
+      return yield* parseXlsx(source, options, counter);
     case 'json':
       return yield* parseJsonTable(
-        hasHalves ? inUtf8(source, reading) : source,
+        hasHalves ? inUtf8(source, counter) : source,
         options,
-        hasHalves ? { bytesRead: 0 } : reading,
+        hasHalves ? { bytesRead: 0 } : counter,
       );
     case 'fhir-xml':
-      return yield* parseFhirJson([await convertFhirXml(source, reading)], { bytesRead: 0 });
+      return yield* parseFhirJson([await convertFhirXml(source, counter)], { bytesRead: 0 });
     case 'cda':
-      return yield* parseCda(source, options.subject, reading);
+      return yield* parseCda(source, options.subject, counter);
     case 'ecg':
-      return yield* parseAppleEcg(source, options.subject, reading);
+      return yield* parseAppleEcg(source, options.subject, counter);
   }
 }

@@ -20,11 +20,11 @@ export interface ResourcePreview {
 
 export function previewResource(resource: Resource): ResourcePreview {
   const { resourceType: type } = resource;
-  const reading = displayResource(resource);
-  const value = renderPhraseInline(reading.value, ENGLISH_DISPLAY_MESSAGES);
-  const time = textOf(resource['effectiveDateTime']) ?? reading.time?.start ?? reading.time?.end ?? undefined;
+  const display = displayResource(resource);
+  const value = renderPhraseInline(display.value, ENGLISH_DISPLAY_MESSAGES);
+  const time = textOf(resource['effectiveDateTime']) ?? display.time?.start ?? display.time?.end ?? undefined;
   return {
-    what: renderPhraseInline(reading.statement, ENGLISH_DISPLAY_MESSAGES),
+    what: renderPhraseInline(display.statement, ENGLISH_DISPLAY_MESSAGES),
     ...(measuredOf(resource) ?? (value === '' ? {} : { value })),
     ...(time === undefined ? {} : { time }),
     type,

@@ -140,27 +140,27 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
   if (isObject(resource)) collect(resource, '', 0, found);
   const type = resourceTypeOf(resource);
   const people = context.patient === undefined ? [] : [context.patient];
-  const reading = displayResource(
+  const display = displayResource(
     resource,
     createRecordContext([...people, resource], { nowMs: Date.now() }),
   );
   // What it is called, also where a reference or a contained resource has the name. People are not searched by theirs.
-  const isNamed = reading.kind !== 'person' && reading.kind !== 'other';
-  const texts = [...(isNamed ? ownWords(reading.statement) : []), ...found.texts].flatMap(wordsOf);
+  const isNamed = display.kind !== 'person' && display.kind !== 'other';
+  const texts = [...(isNamed ? ownWords(display.statement) : []), ...found.texts].flatMap(wordsOf);
   const named = [
     '*',
     `category:${context.category}`,
     `month:${context.month}`,
     ...(type === '' ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
-    ...flagKeywords(reading),
+    ...flagKeywords(display),
     ...found.codes,
   ];
   // Rows of samples take what is left beside names and a few words, and say it more coarsely when that is little.
   const max = Math.min(context.keywordsMax ?? KEYWORDS_MAX, KEYWORDS_MAX);
   const room = max - named.length - Math.min(texts.length, WORDS_BESIDE_SAMPLES);
   // A value that is void, of somebody else or not understood is no value of hers.
-  const isHers = reading.standing !== 'void' && reading.about === null && reading.isSafe;
+  const isHers = display.standing !== 'void' && display.about === null && display.isSafe;
   const buckets = type === 'Observation' && isHers ? numericBucketKeywords(resource, room) : [];
   return [...new Set([...named, ...buckets, ...texts].flatMap(normalised))].slice(0, max);
 }

@@ -1,6 +1,7 @@
 /**
- * `flagsOf`, kept for programs written against the first release. It does not share the rules in `reading/flags.ts`,
- * because those give different answers (for example, when there are several reference ranges) and continue to evolve.
+ * `flagsOf`, kept for programs written against the first release. It does not share the rules in
+ * display/measurements/flags.ts, because those give different answers (for example, when there are several reference
+ * ranges) and continue to evolve.
  */
 import { at, codingsOf, isObject, numberOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { convertUnit, measuredSignOf, ucumOf } from './units.ts';
@@ -63,7 +64,7 @@ function flagsOfPart(part: JsonObject): readonly Flag[] {
  * Flags of an Observation and its components, from the interpretation if there is one, otherwise from the reference
  * range, otherwise from the adult ranges of vital signs. The flags are a search aid, not a diagnosis.
  *
- * @deprecated Use `readingOf(observation).flags`, which considers age and sex and reports critical values.
+ * @deprecated Use `displayResource(observation).flags`, which considers age and sex and reports critical values.
  */
 export function flagsOf(observation: unknown): Flag[] {
   if (!isObject(observation)) return [];

@@ -46,7 +46,7 @@ export interface FhirAccount {
    * Must resolve before these resources leave the server: it writes their audit lines. An export always gets lines; an
    * opening does unless the record has one of the last hour.
    */
-  report(shown: readonly ResourceView[], action: 'open' | 'export', options: CallOptions): Promise<void>;
+  report(views: readonly ResourceView[], action: 'open' | 'export', options: CallOptions): Promise<void>;
   /** Registers whom a new Patient describes and gives her id (hex); absent where patients do that themselves. */
   readonly register?: (resource: Resource, place: string, options: CallOptions) => Promise<string>;
   /** Writes into this patient's record. */
@@ -156,7 +156,7 @@ export class PersonAccount implements FhirAccount {
   }
 
   async report(
-    shown: readonly ResourceView[],
+    views: readonly ResourceView[],
     action: 'open' | 'export',
     options: CallOptions,
   ): Promise<void> {
@@ -172,7 +172,7 @@ export class PersonAccount implements FhirAccount {
         batched,
       );
     };
-    await Promise.all([...Map.groupBy(shown, ({ patient }) => patient)].map(reportOne)).catch(
+    await Promise.all([...Map.groupBy(views, ({ patient }) => patient)].map(reportOne)).catch(
       (error: unknown) => {
         throw unreported(error);
       },

@@ -33,7 +33,7 @@ const OPENED_TOGETHER = 512;
 const ERASED_CHECK_MS = 60_000;
 
 interface Known {
-  readonly view: ChartView;
+  readonly chart: ChartView;
   /** Of the search that it was made from. */
   readonly mark: string;
   /** When it was true. */
@@ -68,7 +68,7 @@ export class ChartCache {
   /** What is there now, or was so long ago at most. @throws ClientError */
   view(scope: ChartScope, options: CallOptions, ageMs = 0): Promise<ChartView> {
     const known = this.#known.get(scope);
-    if (known !== undefined && performance.now() - known.atMs < ageMs) return Promise.resolve(known.view);
+    if (known !== undefined && performance.now() - known.atMs < ageMs) return Promise.resolve(known.chart);
     const mine = this.#refreshed.then(() => this.#refresh(scope, options));
     this.#refreshed = mine.catch(() => undefined);
     return mine;
@@ -94,7 +94,7 @@ export class ChartCache {
     const known = this.#known.get(scope);
     if (known?.mark === mark) {
       this.#known.set(scope, { ...known, atMs: seenMs() });
-      return { ...known.view, height };
+      return { ...known.chart, height };
     }
     const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
     for (let i = 0; i < fresh.length; i += OPENED_TOGETHER) {
@@ -103,9 +103,9 @@ export class ChartCache {
     }
     const kept = groupVersions(hits, this.#opened);
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
-    const view = { ...indexResources(all), height, isComplete: complete, lacksKeys: gap !== undefined };
-    this.#known.set(scope, { view, mark, atMs: seenMs() });
-    return view;
+    const chart = { ...indexResources(all), height, isComplete: complete, lacksKeys: gap !== undefined };
+    this.#known.set(scope, { chart, mark, atMs: seenMs() });
+    return chart;
   }
 
   /** A search finds an erased record until somebody tries to open it; here it was opened before. */
@@ -126,17 +126,17 @@ export function indexResources(whole: readonly ResourceView[]): Indexed {
   const all = whole.filter(({ isDeleted }) => !isDeleted);
   return {
     all,
-    byKey: new Map(whole.map((shown) => [shown.key, shown])),
-    byOwnKey: new Map(whole.flatMap((shown) => ownKeysOf(shown).map((key) => [key, shown] as const))),
+    byKey: new Map(whole.map((view) => [view.key, view])),
+    byOwnKey: new Map(whole.flatMap((view) => ownKeysOf(view).map((key) => [key, view] as const))),
     byType: Map.groupBy(all, ({ resource }) => resource.resourceType),
   };
 }
 
 /** As if the record held nothing else: no answer, condition or reference leads to the rest. */
-export function filterChartView(view: ChartView, isSeen: (type: string) => boolean): ChartView {
-  if ([...view.byType.keys()].every(isSeen)) return view;
-  const seen = [...view.byKey.values()].filter(({ resource }) => isSeen(resource.resourceType));
-  return { ...view, ...indexResources(seen) };
+export function filterChartView(chart: ChartView, isSeen: (type: string) => boolean): ChartView {
+  if ([...chart.byType.keys()].every(isSeen)) return chart;
+  const seen = [...chart.byKey.values()].filter(({ resource }) => isSeen(resource.resourceType));
+  return { ...chart, ...indexResources(seen) };
 }
 
 const ownKeysOf = ({ kept }: ResourceView): string[] =>

@@ -51,7 +51,7 @@ export class PatientMatcher {
   /** People register themselves; what others write of them is matched by their numbers. */
   person(resource: Resource, place: string): string {
     const known = this.#known(resource, place);
-    if (known !== undefined && !isSameBirthDate(resource, this.#shown(known)?.resource))
+    if (known !== undefined && !isSameBirthDate(resource, this.#patientView(known)?.resource))
       throw new FhirError(422, {
         code: 'conflict',
         diagnostics: `${place}: the patient with this identifier was born on another day`,
@@ -71,7 +71,7 @@ export class PatientMatcher {
     const patient = this.person(resource, place);
     return patient === this.#nameless || (this.#registered.has(resource) && this.#isUnnamed(patient))
       ? undefined
-      : this.#shown(patient);
+      : this.#patientView(patient);
   }
 
   #known(resource: Resource, place: string): string | undefined {
@@ -82,7 +82,7 @@ export class PatientMatcher {
     );
   }
 
-  #isUnnamed = (patient: string): boolean => this.#shown(patient)?.createdMs === 0;
+  #isUnnamed = (patient: string): boolean => this.#patientView(patient)?.createdMs === 0;
 
   /** By a reference such as `Patient/12` or `Patient?identifier=urn:hospital|7`. */
   at(reference: string, place: string): string | undefined {
@@ -103,7 +103,7 @@ export class PatientMatcher {
     return reference.startsWith(`${this.#base}/`) ? reference.slice(this.#base.length + 1) : reference;
   }
 
-  #shown = (patient: string): ResourceView | undefined =>
+  #patientView = (patient: string): ResourceView | undefined =>
     this.#people.get(patient)?.byKey.get(`Patient/${patient}`);
 }
 

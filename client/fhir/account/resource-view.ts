@@ -65,12 +65,12 @@ export function buildResourceViews(
   const self = `Patient/${patient}`;
   const keys = keysOf(standing, self, context);
   const refer = referencesIn(standing, keys, self, context);
-  const shown = standing.flatMap(([kept, resource]) => {
+  const views = standing.flatMap(([kept, resource]) => {
     const key = keys.get(kept) ?? '';
     // Several hospitals wrote down who she is: the newest word of it stands for all.
     return key === self && resource !== context.patient ? [] : [buildResourceView(patient, key, kept, refer)];
   });
-  return shown.some(({ key }) => key === self) ? shown : [placeholderPatient(patient), ...shown];
+  return views.some(({ key }) => key === self) ? views : [placeholderPatient(patient), ...views];
 }
 
 const newestOf = ({ versions }: StoredResource): StoredResourceVersion => {

@@ -48,13 +48,13 @@ interface ExportParameters {
 /** Exports of whole records in the background, as files: https://hl7.org/fhir/uv/bulkdata/export.html */
 export class BulkExports {
   readonly #account: FhirAccount;
-  readonly #reading: ReadHandlers;
+  readonly #readHandlers: ReadHandlers;
   readonly #jobs = new TokenStore<ExportJob>(KEPT_MS);
   readonly #running = new Set<ExportJob>();
 
-  constructor(account: FhirAccount, reading: ReadHandlers) {
+  constructor(account: FhirAccount, readHandlers: ReadHandlers) {
     this.#account = account;
-    this.#reading = reading;
+    this.#readHandlers = readHandlers;
   }
 
   /** Begins one. @throws FhirError */
@@ -95,7 +95,7 @@ export class BulkExports {
     const byType = new Map<string, Resource[]>();
     for (const [i, patient] of patients.entries()) {
       job.progress = `${i} of ${patients.length} patients`;
-      const { all: record, isComplete } = await this.#reading.patientChart(asker, patient);
+      const { all: record, isComplete } = await this.#readHandlers.patientChart(asker, patient);
       if (!isComplete) {
         const diagnostics = `some records of Patient/${patient} could not be read`;
         const outcome = operationOutcome([{ severity: 'warning', code: 'incomplete', diagnostics }]);

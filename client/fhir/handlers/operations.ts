@@ -42,7 +42,7 @@ const resourceIn = (body: JsonObject): unknown =>
 
 /** Whole records: http://hl7.org/fhir/R4/patient-operation-everything.html */
 export async function everythingOperation(
-  reading: ReadHandlers,
+  readHandlers: ReadHandlers,
   request: FhirRequest,
   patients: readonly string[],
 ): Promise<FhirResponse> {
@@ -51,23 +51,23 @@ export async function everythingOperation(
   const types = asked.get('_type')?.split(',');
   const query = parsePagingQuery(asked);
   const sinceMs = parseSince(asked);
-  const views = await Promise.all(patients.map((patient) => reading.patientChart(request, patient)));
+  const charts = await Promise.all(patients.map((patient) => readHandlers.patientChart(request, patient)));
   const isCared = caredBetween(asked.get('start'), asked.get('end'));
-  const isAsked = (shown: ResourceView): boolean =>
-    (types?.includes(shown.resource.resourceType) ?? true) &&
-    shown.updatedMs >= sinceMs &&
-    shown.createdMs <= (query.untilMs ?? Number.POSITIVE_INFINITY) &&
-    isCared(shown);
-  const all = views.flatMap((view) => view.all).filter(isAsked);
+  const isAsked = (view: ResourceView): boolean =>
+    (types?.includes(view.resource.resourceType) ?? true) &&
+    view.updatedMs >= sinceMs &&
+    view.createdMs <= (query.untilMs ?? Number.POSITIVE_INFINITY) &&
+    isCared(view);
+  const all = charts.flatMap((chart) => chart.all).filter(isAsked);
   const paged = asked.has('_count') ? query : { ...query, count: all.length };
   const matches = all.slice(paged.offset, paged.offset + paged.count);
-  await reading.auditReads(matches, request);
+  await readHandlers.auditReads(matches, request);
   const found = { matches, included: [], total: all.length, untilMs: query.untilMs ?? latestUpdateMs(all) };
-  return { status: 200, resource: searchBundle(request, paged, found, views, Date.now()) };
+  return { status: 200, resource: searchBundle(request, paged, found, charts, Date.now()) };
 }
 
 /** By the date that a search of its type takes; what has none is there whenever. */
-function caredBetween(start: string | null, end: string | null): (shown: ResourceView) => boolean {
+function caredBetween(start: string | null, end: string | null): (view: ResourceView) => boolean {
   const bounds = [start && `ge${start}`, end && `le${end}`].filter((bound) => typeof bound === 'string');
   return ({ resource }) => {
     const date = searchParametersFor(resource.resourceType).get('date');
@@ -77,14 +77,17 @@ function caredBetween(start: string | null, end: string | null): (shown: Resourc
 }
 
 /** The last results of each code: http://hl7.org/fhir/R4/observation-operation-lastn.html */
-export async function lastNOperation(reading: ReadHandlers, request: FhirRequest): Promise<FhirResponse> {
+export async function lastNOperation(
+  readHandlers: ReadHandlers,
+  request: FhirRequest,
+): Promise<FhirResponse> {
   const parameters = new URLSearchParams(request.query);
   const max = parameters.get('max') ?? '1';
   if (!/^[1-9]\d{0,3}$/.test(max))
     throw new FhirError(400, { code: 'value', diagnostics: 'max takes a number', expression: 'max' });
   parameters.delete('max');
   if (!parameters.has('_sort')) parameters.set('_sort', '-date');
-  const { found, query, views } = await reading.searchAll(request, 'Observation', parameters);
+  const { found, query, charts } = await readHandlers.searchAll(request, 'Observation', parameters);
   const counts = new Map<string, number>();
   const code = searchParametersFor('Observation').get('code');
   const matches = found.filter(({ resource, patient }) => {
@@ -93,10 +96,10 @@ export async function lastNOperation(reading: ReadHandlers, request: FhirRequest
     counts.set(name, (counts.get(name) ?? 0) + 1);
     return (counts.get(name) ?? 0) <= Number(max);
   });
-  await reading.auditReads(matches, request);
+  await readHandlers.auditReads(matches, request);
   const last = { matches, included: [], total: matches.length, untilMs: latestUpdateMs(matches) };
   return {
     status: 200,
-    resource: searchBundle(request, { ...query, count: matches.length, offset: 0 }, last, views, Date.now()),
+    resource: searchBundle(request, { ...query, count: matches.length, offset: 0 }, last, charts, Date.now()),
   };
 }

@@ -34,7 +34,7 @@ const notFound = (key: string): FhirError =>
 interface AllMatches {
   readonly query: FhirSearchQuery;
   readonly found: readonly ResourceView[];
-  readonly views: readonly ChartView[];
+  readonly charts: readonly ChartView[];
 }
 
 /** Answers that change nothing. */
@@ -46,15 +46,15 @@ export class ReadHandlers {
   }
 
   /** Writes the audit lines that are due before these resources go into an answer. @throws FhirError 403, ClientError */
-  async auditReads(shown: readonly ResourceView[], options: CallOptions): Promise<void> {
-    await this.#account.report(shown, 'open', options);
+  async auditReads(views: readonly ResourceView[], options: CallOptions): Promise<void> {
+    await this.#account.report(views, 'open', options);
   }
 
   /** By `Type/id`. @throws FhirError 404, 410 */
   async find(type: string, id: string, options: FhirCaller): Promise<ResourceView> {
-    const shown = await this.findIncludingDeleted(type, id, options);
-    if (shown === undefined) throw notFound(`${type}/${id}`);
-    if (!shown.isDeleted) return shown;
+    const view = await this.findIncludingDeleted(type, id, options);
+    if (view === undefined) throw notFound(`${type}/${id}`);
+    if (!view.isDeleted) return view;
     throw new FhirError(410, { code: 'deleted', diagnostics: `${type}/${id} was deleted` });
   }
 
@@ -70,11 +70,11 @@ export class ReadHandlers {
     // An id that a program chose stands in the records alone.
     const isChosen = owner === undefined && type !== 'Patient';
     const among = isChosen ? patients : patients.filter((patient) => patient === owner);
-    const views = await this.#account.views(among, 'all', options);
-    const [shown] = [...views.values()]
+    const charts = await this.#account.views(among, 'all', options);
+    const [view] = [...charts.values()]
       .flatMap(({ byKey }) => byKey.get(key) ?? [])
       .toSorted((a, b) => b.updatedMs - a.updatedMs);
-    return shown;
+    return view;
   }
 
   /** Most ids are those of a first record, and the ledger says whose record that is. */
@@ -94,9 +94,9 @@ export class ReadHandlers {
     asker: FhirCaller,
     how: ScopeInteraction = 's',
   ): Promise<ReadonlyMap<string, ChartView>> {
-    const views = await this.#account.views(patients, scope, asker);
+    const charts = await this.#account.views(patients, scope, asker);
     const isSeen = (type: string): boolean => asker.access.allows(type, how);
-    return new Map([...views].map(([patient, view]) => [patient, filterChartView(view, isSeen)]));
+    return new Map([...charts].map(([patient, chart]) => [patient, filterChartView(chart, isSeen)]));
   }
 
   async read(request: FhirRequest, type: string, id: string): Promise<FhirResponse> {
@@ -106,9 +106,9 @@ export class ReadHandlers {
     // Who was told of somebody may read who that is.
     if (!isHolder || !request.access.knowsUser) request.access.require(type, 'r');
     if (isHolder && type === 'Practitioner') return { status: 200, resource: holder };
-    const shown = await this.find(type, id, request);
-    await this.auditReads([shown], request);
-    const { resource } = shown;
+    const view = await this.find(type, id, request);
+    await this.auditReads([view], request);
+    const { resource } = view;
     if (wantsRawBinary(request, type)) return rawBinaryResponse(resource);
     return request.header('if-none-match') === etagOf(resource)
       ? { status: 304, headers: { etag: etagOf(resource) } }
@@ -117,17 +117,17 @@ export class ReadHandlers {
 
   async history(request: FhirRequest, [type, id]: [string, string], version?: string): Promise<FhirResponse> {
     request.access.require(type, 'r');
-    const shown = await this.findIncludingDeleted(type, id, request);
-    if (shown === undefined) throw notFound(`${type}/${id}`);
-    await this.auditReads([shown], request);
+    const view = await this.findIncludingDeleted(type, id, request);
+    if (view === undefined) throw notFound(`${type}/${id}`);
+    await this.auditReads([view], request);
     if (version !== undefined) {
-      const one = /^\d{1,6}$/.test(version) ? buildVersionView(shown, Number(version)) : undefined;
-      if (one === undefined) throw notFound(`${shown.key}/_history/${version}`);
+      const one = /^\d{1,6}$/.test(version) ? buildVersionView(view, Number(version)) : undefined;
+      if (one === undefined) throw notFound(`${view.key}/_history/${version}`);
       return resourceResponse(one);
     }
     return {
       status: 200,
-      resource: historyBundle(request, versionsOf(shown), parsePagingQuery(request.query)),
+      resource: historyBundle(request, versionsOf(view), parsePagingQuery(request.query)),
     };
   }
 
@@ -136,15 +136,15 @@ export class ReadHandlers {
     request.access.require(type ?? '*', 'r');
     const query = parsePagingQuery(request.query);
     const sinceMs = parseSince(request.query);
-    const views = await this.#views(await this.#account.patients(request), 'all', request, 'r');
-    const all = [...views.values()]
+    const charts = await this.#views(await this.#account.patients(request), 'all', request, 'r');
+    const all = [...charts.values()]
       .flatMap(({ byKey }) => [...byKey.values()])
       .filter(({ resource }) => type === undefined || resource.resourceType === type)
       .flatMap(versionsOf)
       .filter(({ timeMs }) => timeMs >= sinceMs && timeMs <= (query.untilMs ?? Number.POSITIVE_INFINITY));
-    const meta = proofTagOf([...views.values()]);
-    const resource = { ...historyBundle(request, all, query), ...(views.size === 0 ? {} : { meta }) };
-    await this.#reportEntries(resource, [...views.values()], request);
+    const meta = proofTagOf([...charts.values()]);
+    const resource = { ...historyBundle(request, all, query), ...(charts.size === 0 ? {} : { meta }) };
+    await this.#reportEntries(resource, [...charts.values()], request);
     return { status: 200, resource };
   }
 
@@ -153,8 +153,8 @@ export class ReadHandlers {
     request.access.require(type, 's');
     const query = { ...parseFhirSearch(type, parameters, false), count: Number.POSITIVE_INFINITY, offset: 0 };
     const patients = await this.#patientsFor(query, undefined, request);
-    const views = await this.#views(patients, 'all', request);
-    return { query, found: searchCharts(views, query).matches, views: [...views.values()] };
+    const charts = await this.#views(patients, 'all', request);
+    return { query, found: searchCharts(charts, query).matches, charts: [...charts.values()] };
   }
 
   /**
@@ -173,10 +173,10 @@ export class ReadHandlers {
     const isAboutOthers = query.filters.some(({ chained }) => chained !== undefined);
     const isPerson = type === 'Patient' && query.includes.length + query.reverse.length === 0;
     const scope = isPerson && !isAboutOthers ? 'person' : 'all';
-    const views = await this.#views(patients, scope, request);
-    const found = searchCharts(views, query, others);
+    const charts = await this.#views(patients, scope, request);
+    const found = searchCharts(charts, query, others);
     await this.auditReads([...found.matches, ...found.included], request);
-    return { status: 200, resource: searchBundle(request, query, found, views.values(), Date.now()) };
+    return { status: 200, resource: searchBundle(request, query, found, charts.values(), Date.now()) };
   }
 
   /** A search that names patients opens no other record. */
@@ -199,19 +199,19 @@ export class ReadHandlers {
   async summary(request: FhirRequest, patient: string): Promise<FhirResponse> {
     // A summary of a part would say of the rest that nothing is known.
     request.access.require('*', 'r');
-    const view = await this.patientChart(request, patient);
-    const resource = patientSummaryBundle(request.publicBase, patient, view, Date.now());
-    await this.#reportEntries(resource, [view], { ...request, base: request.publicBase });
+    const chart = await this.patientChart(request, patient);
+    const resource = patientSummaryBundle(request.publicBase, patient, chart, Date.now());
+    await this.#reportEntries(resource, [chart], { ...request, base: request.publicBase });
     return { status: 200, resource };
   }
 
   /** Reports the resources of these views that a Bundle has as entries. */
-  async #reportEntries(bundle: Resource, views: readonly ChartView[], request: FhirRequest): Promise<void> {
+  async #reportEntries(bundle: Resource, charts: readonly ChartView[], request: FhirRequest): Promise<void> {
     const keys = objectsOf(bundle['entry']).map(
       ({ fullUrl }) => textOf(fullUrl)?.slice(request.base.length + 1) ?? '',
     );
     await this.auditReads(
-      views.flatMap(({ byKey }) => keys.flatMap((key) => byKey.get(key) ?? [])),
+      charts.flatMap(({ byKey }) => keys.flatMap((key) => byKey.get(key) ?? [])),
       request,
     );
   }
@@ -219,9 +219,9 @@ export class ReadHandlers {
   /** All of a patient's record that the caller may read. @throws FhirError 404 */
   async patientChart(asker: FhirCaller, patient: string): Promise<ChartView> {
     if (!(await this.#account.patients(asker)).includes(patient)) throw notFound(`Patient/${patient}`);
-    const view = (await this.#views([patient], 'all', asker, 'r')).get(patient);
-    if (view === undefined) throw notFound(`Patient/${patient}`);
-    return view;
+    const chart = (await this.#views([patient], 'all', asker, 'r')).get(patient);
+    if (chart === undefined) throw notFound(`Patient/${patient}`);
+    return chart;
   }
 }
 
@@ -252,10 +252,10 @@ export function parseSince(parameters: URLSearchParams): number {
   throw new FhirError(400, { code: 'value', diagnostics: '_since takes a time', expression: '_since' });
 }
 
-const versionsOf = (shown: ResourceView): HistoryVersion[] =>
-  shown.kept.versions.flatMap(({ timeMs }, i) => {
-    const resource = buildVersionView(shown, i + 1);
-    return resource === undefined ? [] : [{ key: shown.key, version: i + 1, timeMs, resource }];
+const versionsOf = (view: ResourceView): HistoryVersion[] =>
+  view.kept.versions.flatMap(({ timeMs }, i) => {
+    const resource = buildVersionView(view, i + 1);
+    return resource === undefined ? [] : [{ key: view.key, version: i + 1, timeMs, resource }];
   });
 
 function namesPatients(type: string, { parameter, modifier, chained, values }: FhirSearchFilter): boolean {

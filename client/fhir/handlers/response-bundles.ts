@@ -23,10 +23,10 @@ export function searchBundle(
   place: Place,
   query: FhirSearchQuery,
   found: SearchMatches,
-  views: Iterable<ChartView>,
+  charts: Iterable<ChartView>,
   nowMs: number,
 ): Resource {
-  const all = [...views];
+  const all = [...charts];
   const notes: OutcomeIssue[] = query.ignored.map((name) => ({
     severity: 'warning',
     code: 'not-supported',
@@ -37,8 +37,8 @@ export function searchBundle(
     notes.push({ severity: 'warning', code: 'processing', diagnostics: 'there may be more than was found' });
   const { base } = place;
   const entry = [
-    ...found.matches.map((shown) => entryOf(base, shown, subsetResource(shown.resource, query), 'match')),
-    ...found.included.map((shown) => entryOf(base, shown, shown.resource, 'include')),
+    ...found.matches.map((view) => entryOf(base, view, subsetResource(view.resource, query), 'match')),
+    ...found.included.map((view) => entryOf(base, view, view.resource, 'include')),
     ...(notes.length === 0 ? [] : [{ resource: operationOutcome(notes), search: { mode: 'outcome' } }]),
   ];
   return {
@@ -53,10 +53,10 @@ export function searchBundle(
 }
 
 /** The part of a Bundle's `meta` that says whether these records were read completely. */
-export function proofTagOf(views: readonly ChartView[]): { tag?: readonly object[] } {
-  if (views.length === 0) return {};
-  const height = Math.min(...views.map((view) => view.height));
-  const proof = views.every(({ isComplete }) => isComplete)
+export function proofTagOf(charts: readonly ChartView[]): { tag?: readonly object[] } {
+  if (charts.length === 0) return {};
+  const height = Math.min(...charts.map((chart) => chart.height));
+  const proof = charts.every(({ isComplete }) => isComplete)
     ? { code: 'complete', display: `All that was anchored up to block ${height} was searched, by proof` }
     : { code: 'incomplete', display: 'There may be more' };
   return { tag: [{ system: PROOF_SYSTEM, ...proof }] };
@@ -114,17 +114,17 @@ export function historyBundle(
 export function patientSummaryBundle(
   base: string,
   patient: string,
-  view: ChartView,
+  chart: ChartView,
   nowMs: number,
 ): Resource {
   // A summary is read as a statement about the whole patient, and few readers look at tags.
-  if (!view.isComplete)
+  if (!chart.isComplete)
     throw new FhirError(409, {
       code: 'incomplete',
       diagnostics:
         'some records of this patient cannot be read, so a summary could omit something important; $everything returns the rest',
     });
-  const entries = view.all.map(({ key, resource }) => ({
+  const entries = chart.all.map(({ key, resource }) => ({
     fullUrl: `${base}/${key}`,
     // Who reads values wants numbers, not how they were written.
     resource: JSON.parse(JSON.stringify(resource)) as Resource,

@@ -23,12 +23,12 @@ const isDraft = (outcome: Outcome): outcome is ResourceDraft => 'place' in outco
 
 /** A Bundle of calls: http://hl7.org/fhir/R4/http.html#transaction */
 export class TransactionHandler {
-  readonly #changing: WriteHandlers;
+  readonly #writeHandlers: WriteHandlers;
   /** One call of a Bundle that writes nothing new. */
   readonly #answer: Answer;
 
-  constructor(changing: WriteHandlers, answer: Answer) {
-    this.#changing = changing;
+  constructor(writeHandlers: WriteHandlers, answer: Answer) {
+    this.#writeHandlers = writeHandlers;
     this.#answer = answer;
   }
 
@@ -62,7 +62,7 @@ export class TransactionHandler {
     const written = await this.#write(drafts, request, isWhole);
     // Who deletes something and creates the same anew wants to have it.
     const kept = new Set(
-      [...written.values()].flatMap((one) => ('isKnown' in one && one.isKnown ? one.shown.key : [])),
+      [...written.values()].flatMap((one) => ('isKnown' in one && one.isKnown ? one.view.key : [])),
     );
     const response = [];
     for (const [i, one] of entries.entries()) {
@@ -88,11 +88,17 @@ export class TransactionHandler {
     const [type = '', id, ...rest] = path.split('/');
     const common = { type, place, ...(fullUrl === undefined ? {} : { fullUrl }) };
     if (method === 'POST' && id === undefined)
-      return await this.#changing.newDraft(request, { ...common, value, ifNoneExist });
+      return await this.#writeHandlers.newDraft(request, { ...common, value, ifNoneExist });
     if (method === 'PUT' && rest.length === 0)
-      return await this.#changing.changedDraft(request, { ...common, change: { value }, id, query, ifMatch });
+      return await this.#writeHandlers.changedDraft(request, {
+        ...common,
+        change: { value },
+        id,
+        query,
+        ifMatch,
+      });
     if (method === 'PATCH' && rest.length === 0)
-      return await this.#changing.changedDraft(request, {
+      return await this.#writeHandlers.changedDraft(request, {
         ...common,
         change: { operations: patchIn(value, place) },
         id,
@@ -101,7 +107,7 @@ export class TransactionHandler {
       });
     // It comes last, so whether it may be is known before anything is written.
     if (method === 'DELETE' && id !== undefined && isWhole)
-      await this.#changing.removable(callOf(request, entry), type, id);
+      await this.#writeHandlers.removable(callOf(request, entry), type, id);
     if (method === 'GET' || method === 'HEAD' || method === 'DELETE') return { status: 0 };
     throw new FhirError(400, {
       code: 'not-supported',
@@ -118,7 +124,7 @@ export class TransactionHandler {
     const together = async (
       some: readonly ResourceDraft[],
     ): Promise<[ResourceDraft, ResourceWriteResult | FhirResponse][]> => {
-      const written = await this.#changing.write(some, request);
+      const written = await this.#writeHandlers.write(some, request);
       return some.flatMap((draft, i) => (written[i] === undefined ? [] : [[draft, written[i]]]));
     };
     if (isWhole) return new Map(await together(drafts));
@@ -219,16 +225,16 @@ function writtenEntry(
 ): object {
   if (written === undefined) throw new Error('nothing came of a draft');
   if ('status' in written) return answeredEntry(written);
-  const { shown } = written;
+  const { view } = written;
   const status = writeStatusCode(draft, written);
   return {
-    fullUrl: `${request.base}/${shown.key}`,
-    ...(shouldReturnResource(request, shown.resource.resourceType) ? { resource: shown.resource } : {}),
+    fullUrl: `${request.base}/${view.key}`,
+    ...(shouldReturnResource(request, view.resource.resourceType) ? { resource: view.resource } : {}),
     response: {
       status: status === 201 ? '201 Created' : '200 OK',
-      location: locationHeader(request.base, shown),
-      etag: etagOf(shown.resource),
-      lastModified: new Date(shown.updatedMs).toISOString(),
+      location: locationHeader(request.base, view),
+      etag: etagOf(view.resource),
+      lastModified: new Date(view.updatedMs).toISOString(),
     },
   };
 }

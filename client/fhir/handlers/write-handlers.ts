@@ -29,13 +29,13 @@ export type ResourceChange = { readonly value: unknown } | { readonly operations
 /** Calls that write. */
 export class WriteHandlers {
   readonly #account: FhirAccount;
-  readonly #reading: ReadHandlers;
-  readonly #writing: ResourceWriter;
+  readonly #readHandlers: ReadHandlers;
+  readonly #writer: ResourceWriter;
 
-  constructor(account: FhirAccount, reading: ReadHandlers) {
+  constructor(account: FhirAccount, readHandlers: ReadHandlers) {
     this.#account = account;
-    this.#reading = reading;
-    this.#writing = new ResourceWriter(account);
+    this.#readHandlers = readHandlers;
+    this.#writer = new ResourceWriter(account);
   }
 
   async create(request: FhirRequest, type: string): Promise<FhirResponse> {
@@ -67,17 +67,17 @@ export class WriteHandlers {
   }
 
   async #answer(request: FhirRequest, draft: ResourceDraft): Promise<FhirResponse> {
-    const [written] = await this.#writing.write([draft], request);
+    const [written] = await this.#writer.write([draft], request);
     if (written === undefined) throw new Error('nothing came of a draft');
-    const { resource } = written.shown;
-    const location = locationHeader(request.base, written.shown);
+    const { resource } = written.view;
+    const location = locationHeader(request.base, written.view);
     const answer = resourceResponse(resource, writeStatusCode(draft, written), { location });
     if (shouldReturnResource(request, resource.resourceType)) return answer;
     return { status: answer.status, headers: answer.headers ?? {} };
   }
 
   write(drafts: readonly ResourceDraft[], request: FhirRequest): Promise<ResourceWriteResult[]> {
-    return this.#writing.write(drafts, request);
+    return this.#writer.write(drafts, request);
   }
 
   /** @throws FhirError 412 when more than one fits the condition */
@@ -91,7 +91,7 @@ export class WriteHandlers {
     const existing =
       ifNoneExist === undefined ? undefined : await this.#one(request, type, ifNoneExist, place);
     if (existing !== undefined && shouldReturnResource(request, type))
-      await this.#reading.auditReads([existing], request);
+      await this.#readHandlers.auditReads([existing], request);
     return {
       resource,
       place,
@@ -120,8 +120,8 @@ export class WriteHandlers {
     const replaces =
       id === undefined
         ? await this.#one(request, type, query, place)
-        : await this.#reading[isPatch ? 'find' : 'findIncludingDeleted'](type, id, request);
-    if (isPatch && replaces !== undefined) await this.#reading.auditReads([replaces], request);
+        : await this.#readHandlers[isPatch ? 'find' : 'findIncludingDeleted'](type, id, request);
+    if (isPatch && replaces !== undefined) await this.#readHandlers.auditReads([replaces], request);
     const resource = given ?? requireValidResource(patchedBy(change, replaces, place), type, place);
     if (replaces === undefined) request.access.require(type, 'c');
     if (id !== undefined && resource['id'] !== id)
@@ -150,7 +150,7 @@ export class WriteHandlers {
     const parameters = new URLSearchParams(query.replace(/^[^?]*\?/, ''));
     if (parameters.size === 0)
       throw new FhirError(412, { code: 'invalid', diagnostics: `${place}: the condition is empty` });
-    const { found } = await this.#reading.searchAll(request, type, parameters);
+    const { found } = await this.#readHandlers.searchAll(request, type, parameters);
     if (found.length > 1)
       throw new FhirError(412, {
         code: 'multiple-matches',
@@ -162,7 +162,7 @@ export class WriteHandlers {
   /** Erased for good by the patient; others mark it as entered in error, and it is seen here no more. */
   async remove(request: FhirRequest, type: string, id: string): Promise<FhirResponse> {
     const { patient, records, draft } = await this.removable(request, type, id);
-    if (draft !== undefined) await this.#writing.write([draft], request);
+    if (draft !== undefined) await this.#writer.write([draft], request);
     if (records.length > 0)
       await this.#account.clientFor(patient).erasure.erase(fromHex(patient), records, request);
     return { status: 204 };
@@ -175,19 +175,19 @@ export class WriteHandlers {
     id: string,
   ): Promise<{ patient: string; records: Uint8Array[]; draft?: ResourceDraft }> {
     request.access.require(type, 'd');
-    const shown = await this.#reading.find(type, id, request).catch((error: unknown) => {
+    const view = await this.#readHandlers.find(type, id, request).catch((error: unknown) => {
       if (error instanceof FhirError && error.status === 410) return undefined;
       throw error;
     });
-    if (shown === undefined) return { patient: '', records: [] };
-    requireVersion(request.header('if-match'), shown, shown.key);
-    const records = shown.kept.versions.flatMap(({ hit }) => hit?.recordId ?? []);
-    const { patient } = shown;
+    if (view === undefined) return { patient: '', records: [] };
+    requireVersion(request.header('if-match'), view, view.key);
+    const records = view.kept.versions.flatMap(({ hit }) => hit?.recordId ?? []);
+    const { patient } = view;
     if (patient === toHex(this.#account.clientFor(patient).keys.id) && records.length > 0)
       return { patient, records };
-    const resource = markDeleted(shown.resource);
+    const resource = markDeleted(view.resource);
     if (resource !== undefined)
-      return { patient, records: [], draft: { resource, replaces: shown, place: type } };
+      return { patient, records: [], draft: { resource, replaces: view, place: type } };
     throw new FhirError(403, {
       code: 'forbidden',
       diagnostics: `only the patient deletes a ${type}: it can not be marked as entered in error`,
@@ -204,9 +204,9 @@ function patchedBy(change: ResourceChange, replaces: ResourceView | undefined, p
 }
 
 /** @throws FhirError when the caller knows another version than what is there */
-function requireVersion(ifMatch: string | undefined, shown: ResourceView | undefined, place: string): void {
+function requireVersion(ifMatch: string | undefined, view: ResourceView | undefined, place: string): void {
   if (ifMatch === undefined) return;
-  const version = shown && etagOf(shown.resource);
+  const version = view && etagOf(view.resource);
   if (version !== undefined && ifMatch.replace(/^W\//, '').replaceAll('"', '') === version.slice(3, -1))
     return;
   throw new FhirError(412, {

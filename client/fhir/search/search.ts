@@ -24,43 +24,43 @@ export interface SearchMatches {
   readonly untilMs: number;
 }
 
-type ResourcePredicate = (shown: ResourceView) => boolean;
+type ResourcePredicate = (view: ResourceView) => boolean;
 
 /**
  * Searches what these records hold, as http://hl7.org/fhir/R4/search.html says.
  * @param others the same question about further types @throws FhirError
  */
 export function searchCharts(
-  views: ReadonlyMap<string, ChartView>,
+  charts: ReadonlyMap<string, ChartView>,
   query: FhirSearchQuery,
   others: readonly FhirSearchQuery[] = [],
 ): SearchMatches {
   const all = [query, ...others];
-  const found = all.flatMap((one) => matchesOf(views, one));
+  const found = all.flatMap((one) => matchesOf(charts, one));
   const sorted = found.toSorted(orderOf(new Map(all.map(({ type, sort }) => [type, sort]))));
   const isCounted = query.summary === 'count';
   const matches = isCounted ? [] : sorted.slice(query.offset, query.offset + query.count);
-  const included = includedBy(views, matches, query);
+  const included = includedBy(charts, matches, query);
   return { matches, included, total: found.length, untilMs: query.untilMs ?? latestUpdateMs(found) };
 }
 
 function matchesOf(
-  views: ReadonlyMap<string, ChartView>,
+  charts: ReadonlyMap<string, ChartView>,
   { type, filters, untilMs }: FhirSearchQuery,
 ): ResourceView[] {
-  const tests = filters.map((filter) => filterPredicate(views, filter));
-  const all = [...views.values()].flatMap(({ byType }) => byType.get(type) ?? []);
-  return (views.size > 1 ? uniqueResources(all) : all).filter(
-    (shown) => shown.createdMs <= (untilMs ?? Number.POSITIVE_INFINITY) && tests.every((test) => test(shown)),
+  const tests = filters.map((filter) => filterPredicate(charts, filter));
+  const all = [...charts.values()].flatMap(({ byType }) => byType.get(type) ?? []);
+  return (charts.size > 1 ? uniqueResources(all) : all).filter(
+    (view) => view.createdMs <= (untilMs ?? Number.POSITIVE_INFINITY) && tests.every((test) => test(view)),
   );
 }
 
 /** What is about nobody can lie in several records under one id: the newest counts. */
 function uniqueResources(all: readonly ResourceView[]): ResourceView[] {
   const byKey = new Map<string, ResourceView>();
-  for (const shown of all) {
-    const other = byKey.get(shown.key);
-    if (other === undefined || other.updatedMs < shown.updatedMs) byKey.set(shown.key, shown);
+  for (const view of all) {
+    const other = byKey.get(view.key);
+    if (other === undefined || other.updatedMs < view.updatedMs) byKey.set(view.key, view);
   }
   return [...byKey.values()];
 }
@@ -70,7 +70,7 @@ export const latestUpdateMs = (all: readonly ResourceView[]): number =>
 
 /** The resource that a reference of this record leads to. */
 const resolveReference = (
-  views: ReadonlyMap<string, ChartView>,
+  charts: ReadonlyMap<string, ChartView>,
   from: ResourceView,
   reference: unknown,
 ): ResourceView | undefined => {
@@ -78,14 +78,17 @@ const resolveReference = (
     typeof reference === 'object' && reference !== null && 'reference' in reference
       ? reference.reference
       : undefined;
-  const there = typeof key === 'string' ? views.get(from.patient)?.byKey.get(key) : undefined;
+  const there = typeof key === 'string' ? charts.get(from.patient)?.byKey.get(key) : undefined;
   return there?.isDeleted === true ? undefined : there;
 };
 
 const referencesOf = ({ resource }: ResourceView, parameter: SearchParameter): unknown[] =>
   parameterValues(resource, parameter);
 
-function filterPredicate(views: ReadonlyMap<string, ChartView>, filter: FhirSearchFilter): ResourcePredicate {
+function filterPredicate(
+  charts: ReadonlyMap<string, ChartView>,
+  filter: FhirSearchFilter,
+): ResourcePredicate {
   const { parameter, modifier, target, chained, values } = filter;
   if (modifier === 'missing') {
     const isWanted = values[0] === 'true';
@@ -93,8 +96,8 @@ function filterPredicate(views: ReadonlyMap<string, ChartView>, filter: FhirSear
   }
   if (chained !== undefined)
     return filter.from === undefined
-      ? chainPredicate(views, parameter, target, chained)
-      : reverseChainPredicate(views, parameter, filter.from, chained);
+      ? chainPredicate(charts, parameter, target, chained)
+      : reverseChainPredicate(charts, parameter, filter.from, chained);
   const tests = values.map((value) =>
     createMatcher(
       parameter,
@@ -104,11 +107,11 @@ function filterPredicate(views: ReadonlyMap<string, ChartView>, filter: FhirSear
   );
   const isMet: ResourcePredicate = ({ resource }) =>
     tests.some((test) => matchesAnyValue(resource, parameter, test));
-  return modifier === 'not' ? (shown) => !isMet(shown) : isMet;
+  return modifier === 'not' ? (view) => !isMet(view) : isMet;
 }
 
 function chainPredicate(
-  views: ReadonlyMap<string, ChartView>,
+  charts: ReadonlyMap<string, ChartView>,
   parameter: SearchParameter,
   target: string | undefined,
   { name, value }: { name: string; value: string },
@@ -117,7 +120,7 @@ function chainPredicate(
   const testFor = (type: string): ResourcePredicate | undefined => {
     if (!byType.has(type)) {
       const filter = parseSearchFilter(type, name, value, 1);
-      byType.set(type, filter && filterPredicate(views, filter));
+      byType.set(type, filter && filterPredicate(charts, filter));
     }
     return byType.get(type);
   };
@@ -126,9 +129,9 @@ function chainPredicate(
       code: 'invalid',
       diagnostics: `${target} is not searched by ${name.slice(0, 64)}`,
     });
-  return (shown) =>
-    referencesOf(shown, parameter).some((reference) => {
-      const other = resolveReference(views, shown, reference);
+  return (view) =>
+    referencesOf(view, parameter).some((reference) => {
+      const other = resolveReference(charts, view, reference);
       if (other === undefined) return false;
       const { resourceType } = other.resource;
       return (target === undefined || target === resourceType) && testFor(resourceType)?.(other) === true;
@@ -137,7 +140,7 @@ function chainPredicate(
 
 /** Whether something of the type `from` that refers to a resource passes. */
 function reverseChainPredicate(
-  views: ReadonlyMap<string, ChartView>,
+  charts: ReadonlyMap<string, ChartView>,
   parameter: SearchParameter,
   from: string,
   { name, value }: { name: string; value: string },
@@ -148,13 +151,13 @@ function reverseChainPredicate(
       code: 'invalid',
       diagnostics: `${from} is not searched by ${name.slice(0, 64)}`,
     });
-  const test = filterPredicate(views, filter);
-  const referred = [...views.values()]
+  const test = filterPredicate(charts, filter);
+  const referred = [...charts.values()]
     .flatMap(({ byType }) => byType.get(from) ?? [])
     .filter(test)
-    .flatMap((shown) => referencesOf(shown, parameter).map((to) => resolveReference(views, shown, to)));
+    .flatMap((view) => referencesOf(view, parameter).map((to) => resolveReference(charts, view, to)));
   const found = new Set(referred);
-  return (shown) => found.has(shown);
+  return (view) => found.has(view);
 }
 
 /** The newest first, unless something else is asked for; always the same order for the same record. */
@@ -164,13 +167,13 @@ function orderOf(
   const sortOf = ({ resource }: ResourceView): FhirSearchQuery['sort'] =>
     sorts.get(resource.resourceType) ?? [];
   const keys = new Map<ResourceView, (number | string)[]>();
-  const keysOf = (shown: ResourceView): (number | string)[] => {
-    const known = keys.get(shown);
+  const keysOf = (view: ResourceView): (number | string)[] => {
+    const known = keys.get(view);
     if (known !== undefined) return known;
-    const made = sortOf(shown).map(({ parameter, isDescending }) =>
-      sortKey(shown.resource, parameter, isDescending),
+    const made = sortOf(view).map(({ parameter, isDescending }) =>
+      sortKey(view.resource, parameter, isDescending),
     );
-    keys.set(shown, made);
+    keys.set(view, made);
     return made;
   };
   return (a, b) => {
@@ -200,7 +203,7 @@ function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending:
 }
 
 function includedBy(
-  views: ReadonlyMap<string, ChartView>,
+  charts: ReadonlyMap<string, ChartView>,
   matches: readonly ResourceView[],
   query: FhirSearchQuery,
 ): ResourceView[] {
@@ -210,11 +213,11 @@ function includedBy(
   for (let round = 0; round < ROUNDS_MAX && fresh.length > 0; round += 1) {
     const isAsked = ({ isRepeated }: FhirSearchInclude): boolean => round === 0 || isRepeated;
     const next = [
-      ...fresh.flatMap((shown) => referred(views, shown, query.includes.filter(isAsked))),
-      ...referring(views, fresh, query.reverse.filter(isAsked)),
+      ...fresh.flatMap((view) => referred(charts, view, query.includes.filter(isAsked))),
+      ...referring(charts, fresh, query.reverse.filter(isAsked)),
     ];
-    fresh = [...new Set(next)].filter((shown) => !seen.has(shown));
-    for (const shown of fresh) seen.add(shown);
+    fresh = [...new Set(next)].filter((view) => !seen.has(view));
+    for (const view of fresh) seen.add(view);
     included.push(...fresh);
     if (included.length > INCLUDED_MAX)
       throw new FhirError(400, {
@@ -231,22 +234,22 @@ const parametersFor = ({ source, parameter }: FhirSearchInclude): SearchParamete
   );
 
 function referred(
-  views: ReadonlyMap<string, ChartView>,
-  shown: ResourceView,
+  charts: ReadonlyMap<string, ChartView>,
+  view: ResourceView,
   includes: readonly FhirSearchInclude[],
 ): ResourceView[] {
   return includes
-    .filter(({ source }) => source === shown.resource.resourceType)
+    .filter(({ source }) => source === view.resource.resourceType)
     .flatMap((include) =>
       parametersFor(include)
-        .flatMap((parameter) => referencesOf(shown, parameter))
-        .flatMap((reference) => resolveReference(views, shown, reference) ?? [])
+        .flatMap((parameter) => referencesOf(view, parameter))
+        .flatMap((reference) => resolveReference(charts, view, reference) ?? [])
         .filter(({ resource }) => include.target === undefined || resource.resourceType === include.target),
     );
 }
 
 function referring(
-  views: ReadonlyMap<string, ChartView>,
+  charts: ReadonlyMap<string, ChartView>,
   to: readonly ResourceView[],
   includes: readonly FhirSearchInclude[],
 ): ResourceView[] {
@@ -254,11 +257,11 @@ function referring(
   return includes.flatMap((include) => {
     const parameters = parametersFor(include);
     return [...new Set(to.map(({ patient }) => patient))]
-      .flatMap((patient) => views.get(patient)?.byType.get(include.source) ?? [])
-      .filter((shown) =>
+      .flatMap((patient) => charts.get(patient)?.byType.get(include.source) ?? [])
+      .filter((view) =>
         parameters.some((parameter) =>
-          referencesOf(shown, parameter).some((reference) => {
-            const other = resolveReference(views, shown, reference);
+          referencesOf(view, parameter).some((reference) => {
+            const other = resolveReference(charts, view, reference);
             return other !== undefined && wanted.has(other);
           }),
         ),

@@ -32,7 +32,7 @@ type OffReason = 'ended' | 'subscriber-removed' | 'endpoint-not-allowed';
 
 export interface SubscriptionManagerInit {
   readonly account: FhirAccount;
-  readonly reading: ReadHandlers;
+  readonly readHandlers: ReadHandlers;
   /** To which notifications may go, besides this machine. */
   readonly origins?: readonly string[] | undefined;
   readonly store?: SubscriptionStore | undefined;
@@ -81,7 +81,7 @@ export class SubscriptionManager {
         .filter((kept) => belongsTo(kept, access))
         .map((kept) => ({
           fullUrl: addressOf(base, kept),
-          resource: this.#shown(kept),
+          resource: this.#toResource(kept),
           search: { mode: 'match' },
         }));
       return {
@@ -103,7 +103,7 @@ export class SubscriptionManager {
         code: 'not-supported',
         diagnostics: 'a subscription is created, read and deleted',
       });
-    if (what === undefined) return resourceResponse(this.#shown(kept));
+    if (what === undefined) return resourceResponse(this.#toResource(kept));
     const resource = subscriptionStatus(
       { ...notifiedOf(kept), status: this.#statusOf(kept) },
       'query-status',
@@ -140,7 +140,7 @@ export class SubscriptionManager {
     kept.status = (await this.#send(kept, plan, [])) ? 'active' : 'error';
     this.#all.set(kept.id, kept);
     this.#keep();
-    return resourceResponse(this.#shown(kept), 201, { location: addressOf(request.base, kept) });
+    return resourceResponse(this.#toResource(kept), 201, { location: addressOf(request.base, kept) });
   }
 
   /** Ends with the process; what was not taken is sent when the next one starts. */
@@ -209,7 +209,7 @@ export class SubscriptionManager {
   }
 
   /** Without the headers: a receiver's password is not for whoever lists subscriptions. */
-  #shown(kept: StoredSubscription): Resource {
+  #toResource(kept: StoredSubscription): Resource {
     const { id, resource, sinceMs } = kept;
     const { header: _, ...channel } = isObject(resource['channel']) ? resource['channel'] : {};
     const meta = { versionId: '1', lastUpdated: new Date(sinceMs).toISOString() };
@@ -218,22 +218,22 @@ export class SubscriptionManager {
   }
 
   async #tell(kept: StoredSubscription): Promise<void> {
-    const { account, reading } = this.#init;
+    const { account, readHandlers } = this.#init;
     const allowed = this.#allowed(kept);
     if (typeof allowed === 'string') return;
     const { plan, access } = allowed;
     const asker = { access, signal: this.#stopped.signal };
     for (const patient of await account.patients(asker)) {
-      const view = await reading.patientChart(asker, patient).catch(unlessRefused);
+      const chart = await readHandlers.patientChart(asker, patient).catch(unlessRefused);
       // What may be missing now would be older than what was told by then.
-      if (view === undefined || !(view.isComplete || view.lacksKeys === true)) continue;
+      if (chart === undefined || !(chart.isComplete || chart.lacksKeys === true)) continue;
       const sinceMs = kept.told[patient] ?? kept.sinceMs;
       const fits =
         plan.filters.length === 0
-          ? view.all
+          ? chart.all
           : plan.filters.flatMap(
               (query) =>
-                searchCharts(new Map([[patient, view]]), { ...query, count: view.all.length }).matches,
+                searchCharts(new Map([[patient, chart]]), { ...query, count: chart.all.length }).matches,
             );
       const changed = [...new Set(fits)]
         .filter(({ updatedMs }) => updatedMs > sinceMs)
@@ -241,7 +241,7 @@ export class SubscriptionManager {
       for (const some of blocksOf(changed)) {
         // It can end or be deleted while earlier notifications are on their way.
         if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return;
-        const isReported = await reading.auditReads(some, asker).then(() => true, unlessRefused);
+        const isReported = await readHandlers.auditReads(some, asker).then(() => true, unlessRefused);
         if (isReported !== true) break;
         kept.count += some.length;
         const isTaken = await this.#send(kept, plan, some);
@@ -290,12 +290,12 @@ function unlessRefused(error: unknown): undefined {
 /** What came in one block has one time, so it is told together. */
 function blocksOf(changed: readonly ResourceView[]): ResourceView[][] {
   const parts: ResourceView[][] = [];
-  for (const shown of changed) {
+  for (const view of changed) {
     const part = parts.at(-1);
     const isFull =
-      part !== undefined && part.length >= EVENTS_MAX && part.at(-1)?.updatedMs !== shown.updatedMs;
-    if (part === undefined || isFull) parts.push([shown]);
-    else part.push(shown);
+      part !== undefined && part.length >= EVENTS_MAX && part.at(-1)?.updatedMs !== view.updatedMs;
+    if (part === undefined || isFull) parts.push([view]);
+    else part.push(view);
   }
   return parts;
 }

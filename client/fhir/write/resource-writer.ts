@@ -16,7 +16,7 @@ const ATTEMPTS_MAX = 4;
 type Bases = Pick<FhirRequest, 'base' | 'publicBase'>;
 
 export interface ResourceWriteResult {
-  readonly shown: ResourceView;
+  readonly view: ResourceView;
   /** Nothing was written: the record had it already. */
   readonly isKnown: boolean;
 }
@@ -47,15 +47,15 @@ export class ResourceWriter {
     const after = fresh.length === 0 ? before : await this.#account.views(touched, 'all', options);
     return drafts.map((draft, i) => {
       const [first] = planned[i] ?? [];
-      const shown = first === undefined ? (draft.existing ?? bundle.personOf(draft)) : placeOf(first, after);
+      const view = first === undefined ? (draft.existing ?? bundle.personOf(draft)) : placeOf(first, after);
       // The patient erased it, and whoever sends it again does not bring it back.
-      if (shown === undefined)
+      if (view === undefined)
         throw new FhirError(410, {
           code: 'deleted',
           diagnostics: 'the patient has erased this',
           expression: draft.place,
         });
-      return { shown, isKnown: first === undefined || !fresh.includes(first) };
+      return { view, isKnown: first === undefined || !fresh.includes(first) };
     });
   }
 
@@ -126,22 +126,25 @@ function withoutToken(planned: PlannedWrite, { base, publicBase }: Bases): Plann
   return { ...planned, resource: parseExactJson(text) as Resource };
 }
 
-function placeOf({ patient, resource, replaces }: PlannedWrite, views: ChartViews): ResourceView | undefined {
-  const view = views.get(patient);
-  if (replaces !== undefined) return view?.byKey.get(replaces.key);
+function placeOf(
+  { patient, resource, replaces }: PlannedWrite,
+  charts: ChartViews,
+): ResourceView | undefined {
+  const chart = charts.get(patient);
+  if (replaces !== undefined) return chart?.byKey.get(replaces.key);
   const key = `${resource.resourceType}/${textOf(resource['id'])}`;
-  return clientAssignedId(resource) === undefined ? view?.byOwnKey.get(key) : view?.byKey.get(key);
+  return clientAssignedId(resource) === undefined ? chart?.byOwnKey.get(key) : chart?.byKey.get(key);
 }
 
 /** The ledger takes a record once, so what was deleted comes back as its next version. */
-function afterDeletion(planned: PlannedWrite, views: ChartViews): PlannedWrite {
-  const there = planned.replaces === undefined ? placeOf(planned, views) : undefined;
+function afterDeletion(planned: PlannedWrite, charts: ChartViews): PlannedWrite {
+  const there = planned.replaces === undefined ? placeOf(planned, charts) : undefined;
   return there?.isDeleted === true ? { ...planned, replaces: there } : planned;
 }
 
 /** What the record has of it already: the same statement, or this very version. */
-function findExisting(planned: PlannedWrite, views: ChartViews): ResourceView | undefined {
-  const now = placeOf(planned, views);
+function findExisting(planned: PlannedWrite, charts: ChartViews): ResourceView | undefined {
+  const now = placeOf(planned, charts);
   if (now === undefined || planned.replaces === undefined) return now;
   const isSame =
     canonicalJson(withoutServerMetadata(now.resource)) ===

@@ -78,7 +78,7 @@ interface EnrolmentOptions {
 }
 
 /**
- * Makes a gateway's keys for a patient's code and writes its home. The root never leaves it.
+ * Makes a gateway's keys for a patient's code and writes its enrolment file. The root key never leaves the gateway.
  * @returns the answer that goes back to the patient's client
  * @throws GatewayError `already-enrolled`, `transport-insecure`, `other-network`, ClientError `input-invalid` for a bad or expired code
  */
@@ -101,7 +101,7 @@ export async function enrolGateway(
     others[0] === undefined ? undefined : readEnrolmentFile(enrolmentDirectory(init.directory, others[0]));
   if (first !== undefined && first.genesis !== toBase64Url(genesis)) throw new GatewayError('other-network');
   const keys = derivePersonKeys(backend, backend.random(ROOT_BYTES));
-  const home: z.infer<typeof enrolmentFileSchema> = {
+  const contents: z.infer<typeof enrolmentFileSchema> = {
     version: 1,
     patient: toHex(code.patient),
     nodeId: toHex(code.nodeId),
@@ -113,7 +113,7 @@ export async function enrolGateway(
   // A gateway that runs looks for new files: it finds a whole one or none, and none is written over.
   const draft = `${file}.${toHex(backend.random(8))}`;
   try {
-    writeFileSync(draft, `${JSON.stringify(home)}\n`, { mode: 0o600, flag: 'wx', flush: true });
+    writeFileSync(draft, `${JSON.stringify(contents)}\n`, { mode: 0o600, flag: 'wx', flush: true });
     linkSync(draft, file);
   } finally {
     rmSync(draft, { force: true });
@@ -160,18 +160,18 @@ export function readEnrolmentFile(directory: string): z.infer<typeof enrolmentFi
 
 /** The gateway's own client: a device's. */
 export function createGatewayClient(
-  home: GatewayEnrolment,
+  enrolment: GatewayEnrolment,
   backend: Backend,
   fetchFunction?: typeof fetch,
 ): PhrClient {
   return createClient({
-    baseUrl: home.nodeUrl,
-    genesis: home.genesis,
-    nodeId: home.nodeId,
+    baseUrl: enrolment.nodeUrl,
+    genesis: enrolment.genesis,
+    nodeId: enrolment.nodeId,
     backend,
-    keys: home.keys,
-    vault: home.vault,
-    members: home.members,
+    keys: enrolment.keys,
+    vault: enrolment.vault,
+    members: enrolment.members,
     fetch: fetchFunction,
   });
 }

@@ -50,11 +50,11 @@ export async function openEnrolments(init: {
     try {
       if (homes.length >= ENROLMENTS_MAX)
         throw new GatewayError('sources-full', { enrolmentsMax: ENROLMENTS_MAX });
-      const home = await openGatewayEnrolment({ ...init, name });
+      const enrolment = await openGatewayEnrolment({ ...init, name });
       // Times of blocks set the clock for all lanes: they come from one network.
-      if (homes[0] !== undefined && !equalBytes(homes[0].genesis, home.genesis))
+      if (homes[0] !== undefined && !equalBytes(homes[0].genesis, enrolment.genesis))
         throw new GatewayError('other-network', { enrolment: name });
-      homes.push(home);
+      homes.push(enrolment);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       leftOut.push({ name, error });

@@ -5,7 +5,7 @@ import { equalBytes, sha256 } from '#crypto';
 
 /** Of every enrolment: what it is, with its keys sealed. */
 export const ENROLMENT_FILE = 'gateway.json';
-/** Beside the home of an enrolment that was withdrawn, until its keys are destroyed. */
+/** Marks a withdrawn enrolment until its keys are destroyed. */
 const WITHDRAWAL_FILE = 'withdrawn';
 const GIVE_UP = 'give-up';
 const FOLDER = 'enrolments';
@@ -29,7 +29,7 @@ export function enrolmentNames(directory: string): string[] {
   );
 }
 
-/** Changes when the home of an enrolment does; null when there is none. */
+/** A stamp that changes whenever the enrolment file does; null when there is none. */
 export function enrolmentFileStamp(own: string): string | null {
   const stat = statSync(join(own, ENROLMENT_FILE), { bigint: true, throwIfNoEntry: false });
   return stat === undefined ? null : `${stat.ino}/${stat.mtimeNs}/${stat.size}`;
@@ -48,7 +48,7 @@ export function markWithdrawn(own: string, how: WithdrawalMode): void {
   renameSync(`${file}.new`, file);
 }
 
-/** Destroys the keys of an enrolment. Its home goes first: without that it is none. */
+/** Destroys the keys of an enrolment. The enrolment file goes first, because the enrolment ends with it. */
 export function removeEnrolment(directory: string, name: string): void {
   const own = enrolmentDirectory(directory, name);
   rmSync(join(own, ENROLMENT_FILE), { force: true });
@@ -56,7 +56,7 @@ export function removeEnrolment(directory: string, name: string): void {
   if (name !== DEFAULT_ENROLMENT) rmSync(own, { recursive: true, force: true });
 }
 
-/** Tells whether the home that a lane was opened with is still the one on the disk. */
+/** Tells whether the enrolment file that a lane was opened with is still on the disk. */
 export class EnrolmentFingerprint {
   readonly #own: string;
   readonly #digest: Uint8Array | null;
@@ -69,7 +69,7 @@ export class EnrolmentFingerprint {
     this.#digest = this.#read();
   }
 
-  /** False when it was removed, and when another enrolment took its name. A copy of the same file is the same home. */
+  /** False if the file was removed or replaced by another enrolment. An identical copy counts as the same. */
   isSame(): boolean {
     const stamp = enrolmentFileStamp(this.#own);
     if (stamp === null || this.#digest === null) return false;

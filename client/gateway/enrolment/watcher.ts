@@ -13,7 +13,7 @@ export interface EnrolmentWatcherInit {
   /** Names of those that the gateway serves. */
   readonly served: () => ReadonlySet<string>;
   /** @throws GatewayError when it does not fit the others */
-  readonly take: (home: GatewayEnrolment) => void;
+  readonly take: (enrolment: GatewayEnrolment) => void;
   /** Enrolments that were there when the gateway started, and did not open. */
   readonly leftOut: readonly string[];
   readonly onLeftOut: (name: string, error: unknown) => void;
@@ -67,9 +67,9 @@ export class EnrolmentWatcher {
     if (this.#leftOut.has(name) && this.#leftOut.get(name) === stamp) return;
     try {
       if (isFull) throw new GatewayError('sources-full', { enrolmentsMax });
-      const home = await open(name);
+      const enrolment = await open(name);
       if (this.#isEnded) return;
-      take(home);
+      take(enrolment);
       this.#leftOut.delete(name);
     } catch (error) {
       this.#leftOut.set(name, stamp);

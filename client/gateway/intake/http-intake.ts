@@ -23,7 +23,7 @@ const STATUS: Partial<Record<GatewayErrorCode, number>> = {
 };
 
 export interface HttpIntakeInit {
-  readonly door: IntakeRouter;
+  readonly router: IntakeRouter;
   /** 0 for any. Other machines send through a proxy or a broker. */
   readonly port: number;
 }
@@ -33,21 +33,21 @@ export interface HttpIntakeInit {
  * Answers `{accepted, flagged, next}`, or `{error: {code, facts}}`.
  */
 export class HttpIntake extends LocalServer {
-  readonly #door: IntakeRouter;
+  readonly #router: IntakeRouter;
 
-  constructor({ door, port }: HttpIntakeInit) {
+  constructor({ router, port }: HttpIntakeInit) {
     super({ port, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
-    this.#door = door;
+    this.#router = router;
   }
 
   protected async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const door = this.#door;
+    const router = this.#router;
     const address = String(request.headers['phr-source'] ?? '');
     try {
       // A page that points its own name at this machine has another host name.
       if (!LOOPBACK_HOST.test(request.headers.host ?? '') || request.headers.origin !== undefined)
         throw new GatewayError('forged');
-      const entry = door.route(address);
+      const entry = router.route(address);
       entry.checkSecret((request.headers.authorization ?? '').replace(/^Bearer /, ''));
       const path = `${request.method} ${request.url}`;
       if (path === 'GET /v1/status') return answer(response, 200, entry.status());
@@ -59,7 +59,7 @@ export class HttpIntake extends LocalServer {
     } catch (error) {
       if (!(error instanceof GatewayError)) return void response.destroy();
       const { code, facts } = error;
-      door.refused(address, code);
+      router.refused(address, code);
       if (typeof facts['retryMs'] === 'number')
         response.setHeader('retry-after', Math.ceil(facts['retryMs'] / 1000));
       answer(response, STATUS[code] ?? 503, { error: { code, facts } });

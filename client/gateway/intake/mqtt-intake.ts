@@ -23,7 +23,7 @@ export const readingsTopic = (address: string): string => `phr/${address}/readin
 export const answersTopic = (address: string): string => `phr/${address}/answers`;
 
 export interface MqttIntakeInit {
-  readonly door: IntakeRouter;
+  readonly router: IntakeRouter;
   /** `mqtts://...`, or `mqtt://` to a broker on this machine. */
   readonly url: string;
   /** Under which the broker keeps messages while the gateway is away. */
@@ -71,7 +71,7 @@ export class MqttIntake {
       // A broker that answers has a code for its refusal (3.2.2.3); one that is away has none of these.
       const isRefusal = 'code' in error && typeof error.code === 'number';
       this.#state = isRefusal ? 'refused' : 'away';
-      this.#init.door.refused('', isRefusal ? 'mqtt-connection' : 'unreachable');
+      this.#init.router.refused('', isRefusal ? 'mqtt-connection' : 'unreachable');
     });
     client.on('reconnect', () => {
       this.#held = undefined;
@@ -90,7 +90,7 @@ export class MqttIntake {
       const isRefused = error !== null || granted.some(({ qos }) => Number(qos) >= REFUSED);
       this.#state = isRefused ? 'refused' : 'connected';
       if (!isRefused) return;
-      this.#init.door.refused('', 'mqtt-subscription');
+      this.#init.router.refused('', 'mqtt-subscription');
       this.#retry = setTimeout(() => this.#subscribe(client), RETRY_MS);
     });
   }
@@ -118,18 +118,18 @@ export class MqttIntake {
   async #take({ topic, payload }: IPublishPacket): Promise<void> {
     if (this.#held !== undefined) throw this.#held;
     const address = TOPIC.exec(topic)?.[1] ?? '';
-    const { door } = this.#init;
+    const { router } = this.#init;
     try {
       const bytes = typeof payload === 'string' ? utf8(payload) : payload;
       if (bytes.length > DEVICE_MESSAGE_BYTES_MAX + 64)
         throw new GatewayError('message-too-large', { bytesMax: DEVICE_MESSAGE_BYTES_MAX });
-      const entry = door.route(address);
+      const entry = router.route(address);
       const message = entry.openMessage(topic, bytes);
       this.#answer(address, await entry.accept(message));
     } catch (error) {
       if (!(error instanceof GatewayError)) throw error;
       const { code, facts } = error;
-      door.refused(address, code);
+      router.refused(address, code);
       if (KEPT.has(code)) {
         this.#hold(error);
         throw error;

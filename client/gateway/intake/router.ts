@@ -4,7 +4,7 @@ import type { GatewayLane } from '../lane.ts';
 import { SourceRateLimiter } from './source-rate-limiter.ts';
 import { parseSourceAddress } from './source-secrets.ts';
 
-/** One source at the door of its own lane. */
+/** A source, with the lane that it writes to. */
 export interface SourceEndpoint {
   /** @throws GatewayError `forged` */
   checkSecret(secret: string): void;

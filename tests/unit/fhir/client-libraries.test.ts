@@ -15,14 +15,14 @@ import {
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const code = { coding: [{ system: 'http://loinc.org', code: '4548-4' }] };
 
-let [door, server, baseUrl]: [FhirFixture?, FhirServer?, string?] = [];
+let [fixture, server, baseUrl]: [FhirFixture?, FhirServer?, string?] = [];
 beforeAll(async () => {
   const result = { resourceType: 'Observation', status: 'final', code, effectiveDateTime: '2026-11-02' };
-  door = await openFhirFixture([fhirUploadRecord(result)]);
+  fixture = await openFhirFixture([fhirUploadRecord(result)]);
   const onFailure = (error: unknown): never => {
     throw error;
   };
-  server = new FhirServer({ router: door.router, port: 0, token: TOKEN, onFailure });
+  server = new FhirServer({ router: fixture.router, port: 0, token: TOKEN, onFailure });
   baseUrl = `http://127.0.0.1:${await server.start()}/fhir`;
 });
 afterAll(async () => await server?.stop());
@@ -31,7 +31,7 @@ const note = (text: string) => ({
   resourceType: 'Observation' as const,
   status: 'final' as const,
   code: { text },
-  subject: { reference: `Patient/${door?.patient}` },
+  subject: { reference: `Patient/${fixture?.patient}` },
 });
 
 it('serves @medplum/core', async () => {
@@ -44,7 +44,9 @@ it('serves @medplum/core', async () => {
   const found = await medplum.searchResources('Observation', { code: '4548-4', date: 'ge2026' });
   expect(found).toHaveLength(1);
   expect(found[0]).toMatchObject({ status: 'final', meta: { versionId: '1' } });
-  expect(await medplum.readResource('Patient', door?.patient ?? '')).toMatchObject({ id: door?.patient });
+  expect(await medplum.readResource('Patient', fixture?.patient ?? '')).toMatchObject({
+    id: fixture?.patient,
+  });
   const failed = medplum.readResource('Observation', 'f'.repeat(64));
   await expect(failed).rejects.toMatchObject({ outcome: { issue: [{ code: 'not-found' }] } });
 });
@@ -59,9 +61,9 @@ it('serves fhirclient, as apps of SMART on FHIR use it', async () => {
   const app = fhirclient(request as never, {} as never, storage as never);
   const client = app.client({
     serverUrl: baseUrl ?? '',
-    tokenResponse: { access_token: TOKEN, patient: door?.patient ?? '' },
+    tokenResponse: { access_token: TOKEN, patient: fixture?.patient ?? '' },
   });
-  expect(await client.patient.read()).toMatchObject({ resourceType: 'Patient', id: door?.patient });
+  expect(await client.patient.read()).toMatchObject({ resourceType: 'Patient', id: fixture?.patient });
   const created = (await client.create(note('by an app'))) as unknown as TestResource;
   const all = (await client.patient.request('Observation?_count=1', {
     pageLimit: 0,
@@ -83,7 +85,7 @@ it('serves fhir-kit-client', async () => {
   })) as unknown as TestResource;
   const searchParams = { 'code:text': 'by a kit', _include: 'Observation:subject' };
   const found = (await client.search({ resourceType: 'Observation', searchParams })) as unknown as TestBundle;
-  expect(found.entry?.map(({ resource }) => resource.id)).toEqual([created.id, door?.patient]);
+  expect(found.entry?.map(({ resource }) => resource.id)).toEqual([created.id, fixture?.patient]);
   const [first, ...others] = ['one', 'two'].map((text) => ({
     resource: note(text),
     request: { method: 'POST', url: 'Observation' },

@@ -87,13 +87,13 @@ describe('a system of the hospital that patients have enrolled', () => {
   });
 
   it('is served by phr fhir out of the folder of its enrolments', async () => {
-    const ward = await GatewayFixture.open();
+    const fixture = await GatewayFixture.open();
     const file = (name: string, text: string): string => {
-      writeFileSync(join(ward.directory, name), text);
-      return join(ward.directory, name);
+      writeFileSync(join(fixture.directory, name), text);
+      return join(fixture.directory, name);
     };
     const token = 'a-token-of-a-test-that-is-long-enough-0123';
-    const [direct, throughNetwork] = [globalThis.fetch, ward.network.fetchOf()];
+    const [direct, throughNetwork] = [globalThis.fetch, fixture.network.fetchOf()];
     vi.spyOn(globalThis, 'fetch').mockImplementation(async (input, init) =>
       fetchUrl(input).startsWith('https://node.test/')
         ? await throughNetwork(input, init)
@@ -101,7 +101,7 @@ describe('a system of the hospital that patients have enrolled', () => {
     );
     const stop = new AbortController();
     let said = '';
-    const words = ['fhir', '--data', ward.directory, '--number-system', SYSTEM, '--port', '0'];
+    const words = ['fhir', '--data', fixture.directory, '--number-system', SYSTEM, '--port', '0'];
     const files = [
       '--passphrase-file',
       file('pass', GATEWAY_FIXTURE_PASSPHRASE),
@@ -132,7 +132,7 @@ describe('a system of the hospital that patients have enrolled', () => {
       stop.abort();
       expect(await ended).toBe(0);
       vi.restoreAllMocks();
-      await ward.close();
+      await fixture.close();
     }
   });
 });

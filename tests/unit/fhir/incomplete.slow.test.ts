@@ -18,16 +18,16 @@ const warningsOf = (answer: FhirTestResponse) =>
   responseResources(answer).filter(({ resourceType }) => resourceType === 'OperationOutcome');
 
 /** The lines of the files that the manifest of a bulk export lists under `error`. */
-async function exportErrors(door: FhirFixture): Promise<unknown[]> {
+async function exportErrors(fixture: FhirFixture): Promise<unknown[]> {
   const headers = { prefer: 'respond-async' };
-  const begun = await door.call('GET', 'Patient/$export?_type=AllergyIntolerance', { headers });
+  const begun = await fixture.call('GET', 'Patient/$export?_type=AllergyIntolerance', { headers });
   const manifest = await vi.waitFor(async () => {
-    const answer = await door.call('GET', begun.headers['content-location']!);
+    const answer = await fixture.call('GET', begun.headers['content-location']!);
     expect(answer.status).toBe(200);
     return JSON.parse(answer.text) as { output: { type: string }[]; error: { url: string }[] };
   }, 30_000);
   expect(manifest.output.map(({ type }) => type)).toEqual(['AllergyIntolerance']);
-  const files = await Promise.all(manifest.error.map(({ url }) => door.call('GET', url)));
+  const files = await Promise.all(manifest.error.map(({ url }) => fixture.call('GET', url)));
   return files.map(({ text }): unknown => JSON.parse(text));
 }
 
@@ -48,7 +48,7 @@ describe('a record with entries that the server has no keys for', () => {
     'Observation/$lastn?patient=ID',
     'Patient/ID/$everything',
   ])('is tagged incomplete and carries a warning: %s', async (path) => {
-    const get = (door: FhirFixture) => door.call('GET', path.replace('ID', door.patient));
+    const get = (fixture: FhirFixture) => fixture.call('GET', path.replace('ID', fixture.patient));
     const [control, answer] = [await get(whole), await get(lacking)];
     expect([tagsOf(control), warningsOf(control)]).toEqual([['complete'], []]);
     expect(tagsOf(answer)).toEqual(['incomplete']);

@@ -22,18 +22,18 @@ const glucose = (more = {}) => ({
   ...more,
 });
 
-let door: FhirFixture;
+let fixture: FhirFixture;
 let olga: string;
 const post = (resource: { resourceType: string }): Promise<FhirTestResponse> =>
-  door.call('POST', resource.resourceType, { body: resource });
+  fixture.call('POST', resource.resourceType, { body: resource });
 const transaction = (...entry: unknown[]): Promise<FhirTestResponse> =>
-  door.call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
+  fixture.call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
 
 /** A mother and her daughter, who share the number of their insurance. */
 beforeAll(async () => {
   const mother = { resourceType: 'Patient', birthDate: '1970-05-01', identifier: [number('1'), FAMILY] };
-  door = await openFhirFixture([fhirUploadRecord(mother)]);
-  const { alice, administrators, network } = door;
+  fixture = await openFhirFixture([fhirUploadRecord(mother)]);
+  const { alice, administrators, network } = fixture;
   const daughter = await registerAndApprove(network, 'olga', 'patient');
   const { id } = daughter.keys;
   olga = toHex(id);
@@ -45,10 +45,10 @@ beforeAll(async () => {
   await daughter.records.upload({ patient: id, records: [record] });
   await administrators[0]?.care.assign(id, alice.keys.id);
   await daughter.care.acceptAssignment(alice.keys.id);
-  door = { ...door, call: createRouterCaller(createTestRouter(alice)) };
+  fixture = { ...fixture, call: createRouterCaller(createTestRouter(alice)) };
 }, 60_000);
 
-describe('whose a resource is that comes through the FHIR door', () => {
+describe('whose a resource is that comes through the FHIR server', () => {
   it.each([
     ['a number that two patients have', { reference: 'Patient?identifier=urn:insurance|F-1' }, 412],
     ['that number as an identifier', { identifier: FAMILY }, 412],
@@ -77,7 +77,7 @@ describe('whose a resource is that comes through the FHIR door', () => {
     }));
     const made = await post({ resourceType: 'Appointment', status: 'booked', participant } as never);
     expect(made.status).toBe(201);
-    const found = await door.call('GET', `Appointment?patient=Patient/${olga}`);
+    const found = await fixture.call('GET', `Appointment?patient=Patient/${olga}`);
     expect(found.body.total).toBe(1);
   });
 
@@ -121,12 +121,12 @@ describe('whose a resource is that comes through the FHIR door', () => {
       glucose({ subject: { reference: `Patient/${olga}` }, issued: '2026-01-01T00:00:00Z' }),
     );
     const moved = { ...body, subject: { reference: 'Patient/elsewhere' } };
-    const error = await catchFhirError(door.call('PUT', `Observation/${body.id}`, { body: moved }));
+    const error = await catchFhirError(fixture.call('PUT', `Observation/${body.id}`, { body: moved }));
     expect([error.status, error.issues[0]?.expression]).toEqual([422, 'Observation.subject']);
   });
 });
 
-describe('deletions through the FHIR door', () => {
+describe('deletions through the FHIR server', () => {
   const create = (value: number): Promise<FhirTestResponse> =>
     post(
       glucose({
@@ -139,12 +139,12 @@ describe('deletions through the FHIR door', () => {
   it('leave what has changed since the caller saw it', async () => {
     const { body } = await create(1);
     const address = `Observation/${body.id}`;
-    await door.call('PUT', address, { body: { ...body, status: 'amended' } });
+    await fixture.call('PUT', address, { body: { ...body, status: 'amended' } });
     const headers = { 'if-match': 'W/"1"' };
-    expect((await catchFhirError(door.call('DELETE', address, { headers }))).status).toBe(412);
+    expect((await catchFhirError(fixture.call('DELETE', address, { headers }))).status).toBe(412);
     const request = { method: 'DELETE', url: address, ifMatch: 'W/"1"' };
     expect((await catchFhirError(transaction({ request }))).status).toBe(412);
-    expect((await door.call('GET', address)).body.status).toBe('amended');
+    expect((await fixture.call('GET', address)).body.status).toBe('amended');
   });
 
   it('leave what the same transaction creates anew', async () => {
@@ -153,7 +153,7 @@ describe('deletions through the FHIR door', () => {
     const address = `Observation/${body.id}`;
     const remove = { request: { method: 'DELETE', url: address } };
     await transaction(remove, { resource, request: { method: 'POST', url: 'Observation' } });
-    expect((await door.call('GET', address)).status).toBe(200);
+    expect((await fixture.call('GET', address)).status).toBe(200);
     expect((await catchFhirError(transaction(remove, remove))).issues[0]?.code).toBe('duplicate');
   });
 });

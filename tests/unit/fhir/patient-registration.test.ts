@@ -17,7 +17,7 @@ const JOHN = {
   birthDate: '1974-12-25',
 };
 
-let door: FhirFixture;
+let fixture: FhirFixture;
 let router: FhirRouter;
 let call: FhirFixture['call'];
 const codes: RegisteredPatient[] = [];
@@ -25,8 +25,8 @@ const failures: unknown[] = [];
 const onFailure = (error: unknown): void => void failures.push(error);
 
 beforeAll(async () => {
-  door = await openFhirFixture([]);
-  const { administrators, alice, network } = door;
+  fixture = await openFhirFixture([]);
+  const { administrators, alice, network } = fixture;
   const others = network.administrators.slice(1).map(([keys], i) => network.client(keys, { node: i + 1 }));
   for (const other of others) await other.identities.publishKey();
   const registration = new PatientRegistration({
@@ -58,8 +58,8 @@ describe('a program that creates patients', () => {
     // The patient takes the account over with the code, and has the whole record.
     const [{ recoveryCode, name, ...kept }] = codes as [RegisteredPatient];
     expect([name, kept]).toEqual(['John A. Smith', { id, birthDate: '1974-12-25' }]);
-    const john = door.network.client(
-      derivePersonKeys(door.alice.backend, rootFromRecoveryCode(recoveryCode)),
+    const john = fixture.network.client(
+      derivePersonKeys(fixture.alice.backend, rootFromRecoveryCode(recoveryCode)),
     );
     expect(toHex(john.keys.id)).toBe(id);
     const own = createRouterCaller(
@@ -83,7 +83,7 @@ describe('a program that creates patients', () => {
 
   it('goes on where it was when the network fails in the middle', async () => {
     const before = codes.length;
-    const { care } = door.administrators[0]!;
+    const { care } = fixture.administrators[0]!;
     const assign = vi.spyOn(care, 'assign').mockRejectedValueOnce(new Error('away'));
     const eve = { resourceType: 'Patient', name: [{ family: 'Eve' }] };
     await expect(post(eve)).rejects.toThrow('away');
@@ -121,7 +121,7 @@ describe('a program that creates patients', () => {
 
   it('creates none with a token for one patient', async () => {
     const before = codes.length;
-    const app = createRouterCaller(router, door.patient);
+    const app = createRouterCaller(router, fixture.patient);
     const body = { ...JOHN, birthDate: '1975-01-01' };
     const refused = await catchFhirError(app('POST', 'Patient', { body, scopes: 'patient/*.cruds' }));
     expect([refused.status, codes.length]).toEqual([422, before]);

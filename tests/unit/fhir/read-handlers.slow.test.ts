@@ -30,9 +30,9 @@ const results = [1, 2, 3, 4].map((day) =>
   }),
 );
 
-let door: FhirFixture;
+let fixture: FhirFixture;
 const get = (address: string, headers = {}): Promise<FhirTestResponse> =>
-  door.call('GET', address, { headers });
+  fixture.call('GET', address, { headers });
 const idsOf = (answer: FhirTestResponse): string[] => responseResources(answer).map(({ id }) => id);
 const refusal = async (address: string): Promise<FhirError> => {
   try {
@@ -49,22 +49,22 @@ beforeAll(async () => {
   const luna = lunaRecords().filter(({ resource }) =>
     wanted.has((JSON.parse(new TextDecoder().decode(resource)) as { resourceType: string }).resourceType),
   );
-  door = await openFhirFixture([...luna.slice(0, 16), ...results]);
+  fixture = await openFhirFixture([...luna.slice(0, 16), ...results]);
 });
 
-describe('a record behind the FHIR door', () => {
+describe('a record behind the FHIR server', () => {
   it('has one patient, under the number of her account, to whom everything refers', async () => {
     const { body } = await get('Patient');
     expect(body).toMatchObject({ type: 'searchset', total: 1 });
     expect(body.entry?.[0]).toMatchObject({
-      fullUrl: `http://fhir.test/fhir/Patient/${door.patient}`,
-      resource: { id: door.patient, gender: 'female' },
+      fullUrl: `http://fhir.test/fhir/Patient/${fixture.patient}`,
+      resource: { id: fixture.patient, gender: 'female' },
       search: { mode: 'match' },
     });
-    const found = await get(`Observation?patient=${door.patient}`);
+    const found = await get(`Observation?patient=${fixture.patient}`);
     expect(found.body.total).toBe(results.length);
     for (const { subject } of responseResources(found))
-      expect(subject.reference).toBe(`Patient/${door.patient}`);
+      expect(subject.reference).toBe(`Patient/${fixture.patient}`);
     expect(found.body.meta.tag).toMatchObject([{ code: 'complete' }]);
   });
 
@@ -114,7 +114,7 @@ describe('a record behind the FHIR door', () => {
           status: 'final',
           code: { text: 'Late' },
         });
-        await door.maria.records.upload({ patient: door.maria.keys.id, records: [late] });
+        await fixture.maria.records.upload({ patient: fixture.maria.keys.id, records: [late] });
       }
       address = page.body.link.find(({ relation }) => relation === 'next')?.url ?? '';
     }
@@ -166,14 +166,14 @@ describe('a record behind the FHIR door', () => {
   });
 
   it('hands over everything of a patient', async () => {
-    const all = await get(`Patient/${door.patient}/$everything`);
+    const all = await get(`Patient/${fixture.patient}/$everything`);
     expect(all.body.entry).toHaveLength(all.body.total);
     const types = new Set(responseResources(all).map(({ resourceType }) => resourceType));
     expect(types).toEqual(new Set(['Patient', 'Practitioner', 'Encounter', 'Condition', 'Observation']));
-    const conditions = await get(`Patient/${door.patient}/$everything?_type=Condition`);
-    expect(conditions.body.total).toBe((await get(`Patient/${door.patient}/Condition`)).body.total);
+    const conditions = await get(`Patient/${fixture.patient}/$everything?_type=Condition`);
+    expect(conditions.body.total).toBe((await get(`Patient/${fixture.patient}/Condition`)).body.total);
     const parameter = [{ name: '_type', valueString: 'Condition' }];
-    const posted = await door.call('POST', `Patient/${door.patient}/$everything`, {
+    const posted = await fixture.call('POST', `Patient/${fixture.patient}/$everything`, {
       body: { resourceType: 'Parameters', parameter },
     });
     expect(posted.body.total).toBe(conditions.body.total);
@@ -203,10 +203,10 @@ describe('a record behind the FHIR door', () => {
       expect(count).toBe((await get(`${type}?_summary=count`)).body.total);
       const first = JSON.parse(lines[0] ?? '') as { resourceType: string; subject?: object };
       expect([first.resourceType, 'subject' in first]).toEqual([type, type === 'Encounter']);
-      const other = door.call('GET', url, { scopes: 'system/Patient.rs' });
+      const other = fixture.call('GET', url, { scopes: 'system/Patient.rs' });
       await expect(other).rejects.toMatchObject({ status: 403 });
     }
-    expect(await door.call('DELETE', address)).toMatchObject({ status: 202 });
+    expect(await fixture.call('DELETE', address)).toMatchObject({ status: 202 });
     for (const gone of [address, output[0]?.url ?? ''])
       await expect(get(gone)).rejects.toMatchObject({ status: 404 });
     expect((await refusal('$export')).status).toBe(400);
@@ -216,14 +216,14 @@ describe('a record behind the FHIR door', () => {
     const found = await get('?_type=Condition,Encounter&_count=500');
     const [conditions, encounters] = [await get('Condition'), await get('Encounter')];
     expect(found.body.total).toBe(conditions.body.total + encounters.body.total);
-    expect((await get(`Patient/${door.patient}/*?_id=${door.patient}`)).body.total).toBe(1);
-    const last = await get(`Observation/$lastn?patient=${door.patient}&category=laboratory&max=2`);
+    expect((await get(`Patient/${fixture.patient}/*?_id=${fixture.patient}`)).body.total).toBe(1);
+    const last = await get(`Observation/$lastn?patient=${fixture.patient}&category=laboratory&max=2`);
     expect(responseResources(last).map(({ effectiveDateTime }) => effectiveDateTime.slice(0, 10))).toEqual([
       '2026-11-04',
       '2026-11-03',
     ]);
     const cared = await get(
-      `Patient/${door.patient}/$everything?_type=Observation&start=2026-11-03&end=2026-11-03`,
+      `Patient/${fixture.patient}/$everything?_type=Observation&start=2026-11-03&end=2026-11-03`,
     );
     expect(
       responseResources(cared).filter(({ effectiveDateTime }) => effectiveDateTime !== undefined),
@@ -231,11 +231,11 @@ describe('a record behind the FHIR door', () => {
   });
 
   it('summarises a patient as a document of the international guide', async () => {
-    const { body } = await get(`Patient/${door.patient}/$summary`);
+    const { body } = await get(`Patient/${fixture.patient}/$summary`);
     expect(body.type).toBe('document');
     const [composition, patient] = responseResources({ body });
-    expect([composition?.resourceType, patient?.id]).toEqual(['Composition', door.patient]);
-    expect(composition?.subject.reference).toBe(`http://fhir.test/fhir/Patient/${door.patient}`);
+    expect([composition?.resourceType, patient?.id]).toEqual(['Composition', fixture.patient]);
+    expect(composition?.subject.reference).toBe(`http://fhir.test/fhir/Patient/${fixture.patient}`);
   });
 
   it.each([
@@ -262,14 +262,14 @@ describe('a record behind the FHIR door', () => {
   });
 
   it('shows a doctor of another patient nothing', async () => {
-    const call = createRouterCaller(createTestRouter(door.bob));
+    const call = createRouterCaller(createTestRouter(fixture.bob));
     expect((await call('GET', 'Observation')).body).toMatchObject({ total: 0 });
-    await expect(call('GET', `Patient/${door.patient}`)).rejects.toMatchObject({ status: 404 });
+    await expect(call('GET', `Patient/${fixture.patient}`)).rejects.toMatchObject({ status: 404 });
   });
 
   it('shows a caller with some scopes nothing else, by no way round', async () => {
     const scopes = 'user/Condition.rs user/Patient.r';
-    const ask = (address: string): Promise<FhirTestResponse> => door.call('GET', address, { scopes });
+    const ask = (address: string): Promise<FhirTestResponse> => fixture.call('GET', address, { scopes });
     const typesIn = async (address: string): Promise<string[]> => [
       ...new Set(responseResources(await ask(address)).map(({ resourceType }) => resourceType)),
     ];
@@ -277,10 +277,10 @@ describe('a record behind the FHIR door', () => {
       'Condition',
     ]);
     expect((await ask('Condition?patient.gender=female')).body.total).toBe(0);
-    expect(await typesIn(`Patient/${door.patient}/$everything`)).toEqual(
+    expect(await typesIn(`Patient/${fixture.patient}/$everything`)).toEqual(
       expect.not.arrayContaining(['Encounter', 'Observation']),
     );
-    const forbidden = ['Observation', 'Patient', `Patient/${door.patient}/$summary`];
+    const forbidden = ['Observation', 'Patient', `Patient/${fixture.patient}/$summary`];
     for (const address of forbidden) await expect(ask(address)).rejects.toMatchObject({ status: 403 });
   });
 
@@ -313,7 +313,7 @@ describe('a record behind the FHIR door', () => {
         sourceReference: { reference: 'DocumentReference/1' },
       }),
     ];
-    await door.maria.records.upload({ patient: door.maria.keys.id, records: add });
+    await fixture.maria.records.upload({ patient: fixture.maria.keys.id, records: add });
     const questions = {
       'CarePlan?date=2014-08-09': 0,
       'CarePlan?date=2014,2015': 0,

@@ -72,7 +72,7 @@ export const responseEntries = ({ body }: Pick<FhirTestResponse, 'body'>): NonNu
 export const responseResources = (answer: Pick<FhirTestResponse, 'body'>): TestResource[] =>
   responseEntries(answer).map(({ resource }) => resource);
 
-/** Why the door refused. */
+/** Why the router refused. */
 export async function catchFhirError(run: Promise<unknown>): Promise<FhirError> {
   const error: unknown = await run.then(
     () => undefined,
@@ -118,7 +118,7 @@ export function createRouterCaller(router: FhirRouter, patient?: string): FhirFi
   };
 }
 
-/** Maria with the record of a synthetic patient, and the door of Alice, who is in charge of her. */
+/** Maria with the record of a synthetic patient, and the router of Alice, who is in charge of her. */
 export async function openFhirFixture(
   records: readonly UploadRecord[] = lunaRecords(),
 ): Promise<FhirFixture> {

@@ -23,22 +23,22 @@ const glucose = (value: number, more = {}) => ({
   ...more,
 });
 
-let door: FhirFixture;
+let fixture: FhirFixture;
 beforeAll(async () => {
   const patient = { resourceType: 'Patient', id: 'x', identifier: [NUMBER], name: [{ family: 'Berg' }] };
-  door = await openFhirFixture([fhirUploadRecord(patient)]);
+  fixture = await openFhirFixture([fhirUploadRecord(patient)]);
 }, 30_000);
 
 const count = async (question: string): Promise<number> =>
-  (await door.call('GET', `Observation?_summary=count&${question}`)).body.total;
+  (await fixture.call('GET', `Observation?_summary=count&${question}`)).body.total;
 
 /** What uploaders and apps do at public servers, where they are alone. */
 describe('programs written for another server', () => {
   it('keeps an id that a program chose, for as long as the resource is there', async () => {
     const put = (value: number, more = {}): Promise<FhirTestResponse> =>
-      door.call('PUT', 'Observation/mine-1', { body: glucose(value, { id: 'mine-1', ...more }) });
+      fixture.call('PUT', 'Observation/mine-1', { body: glucose(value, { id: 'mine-1', ...more }) });
     const seen = async (): Promise<unknown[]> => {
-      const { body, headers } = await door.call('GET', 'Observation/mine-1');
+      const { body, headers } = await fixture.call('GET', 'Observation/mine-1');
       return [body.id, headers['etag']];
     };
     expect(await put(2.1)).toMatchObject({ status: 201, body: { id: 'mine-1' } });
@@ -47,12 +47,12 @@ describe('programs written for another server', () => {
     expect(await seen()).toEqual(['mine-1', 'W/"2"']);
     expect([await count('value-quantity=2.1'), await count('_id=mine-1')]).toEqual([0, 1]);
 
-    expect(await door.call('DELETE', 'Observation/mine-1')).toMatchObject({ status: 204 });
+    expect(await fixture.call('DELETE', 'Observation/mine-1')).toMatchObject({ status: 204 });
     expect((await catchFhirError(seen())).status).toBe(410);
     expect(await count('_id=mine-1')).toBe(0);
-    const past = await door.call('GET', 'Observation/mine-1/_history');
+    const past = await fixture.call('GET', 'Observation/mine-1/_history');
     expect(past.body.entry?.[0]).toMatchObject({ request: { method: 'DELETE' } });
-    expect((await door.call('GET', 'Observation/mine-1/_history/3')).body.status).toBe('entered-in-error');
+    expect((await fixture.call('GET', 'Observation/mine-1/_history/3')).body.status).toBe('entered-in-error');
     await put(2.2);
     expect(await seen()).toEqual(['mine-1', 'W/"4"']);
   });
@@ -77,18 +77,18 @@ describe('programs written for another server', () => {
       } as never),
       put({ ...glucose(2.4, { subject, encounter }), id: 'o-1' }),
     ];
-    const done = await door.call('POST', '', {
+    const done = await fixture.call('POST', '', {
       body: { resourceType: 'Bundle', type: 'transaction', entry },
     });
-    expect(responseResources(done).map(({ id }) => id)).toEqual([door.patient, 'e-1', 'o-1']);
+    expect(responseResources(done).map(({ id }) => id)).toEqual([fixture.patient, 'e-1', 'o-1']);
     expect(responseResources(done)[2]).toMatchObject({
-      subject: { reference: `Patient/${door.patient}` },
+      subject: { reference: `Patient/${fixture.patient}` },
       encounter,
     });
   });
 
   it('learns from a patient who she is, when her record does not say it', async () => {
-    const nina = await registerAndApprove(door.network, 'nina', 'patient');
+    const nina = await registerAndApprove(fixture.network, 'nina', 'patient');
     const call = createRouterCaller(createTestRouter(nina));
     const patient = `urn:uuid:${crypto.randomUUID()}`;
     const name = [{ family: 'Dahl', given: ['Nina'] }];
@@ -118,8 +118,8 @@ describe('programs written for another server', () => {
   });
 
   it('writes what is about nobody into every record, and nothing else', async () => {
-    const olga = await registerAndApprove(door.network, 'olga', 'patient');
-    const { alice, administrators } = door;
+    const olga = await registerAndApprove(fixture.network, 'olga', 'patient');
+    const { alice, administrators } = fixture;
     await administrators[0]?.care.assign(olga.keys.id, alice.keys.id);
     await olga.care.acceptAssignment(alice.keys.id);
     const call = createRouterCaller(createTestRouter(alice));
@@ -127,7 +127,7 @@ describe('programs written for another server', () => {
       body: { resourceType: 'Practitioner', name: [{ family: 'House' }] },
     });
     const performer = [{ reference: `Practitioner/${body.id}` }];
-    for (const patient of [toHex(olga.keys.id), door.patient])
+    for (const patient of [toHex(olga.keys.id), fixture.patient])
       await call('POST', 'Observation', {
         body: glucose(2.6, { subject: { reference: `Patient/${patient}` }, performer }),
       });
@@ -140,7 +140,7 @@ describe('programs written for another server', () => {
     const nobodys = call('POST', 'Observation', { body: glucose(2.7, { subject: undefined }) });
     expect((await catchFhirError(nobodys)).issues[0]?.expression).toBe('Observation.subject');
     // Nor is it about everybody whom the others of its Bundle are about.
-    const subjects = [toHex(olga.keys.id), door.patient].map((id) => ({ reference: `Patient/${id}` }));
+    const subjects = [toHex(olga.keys.id), fixture.patient].map((id) => ({ reference: `Patient/${id}` }));
     const entry = [...subjects, undefined].map((subject, i) => ({
       resource: glucose(3 + i, { subject }),
       request: { method: 'POST', url: 'Observation' },

@@ -31,15 +31,15 @@ const CLIENTS = parseRegisteredClients([
   },
 ]);
 
-let [door, server, origin]: [FhirFixture?, FhirServer?, string?] = [];
+let [fixture, server, origin]: [FhirFixture?, FhirServer?, string?] = [];
 const failures: unknown[] = [];
 const call = (path: string, init: Omit<RequestInit, 'headers'> & { headers?: Record<string, string> } = {}) =>
   fetch(`${origin}${path}`, { ...init, headers: { authorization: `Bearer ${TOKEN}`, ...init.headers } });
 
 beforeAll(async () => {
-  door = await openFhirFixture([fhirUploadRecord(RESULT)]);
+  fixture = await openFhirFixture([fhirUploadRecord(RESULT)]);
   server = new FhirServer({
-    router: door.router,
+    router: fixture.router,
     port: 0,
     token: TOKEN,
     clients: CLIENTS,
@@ -49,7 +49,7 @@ beforeAll(async () => {
 });
 afterAll(async () => await server?.stop());
 
-describe('the FHIR door over HTTP', () => {
+describe('the FHIR server over HTTP', () => {
   it('asks everybody for the token but who wants to know what it is', async () => {
     expect((await fetch(`${origin}/fhir/metadata`)).status).toBe(200);
     for (const authorization of ['', 'Bearer', `Bearer ${TOKEN}x`, `Basic ${TOKEN}`]) {
@@ -66,7 +66,7 @@ describe('the FHIR door over HTTP', () => {
   it('takes the token in the address from programs that can be told no more', async () => {
     const base = `${origin}/${TOKEN}/fhir`;
     const found = (await (await fetch(`${base}/Patient`)).json()) as TestBundle;
-    expect(found.entry?.[0]?.fullUrl).toBe(`${base}/Patient/${door?.patient}`);
+    expect(found.entry?.[0]?.fullUrl).toBe(`${base}/Patient/${fixture?.patient}`);
     expect((await fetch(`${origin}/${TOKEN.replace('a', 'b')}/fhir/metadata`)).status).toBe(401);
   });
 
@@ -75,7 +75,7 @@ describe('the FHIR door over HTTP', () => {
     const body = JSON.stringify({
       resourceType: 'DocumentReference',
       status: 'current',
-      subject: { reference: `${base}/Patient/${door?.patient}` },
+      subject: { reference: `${base}/Patient/${fixture?.patient}` },
       content: [{ attachment: { url: `${base}/Binary/scan` } }],
     });
     const created = await fetch(`${base}/DocumentReference`, { method: 'POST', body });
@@ -87,7 +87,7 @@ describe('the FHIR door over HTTP', () => {
     for (const answer of [
       await call('/fhir/DocumentReference'),
       await call(job),
-      await fetch(`${base}/Patient/${door?.patient}/$summary`),
+      await fetch(`${base}/Patient/${fixture?.patient}/$summary`),
     ]) {
       const text = await answer.text();
       expect([answer.status, text.includes(`${origin}/fhir/`), text.includes(TOKEN)]).toEqual([
@@ -102,7 +102,7 @@ describe('the FHIR door over HTTP', () => {
     const answer = await call('/fhir/Patient', { headers: { accept: 'application/json' } });
     expect(answer.headers.get('content-type')).toBe('application/fhir+json; charset=utf-8');
     expect(answer.headers.get('access-control-allow-origin')).toBe('*');
-    const head = await call(`/fhir/Patient/${door?.patient}`, { method: 'HEAD' });
+    const head = await call(`/fhir/Patient/${fixture?.patient}`, { method: 'HEAD' });
     expect([head.status, head.headers.get('etag'), await head.text()]).toEqual([200, 'W/"1"', '']);
     expect((await fetch(`${origin}/fhir/Patient`, { method: 'OPTIONS' })).status).toBe(204);
     expect((await call('/fhir/Patient', { headers: { accept: 'text/turtle' } })).status).toBe(406);
@@ -110,7 +110,7 @@ describe('the FHIR door over HTTP', () => {
 
   it('speaks XML with clients that speak nothing else', async () => {
     const headers = { accept: 'application/fhir+xml', 'content-type': 'application/fhir+xml; charset=utf-8' };
-    const subject = `<subject><reference value="Patient/${door?.patient}"/></subject>`;
+    const subject = `<subject><reference value="Patient/${fixture?.patient}"/></subject>`;
     const note = '<note><text value="Fasting &amp; rested&#10;since 8"/></note>';
     const body = `<Observation xmlns="http://hl7.org/fhir"><text><status value="generated"/><div
       xmlns="http://www.w3.org/1999/xhtml"><b>5.10</b></div></text><status value="final"/><code><text value="Glucose"/></code>${subject}<valueQuantity><value value="5.10"/></valueQuantity>${note}</Observation>`;
@@ -138,7 +138,7 @@ describe('the FHIR door over HTTP', () => {
 
   it('takes and gives the bytes of a file as they are', async () => {
     const bytes = new Uint8Array([0, 255, 13, 10]);
-    const headers = { 'content-type': 'image/png', 'x-security-context': `Patient/${door?.patient}` };
+    const headers = { 'content-type': 'image/png', 'x-security-context': `Patient/${fixture?.patient}` };
     const created = await call('/fhir/Binary', { method: 'POST', headers, body: bytes });
     expect(created.status).toBe(201);
     const address = new URL(created.headers.get('location') ?? '').pathname.replace(/\/_history.*$/, '');
@@ -329,7 +329,7 @@ describe('programs with tokens of their own', () => {
       expect(allowed.headers.get('location')).toMatch(/^http:\/\/localhost:9999\/back\?code=.+&state=s1$/);
       const answer = (await (await exchange(codeOf(allowed))).json()) as TokenAnswer;
       expect(answer).toMatchObject({
-        patient: door?.patient,
+        patient: fixture?.patient,
         scope: 'openid fhirUser launch/patient offline_access patient/Observation.read',
       });
       const { issuer, jwks_uri: keys } = (await (
@@ -340,7 +340,7 @@ describe('programs with tokens of their own', () => {
         createLocalJWKSet((await (await fetch(keys)).json()) as JSONWebKeySet),
         { issuer, audience: 'growth-chart' },
       );
-      const user = `Practitioner/${toHex(door!.alice.keys.id)}`;
+      const user = `Practitioner/${toHex(fixture!.alice.keys.id)}`;
       expect(proven.payload).toMatchObject({ nonce: 'n1', fhirUser: `${origin}/fhir/${user}` });
       expect(await statusOf(answer.access_token, user)).toBe(200);
       const renewed = await form('/fhir/auth/token', {
@@ -348,8 +348,8 @@ describe('programs with tokens of their own', () => {
         refresh_token: answer.refresh_token,
       });
       const { access_token: token } = (await renewed.json()) as TokenAnswer;
-      expect(await statusOf(token, `Observation?patient=${door?.patient}`)).toBe(200);
-      expect(await statusOf(token, `Patient/${door?.patient}`)).toBe(403);
+      expect(await statusOf(token, `Observation?patient=${fixture?.patient}`)).toBe(200);
+      expect(await statusOf(token, `Patient/${fixture?.patient}`)).toBe(403);
     });
 
     it.each([

@@ -44,9 +44,9 @@ const receiver = createServer((request, response) => {
   })();
 });
 
-let [door, endpoint]: [FhirFixture?, string?] = [];
+let [fixture, endpoint]: [FhirFixture?, string?] = [];
 beforeAll(async () => {
-  door = await openFhirFixture([result('old')]);
+  fixture = await openFhirFixture([result('old')]);
   await new Promise<void>((done) => receiver.listen(0, '127.0.0.1', done));
   endpoint = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/hook`;
 });
@@ -75,8 +75,8 @@ function notifying(...args: Parameters<typeof createTestRouter>): FhirRouter {
 }
 
 it('tells a subscriber what others wrote, once, also when she was away and over a restart', async () => {
-  if (door === undefined) throw new Error('no door');
-  const { alice, maria, patient } = door;
+  if (fixture === undefined) throw new Error('no fixture');
+  const { alice, maria, patient } = fixture;
   let saved = '[]';
   const store = {
     read: (): unknown => JSON.parse(saved),
@@ -120,10 +120,10 @@ it('tells a subscriber what others wrote, once, also when she was away and over 
 });
 
 it('calls nowhere but on this machine and where the hospital allows', async () => {
-  if (door === undefined) throw new Error('no door');
+  if (fixture === undefined) throw new Error('no fixture');
   // Nothing could leave, even if the guard failed.
   const send = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
-  const router = notifying(door.alice, { origins: ['https://lab.hospital.example'] });
+  const router = notifying(fixture.alice, { origins: ['https://lab.hospital.example'] });
   const call = createRouterCaller(router);
   const refused = [
     subscription({ endpoint: 'https://elsewhere.example/hook' }),
@@ -169,7 +169,7 @@ describe('subscriptions at a server with registered programs', () => {
       read: (): unknown => JSON.parse(saved),
       write: (value: unknown) => void (saved = JSON.stringify(value)),
     };
-    const router = createTestRouter(door!.alice, {
+    const router = createTestRouter(fixture!.alice, {
       store,
       pollMs: 10,
       onOff: (_, why) => void reasons.push(why),
@@ -241,12 +241,12 @@ describe('subscriptions at a server with registered programs', () => {
   /** Writes a result and returns who received it. Delivery is in order, so `last` must have subscribed last. */
   async function receiversOfNewResult(last: string): Promise<(string | undefined)[]> {
     const text = `new result ${(results += 1)}.`;
-    await door!.maria.records.upload({ patient: door!.maria.keys.id, records: [result(text)] });
+    await fixture!.maria.records.upload({ patient: fixture!.maria.keys.id, records: [result(text)] });
     const receivers = () => heard.filter((one) => one.text.includes(text)).map((one) => one.authorization);
     await until(() => expect(receivers()).toContain(last), 5);
     // A round that began before the upload can reach `last` alone; the next round reaches everybody.
     const marker = `new marker ${results}.`;
-    await door!.maria.records.upload({ patient: door!.maria.keys.id, records: [result(marker)] });
+    await fixture!.maria.records.upload({ patient: fixture!.maria.keys.id, records: [result(marker)] });
     await until(
       () => expect(heard.findLast((one) => one.text.includes(marker))?.authorization).toBe(last),
       5,
@@ -329,7 +329,7 @@ describe('subscriptions at a server with registered programs', () => {
 
   it('opens the subscriptions of release 0.1.0, and continues those with all rights without their token', async () => {
     await stop?.();
-    const sinceMs = (await door!.alice.head()).time;
+    const sinceMs = (await fixture!.alice.head()).time;
     const old = (id: string, scopes: string) => ({
       id,
       resource: subscription({ header: [`Authorization: ${id}`] }),

@@ -23,16 +23,16 @@ const glucose = (value: number, more = {}) => ({
   ...more,
 });
 
-let door: FhirFixture;
+let fixture: FhirFixture;
 beforeAll(async () => {
   const patient = { resourceType: 'Patient', id: 'x', identifier: [NUMBER], name: [{ family: 'Berg' }] };
-  door = await openFhirFixture([fhirUploadRecord(patient)]);
+  fixture = await openFhirFixture([fhirUploadRecord(patient)]);
 });
 
 const post = (address: string, body: unknown, headers = {}): Promise<FhirTestResponse> =>
-  door.call('POST', address, { body, headers });
+  fixture.call('POST', address, { body, headers });
 const count = async (question: string): Promise<number> =>
-  (await door.call('GET', `Observation?_summary=count&${question}`)).body.total;
+  (await fixture.call('GET', `Observation?_summary=count&${question}`)).body.total;
 
 /** What a laboratory sends: who she is, who measured, and results that refer to both by UUIDs of this Bundle. */
 function laboratoryBundle(values: readonly number[]): object {
@@ -55,18 +55,20 @@ function laboratoryBundle(values: readonly number[]): object {
   };
 }
 
-describe('writing through the FHIR door', () => {
+describe('writing through the FHIR server', () => {
   it('creates a resource once, whoever sends it how often', async () => {
     const created = await post('Observation', glucose(4.1));
     expect(created).toMatchObject({ status: 201, headers: { etag: 'W/"1"' } });
     expect(created.headers['location']).toBe(
       `http://fhir.test/fhir/Observation/${created.body.id}/_history/1`,
     );
-    expect(created.body.subject.reference).toBe(`Patient/${door.patient}`);
+    expect(created.body.subject.reference).toBe(`Patient/${fixture.patient}`);
     const again = await post('Observation', glucose(4.1));
     expect([again.status, again.body.id]).toEqual([200, created.body.id]);
     // Another process of the same account has the ledger alone to go by.
-    const other = createRouterCaller(createTestRouter(door.network.client(door.network.person('alice'))));
+    const other = createRouterCaller(
+      createTestRouter(fixture.network.client(fixture.network.person('alice'))),
+    );
     const third = await other('POST', 'Observation', { body: glucose(4.1) });
     expect([third.status, third.body.id]).toEqual([200, created.body.id]);
     expect(await count('value-quantity=4.1')).toBe(1);
@@ -92,24 +94,24 @@ describe('writing through the FHIR door', () => {
     ]);
     const [person, result] = responseResources(first);
     const laboratory = responseResources(first).at(-1);
-    expect(person?.id).toBe(door.patient);
+    expect(person?.id).toBe(fixture.patient);
     expect(result).toMatchObject({
-      subject: { reference: `Patient/${door.patient}` },
+      subject: { reference: `Patient/${fixture.patient}` },
       performer: [{ reference: `Organization/${laboratory?.id}` }],
     });
-    const { height } = door.network;
+    const { height } = fixture.network;
     const second = await post('', laboratoryBundle([6.1, 6.2, 6.3]));
     expect(responseResources(second).map(({ id }) => id)).toEqual(
       responseResources(first).map(({ id }) => id),
     );
-    expect(door.network.height).toBe(height);
+    expect(fixture.network.height).toBe(height);
     expect(await count('value-quantity=ge6,le7&performer.name=Laboratory')).toBe(3);
   });
 
   it('loses and doubles nothing when it is killed in the middle of a Bundle', async () => {
     // More than the ledger takes at once: a part of it stands when the server dies.
     const bundle = laboratoryBundle(Array.from({ length: 70 }, (_, i) => 600 + i));
-    const { network } = door;
+    const { network } = fixture;
     const wire = network.fetchOf();
     let lastHeight = Number.POSITIVE_INFINITY;
     const dying: typeof fetch = async (input, init) => {
@@ -129,7 +131,7 @@ describe('writing through the FHIR door', () => {
     const next = createRouterCaller(createTestRouter(network.client(network.person('alice'))));
     await next('POST', '', { body: bundle });
     expect(await count('value-quantity=ge600')).toBe(70);
-    const all = responseResources(await door.call('GET', 'Observation?value-quantity=ge600&_count=100'));
+    const all = responseResources(await fixture.call('GET', 'Observation?value-quantity=ge600&_count=100'));
     expect(new Set(all.map((one) => /"value":(\d+)/.exec(JSON.stringify(one))?.[1])).size).toBe(70);
   });
 
@@ -139,7 +141,7 @@ describe('writing through the FHIR door', () => {
     const document = {
       resourceType: 'DocumentReference',
       status: 'current',
-      subject: { reference: `Patient/${door.patient}` },
+      subject: { reference: `Patient/${fixture.patient}` },
       content: [{ attachment }],
     };
     const binary = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('a letter') };
@@ -156,7 +158,7 @@ describe('writing through the FHIR door', () => {
   it('lets a system write that may not read, and tells it nothing', async () => {
     const scopes = 'system/Observation.c system/Patient.c system/Organization.c';
     const post = (address: string, body: unknown, headers = {}): Promise<FhirTestResponse> =>
-      door.call('POST', address, { body, headers, scopes });
+      fixture.call('POST', address, { body, headers, scopes });
     expect(await post('Observation', glucose(4.3))).toMatchObject({ status: 201, body: undefined });
     const all = await post('', laboratoryBundle([4.4]));
     expect(responseEntries(all).map(({ resource }) => resource)).toEqual([undefined, undefined, undefined]);
@@ -185,7 +187,7 @@ describe('writing through the FHIR door', () => {
     const { body } = await post('Observation', glucose(8.1));
     const changed = { ...glucose(8.2), id: body.id, status: 'corrected' };
     const put = (headers = {}): Promise<FhirTestResponse> =>
-      door.call('PUT', `Observation/${body.id}`, { body: changed, headers });
+      fixture.call('PUT', `Observation/${body.id}`, { body: changed, headers });
     expect((await catchFhirError(put({ 'if-match': 'W/"7"' }))).status).toBe(412);
     const updated = await put({ 'if-match': 'W/"1"' });
     expect(updated).toMatchObject({
@@ -195,14 +197,14 @@ describe('writing through the FHIR door', () => {
     });
     expect(await put()).toMatchObject({ status: 200, headers: { etag: 'W/"2"' } });
     expect([await count('value-quantity=8.1'), await count('value-quantity=8.2')]).toEqual([0, 1]);
-    const old = await door.call('GET', `Observation/${body.id}/_history/1`);
+    const old = await fixture.call('GET', `Observation/${body.id}/_history/1`);
     expect(old.body).toMatchObject({ status: 'final', valueQuantity: { value: 8.1 } });
   });
 
   it('patches what is there, and nothing else', async () => {
     const { body } = await post('Observation', glucose(8.4, { note: [{ text: 'a' }, { text: 'b' }] }));
     const patch = (operations: unknown, headers = {}): Promise<FhirTestResponse> =>
-      door.call('PATCH', `Observation/${body.id}`, { body: operations, headers });
+      fixture.call('PATCH', `Observation/${body.id}`, { body: operations, headers });
     const patched = await patch([
       { op: 'test', path: '/valueQuantity/value', value: 8.4 },
       { op: 'replace', path: '/status', value: 'corrected' },
@@ -238,7 +240,7 @@ describe('writing through the FHIR door', () => {
     const kept = await post('Observation', glucose(9.2, order), condition);
     expect([created.status, kept.status, kept.body.id]).toEqual([201, 200, created.body.id]);
     const address = 'Observation?identifier=urn:order|1';
-    const changed = await door.call('PUT', address, { body: glucose(9.3, order) });
+    const changed = await fixture.call('PUT', address, { body: glucose(9.3, order) });
     expect(changed).toMatchObject({ status: 200, body: { id: created.body.id, meta: { versionId: '2' } } });
     expect(
       (await catchFhirError(post('Observation', glucose(9), { 'if-none-exist': 'code=2339-0' }))).status,
@@ -281,8 +283,8 @@ describe('writing through the FHIR door', () => {
 
   it('lets the patient alone erase, and says afterwards that it is gone', async () => {
     const { body } = await post('Observation', glucose(3.3));
-    expect((await catchFhirError(door.call('DELETE', `Patient/${door.patient}`))).status).toBe(403);
-    const maria = createRouterCaller(createTestRouter(door.maria));
+    expect((await catchFhirError(fixture.call('DELETE', `Patient/${fixture.patient}`))).status).toBe(403);
+    const maria = createRouterCaller(createTestRouter(fixture.maria));
     const data = btoa(JSON.stringify([{ op: 'replace', path: '/status', value: 'amended' }]));
     const other = (await post('Observation', glucose(3.4))).body;
     const without = (url: string) => ({
@@ -296,14 +298,14 @@ describe('writing through the FHIR door', () => {
         },
       ],
     });
-    expect((await catchFhirError(post('', without(`Patient/${door.patient}`)))).status).toBe(403);
-    expect((await door.call('GET', `Observation/${other.id}`)).body.status).toBe('final');
+    expect((await catchFhirError(post('', without(`Patient/${fixture.patient}`)))).status).toBe(403);
+    expect((await fixture.call('GET', `Observation/${other.id}`)).body.status).toBe('final');
     const done = responseEntries(await maria('POST', '', { body: without(`Observation/${body.id}`) }));
     expect(done.map(({ response }) => response.status.slice(0, 3))).toEqual(['204', '200']);
     expect(done[1]?.resource.status).toBe('amended');
     expect(await maria('DELETE', `Observation/${body.id}`)).toMatchObject({ status: 204 });
     expect((await catchFhirError(maria('GET', `Observation/${body.id}`))).status).toBe(410);
-    expect((await catchFhirError(door.call('GET', `Observation/${body.id}`))).status).toBe(410);
+    expect((await catchFhirError(fixture.call('GET', `Observation/${body.id}`))).status).toBe(410);
     expect((await maria('GET', 'Observation?value-quantity=3.3')).body.total).toBe(0);
   });
 });

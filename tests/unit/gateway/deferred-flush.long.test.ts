@@ -14,9 +14,9 @@ import {
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-let ward: GatewayFixture;
+let fixture: GatewayFixture;
 afterEach(async () => {
-  await ward.close();
+  await fixture.close();
 });
 
 const sent = async (gateway: Gateway): Promise<void> =>
@@ -24,12 +24,12 @@ const sent = async (gateway: Gateway): Promise<void> =>
 
 describe('a gateway that writes seldom', () => {
   it('sends what waits when somebody looks, and at once what is unusual', async () => {
-    ward = await GatewayFixture.open();
-    const { network, maria } = ward;
+    fixture = await GatewayFixture.open();
+    const { network, maria } = fixture;
     const patient = maria.keys.id;
     let asked = 0;
     const looks = new ViewerPresence({
-      now: () => ward.time.wallMs,
+      now: () => fixture.time.wallMs,
       // The first question is answered soon, the second waits for a look.
       setTimeout: (run) => {
         asked += 1;
@@ -39,18 +39,18 @@ describe('a gateway that writes seldom', () => {
     });
     const { signal } = new AbortController();
     await looks.isViewed(patient, signal);
-    ward.pass(HOUR_MS / 2);
-    ward.wire = async (path, send) => {
+    fixture.pass(HOUR_MS / 2);
+    fixture.wire = async (path, send) => {
       if (!path.endsWith('/watched')) return await send();
       const watched = await looks.isViewed(patient, signal);
-      ward.time.monotonicMs += MINUTE_MS;
+      fixture.time.monotonicMs += MINUTE_MS;
       return Response.json({ watched });
     };
-    const { gateway, url } = await ward.gateway({ segmentMs: 2 * MINUTE_MS, quietMs: 6 * HOUR_MS });
+    const { gateway, url } = await fixture.gateway({ segmentMs: 2 * MINUTE_MS, quietMs: 6 * HOUR_MS });
     await until(() => expect(asked).toBe(2));
     const first = pulseReadings(50);
-    await ward.post(url, 'watch-1', first);
-    ward.pass(HOUR_MS);
+    await fixture.post(url, 'watch-1', first);
+    fixture.pass(HOUR_MS);
     gateway.segmentDue();
     expect(gateway.status()).toMatchObject({ messages: 1, waiting: 0, anchored: 0 });
     const wire = network.fetchOf();
@@ -69,50 +69,50 @@ describe('a gateway that writes seldom', () => {
     expect((await reader.records.search(list)).hits).toEqual([]);
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 1 }));
     expect((await readBack(reader, patient)).readings).toEqual(expectedPulseLines('watch-1', first));
-    const unusual = [{ n: 51, timeMs: ward.time.wallMs, code: '85354-9', values: [180, 110] }];
-    await ward.post(url, 'watch-1', unusual);
+    const unusual = [{ n: 51, timeMs: fixture.time.wallMs, code: '85354-9', values: [180, 110] }];
+    await fixture.post(url, 'watch-1', unusual);
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 2 }));
   });
 
   it('makes one segment of what a stream has while the node is away', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
-    ward.wire = () => Promise.reject(new TypeError('fetch failed'));
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
+    fixture.wire = () => Promise.reject(new TypeError('fetch failed'));
     const parts = [
       pulseReadings(20),
       pulseReadings(20, 21, GATEWAY_NOW_MS + MINUTE_MS),
       pulseReadings(20, 41, GATEWAY_NOW_MS + 2 * MINUTE_MS),
     ];
     for (const part of parts) {
-      ward.pass(MINUTE_MS);
-      await ward.post(url, 'watch-1', part);
+      fixture.pass(MINUTE_MS);
+      await fixture.post(url, 'watch-1', part);
       gateway.segment();
       await until(() => expect(gateway.status().failure).toBe('unreachable'));
     }
     expect(gateway.status()).toMatchObject({ waiting: 1, messages: 0 });
-    ward.wire = (_path, send) => send();
+    fixture.wire = (_path, send) => send();
     await sent(gateway);
     expect(gateway.status().anchored).toBe(1);
-    const { readings } = await readBack(ward.maria, ward.maria.keys.id);
+    const { readings } = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(readings).toEqual(expectedPulseLines('watch-1', parts.flat()));
   });
 
   it('puts what is left of a day into its object alone, and counts it as sent then', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
     const parts = [pulseReadings(20), pulseReadings(20, 21, GATEWAY_NOW_MS + MINUTE_MS)];
-    await ward.post(url, 'watch-1', parts[0]);
+    await fixture.post(url, 'watch-1', parts[0]);
     gateway.segment();
     await sent(gateway);
-    await ward.post(url, 'watch-1', parts[1]);
-    ward.pass(24 * HOUR_MS);
+    await fixture.post(url, 'watch-1', parts[1]);
+    fixture.pass(24 * HOUR_MS);
     gateway.compact();
     await sent(gateway);
-    const { readings, objects } = await readBack(ward.maria, ward.maria.keys.id);
+    const { readings, objects } = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(readings).toEqual(expectedPulseLines('watch-1', parts.flat()));
     expect(objects.flatMap(({ tags }) => tags)).toEqual(['day']);
-    await ward.stopAll();
-    const file = new QueueDatabase(join(ward.directory, 'queue.sqlite'));
+    await fixture.stopAll();
+    const file = new QueueDatabase(join(fixture.directory, 'queue.sqlite'));
     expect(file.waitingReadings).toEqual({ readings: 0, sources: 0 });
     file.close();
   });

@@ -63,7 +63,7 @@ describe('the enrolment code', () => {
   });
 });
 
-describe('the home of a gateway', () => {
+describe('the enrolment file of a gateway', () => {
   it('is made once, for the network of the code, and opens with its passphrase alone', async () => {
     const directory = join(scratch, 'home');
     const init = {
@@ -86,9 +86,13 @@ describe('the home of a gateway', () => {
     });
     const code = invitation();
     const answer = await enrolGateway({ ...init, code: encodeEnrolmentCode(code) });
-    const home = await openGatewayEnrolment({ backend, directory, passphrase: GATEWAY_FIXTURE_PASSPHRASE });
+    const enrolment = await openGatewayEnrolment({
+      backend,
+      directory,
+      passphrase: GATEWAY_FIXTURE_PASSPHRASE,
+    });
     expect(personIdOf(readDeviceAnswer(backend, { code, answer, nowMs: GATEWAY_NOW_MS }).keys)).toEqual(
-      home.keys.id,
+      enrolment.keys.id,
     );
     await expect(enrolGateway({ ...init, code: encodeEnrolmentCode(code) })).rejects.toMatchObject({
       code: 'already-enrolled',

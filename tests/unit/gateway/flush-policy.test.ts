@@ -22,14 +22,14 @@ function segments(
   valueAt: (minute: number) => number,
   isWatched: (minute: number) => boolean = () => false,
 ) {
-  const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
-  pace.flush(0, () => undefined);
+  const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+  flushPolicy.flush(0, () => undefined);
   const cut: number[] = [];
   for (let minute = 1; minute <= hours * 60; minute += 1) {
-    pace.isWatched = isWatched(minute);
-    pace.addReadings([reading(valueAt(minute))], minute * MINUTE);
-    if (!pace.isDue(minute * MINUTE)) continue;
-    pace.flush(minute * MINUTE, () => cut.push(minute));
+    flushPolicy.isWatched = isWatched(minute);
+    flushPolicy.addReadings([reading(valueAt(minute))], minute * MINUTE);
+    if (!flushPolicy.isDue(minute * MINUTE)) continue;
+    flushPolicy.flush(minute * MINUTE, () => cut.push(minute));
   }
   return cut;
 }
@@ -45,9 +45,9 @@ describe('readings are sealed', () => {
   });
 
   it('every two minutes as long as nobody knows whether somebody looks', () => {
-    const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
-    pace.addReadings([reading(70)], 0);
-    expect(pace.isDue(0)).toBe(true);
+    const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    flushPolicy.addReadings([reading(70)], 0);
+    expect(flushPolicy.isDue(0)).toBe(true);
   });
 
   it('at once when a value is unusual, again when it gets worse, and each hour while it stays', () => {
@@ -59,21 +59,21 @@ describe('readings are sealed', () => {
   });
 
   it('not for a value that cannot be true', () => {
-    const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
-    pace.isWatched = false;
-    pace.addReadings([reading(600, ['implausible'])], 0);
-    expect(pace.isDue(MINUTE)).toBe(false);
-    pace.addReadings([reading(180)], MINUTE);
-    expect(pace.isDue(MINUTE)).toBe(true);
+    const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    flushPolicy.isWatched = false;
+    flushPolicy.addReadings([reading(600, ['implausible'])], 0);
+    expect(flushPolicy.isDue(MINUTE)).toBe(false);
+    flushPolicy.addReadings([reading(180)], MINUTE);
+    expect(flushPolicy.isDue(MINUTE)).toBe(true);
   });
 
   it('again soon when the disk did not take them, and not every second', () => {
-    const pace = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
-    pace.addReadings([reading(180)], 0);
+    const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    flushPolicy.addReadings([reading(180)], 0);
     const full = (): void => {
       throw new Error('full');
     };
-    expect(() => pace.flush(0, full)).toThrow('full');
-    expect([pace.isDue(SECONDS), pace.isDue(15 * SECONDS)]).toEqual([false, true]);
+    expect(() => flushPolicy.flush(0, full)).toThrow('full');
+    expect([flushPolicy.isDue(SECONDS), flushPolicy.isDue(15 * SECONDS)]).toEqual([false, true]);
   });
 });

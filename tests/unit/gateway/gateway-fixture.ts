@@ -27,9 +27,12 @@ export class GatewayFixture {
   readonly maria: PhrClient;
   readonly alice: PhrClient;
   readonly directory: string;
-  readonly home: GatewayEnrolment;
+  readonly enrolment: GatewayEnrolment;
   /** Patients beside Maria, by the name of their enrolment. */
-  readonly others = new Map<string, { client: PhrClient; home: GatewayEnrolment; secrets: SourceSecrets }>();
+  readonly others = new Map<
+    string,
+    { client: PhrClient; enrolment: GatewayEnrolment; secrets: SourceSecrets }
+  >();
   readonly secrets: SourceSecrets;
   readonly time = { wallMs: GATEWAY_NOW_MS, monotonicMs: 0 };
   /** What is done to the gateway's requests on their way. */
@@ -39,14 +42,14 @@ export class GatewayFixture {
   private constructor(
     clinic: Awaited<ReturnType<typeof openClinic>>,
     directory: string,
-    home: GatewayEnrolment,
+    enrolment: GatewayEnrolment,
   ) {
     this.network = clinic.network;
     this.maria = clinic.maria;
     this.alice = clinic.alice;
     this.directory = directory;
-    this.home = home;
-    this.secrets = new SourceSecrets(home.keys.root);
+    this.enrolment = enrolment;
+    this.secrets = new SourceSecrets(enrolment.keys.root);
   }
 
   static async open(months: readonly string[] = GATEWAY_MONTHS): Promise<GatewayFixture> {
@@ -54,20 +57,20 @@ export class GatewayFixture {
     const { network, maria } = clinic;
     network.timeMs = GATEWAY_NOW_MS;
     const directory = mkdtempSync(join(tmpdir(), 'phr-gateway-'));
-    const home = await enrol(network, { client: maria, directory, months });
-    return new GatewayFixture(clinic, directory, home);
+    const enrolment = await enrol(network, { client: maria, directory, months });
+    return new GatewayFixture(clinic, directory, enrolment);
   }
 
   /** Another patient at the same gateway. */
   async enrol(name: string, person = name): Promise<void> {
     const client = await registerAndApprove(this.network, person, 'patient');
-    const home = await enrol(this.network, {
+    const enrolment = await enrol(this.network, {
       client,
       directory: this.directory,
       months: GATEWAY_MONTHS,
       name,
     });
-    this.others.set(name, { client, home, secrets: new SourceSecrets(home.keys.root) });
+    this.others.set(name, { client, enrolment, secrets: new SourceSecrets(enrolment.keys.root) });
   }
 
   /** What the gateways say of their enrolments. */
@@ -77,7 +80,7 @@ export class GatewayFixture {
     const send = this.network.fetchOf();
     const { backend } = this.network;
     const gateway = new Gateway({
-      homes: [this.home, ...[...this.others.values()].map(({ home }) => home)],
+      homes: [this.enrolment, ...[...this.others.values()].map(({ enrolment }) => enrolment)],
       open: (name) =>
         openGatewayEnrolment({
           backend,

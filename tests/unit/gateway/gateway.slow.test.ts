@@ -19,9 +19,9 @@ import {
 import { until } from '../../until.ts';
 
 const DAY_MS = 24 * 3_600_000;
-let ward: GatewayFixture;
+let fixture: GatewayFixture;
 afterEach(async () => {
-  await ward.close();
+  await fixture.close();
 });
 
 const sent = async (gateway: Gateway): Promise<void> =>
@@ -29,47 +29,47 @@ const sent = async (gateway: Gateway): Promise<void> =>
 
 describe('from a wearable to the doctor', () => {
   it('the patient and the doctor open every reading as it was sent, and find it by code and flag', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
     const readings = pulseReadings(50);
     const pressure = [
       { n: 51, timeMs: GATEWAY_NOW_MS - 5000, code: '85354-9', values: [162, 98], unit: 'mm[Hg]' },
     ];
-    expect(await ward.post(url, 'watch-1', readings)).toMatchObject({ status: 200, body: { next: 51 } });
-    expect((await ward.post(url, 'watch-1', pressure)).body.accepted).toBe(1);
+    expect(await fixture.post(url, 'watch-1', readings)).toMatchObject({ status: 200, body: { next: 51 } });
+    expect((await fixture.post(url, 'watch-1', pressure)).body.accepted).toBe(1);
     gateway.segment();
     await sent(gateway);
     const expected = [
       ...expectedPulseLines('watch-1', readings),
       `watch-1 85354-9 ${GATEWAY_NOW_MS - 5000} 162/98`,
     ];
-    const patient = ward.maria.keys.id;
-    expect((await readBack(ward.maria, patient)).readings).toEqual(expected.toSorted());
-    await ward.alice.care.fetchKeys(patient);
-    expect((await readBack(ward.alice, patient, 'flag:abnormal')).readings).toEqual([expected.at(-1)]);
-    expect((await readBack(ward.alice, patient, 'loinc:8867-4 form:segment')).readings).toHaveLength(50);
+    const patient = fixture.maria.keys.id;
+    expect((await readBack(fixture.maria, patient)).readings).toEqual(expected.toSorted());
+    await fixture.alice.care.fetchKeys(patient);
+    expect((await readBack(fixture.alice, patient, 'flag:abnormal')).readings).toEqual([expected.at(-1)]);
+    expect((await readBack(fixture.alice, patient, 'loinc:8867-4 form:segment')).readings).toHaveLength(50);
   });
 
   it('goes on in the new generation, and keeps what has no kit yet until the patient gives one', async () => {
-    ward = await GatewayFixture.open(['2026-11']);
-    const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch-1', pulseReadings(5));
+    fixture = await GatewayFixture.open(['2026-11']);
+    const { gateway, url } = await fixture.gateway();
+    await fixture.post(url, 'watch-1', pulseReadings(5));
     gateway.segment();
     await sent(gateway);
-    await ward.maria.care.startGeneration(ward.maria.keys.id);
-    ward.pass(9 * DAY_MS);
-    await ward.post(url, 'watch-1', pulseReadings(5, 6, GATEWAY_NOW_MS + 1000));
-    await ward.post(url, 'watch-1', pulseReadings(5, 11, Date.UTC(2026, 11, 1, 8)));
+    await fixture.maria.care.startGeneration(fixture.maria.keys.id);
+    fixture.pass(9 * DAY_MS);
+    await fixture.post(url, 'watch-1', pulseReadings(5, 6, GATEWAY_NOW_MS + 1000));
+    await fixture.post(url, 'watch-1', pulseReadings(5, 11, Date.UTC(2026, 11, 1, 8)));
     gateway.segment();
     await until(() => expect(gateway.status()).toMatchObject({ waiting: 1, failure: 'no-access' }));
-    const device = ward.home.keys.id;
+    const device = fixture.enrolment.keys.id;
     const plan = { device, categories: ['vital-signs'], months: ['2026-11', '2026-12'] };
-    await ward.maria.care.giveKits(ward.maria.keys.id, plan);
+    await fixture.maria.care.giveKits(fixture.maria.keys.id, plan);
     await sent(gateway);
-    const { readings } = await readBack(ward.maria, ward.maria.keys.id);
+    const { readings } = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(readings).toHaveLength(15);
-    const { hits } = await ward.maria.records.search({
-      patient: ward.maria.keys.id,
+    const { hits } = await fixture.maria.records.search({
+      patient: fixture.maria.keys.id,
       categories: ['vital-signs'],
       months: ['2026-11', '2026-12'],
       keywords: '*',
@@ -78,32 +78,32 @@ describe('from a wearable to the doctor', () => {
   });
 
   it('makes one object of a day, and a new version of it when late data comes', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
     const all = [
       pulseReadings(20),
       pulseReadings(20, 21, GATEWAY_NOW_MS + 60_000),
       pulseReadings(20, 41, GATEWAY_NOW_MS + 3_600_000),
     ];
     for (const part of all.slice(0, 2)) {
-      await ward.post(url, 'watch-1', part);
+      await fixture.post(url, 'watch-1', part);
       gateway.segment();
       await sent(gateway);
     }
-    ward.pass(DAY_MS);
+    fixture.pass(DAY_MS);
     gateway.compact();
     await sent(gateway);
-    const before = await readBack(ward.maria, ward.maria.keys.id);
+    const before = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(before.readings).toEqual(expectedPulseLines('watch-1', all.slice(0, 2).flat()));
     expect(before.objects.filter(({ tags }) => tags.includes('day'))).toHaveLength(1);
     // The wearable was out of reach: its last hour of that day comes now.
-    await ward.post(url, 'watch-1', all[2]);
+    await fixture.post(url, 'watch-1', all[2]);
     gateway.segment();
     await sent(gateway);
-    ward.pass(120_000);
+    fixture.pass(120_000);
     gateway.compact();
     await sent(gateway);
-    const after = await readBack(ward.maria, ward.maria.keys.id);
+    const after = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(after.readings).toEqual(expectedPulseLines('watch-1', all.flat()));
     const days = after.objects.filter(({ tags }) => tags.includes('day'));
     expect(days.map(({ amended, resource }) => [amended, resource.status]).toSorted()).toEqual([
@@ -117,32 +117,32 @@ describe('from a wearable to the doctor', () => {
 
 describe('a search for a range of values', () => {
   it('finds the day that holds such a sample, as segments and compacted, and not the quiet day', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
-    const patient = ward.maria.keys.id;
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
+    const patient = fixture.maria.keys.id;
     const send = async (firstN: number, top: number): Promise<void> => {
-      const readings = pulseReadings(20, firstN, ward.time.wallMs - 60_000).map((one, i) =>
+      const readings = pulseReadings(20, firstN, fixture.time.wallMs - 60_000).map((one, i) =>
         i === 12 ? { ...one, value: top } : one,
       );
-      await ward.post(url, 'watch-1', readings);
+      await fixture.post(url, 'watch-1', readings);
       gateway.segment();
       await sent(gateway);
     };
     const found = async (keywords: string): Promise<string[][]> => {
-      const { objects } = await readBack(ward.maria, patient, keywords);
+      const { objects } = await readBack(fixture.maria, patient, keywords);
       return objects
         .map(({ tags, resource }) => [...tags, resource.effectivePeriod.start.slice(0, 10)])
         .toSorted((a, b) => (a.join() < b.join() ? -1 : 1));
     };
     await send(1, 155);
-    ward.pass(DAY_MS);
+    fixture.pass(DAY_MS);
     await send(21, 118);
     const ran = ['segment', '2026-11-22'];
     expect(await found('8867-4=150..160')).toEqual([ran]);
     // A segment says only roughly what it has: up to 155 is below 256 for it. Who opens it sees (`isInRange`).
     expect(await found('8867-4>=200')).toEqual([ran]);
     expect(await found('8867-4>=256')).toEqual([]);
-    ward.pass(DAY_MS);
+    fixture.pass(DAY_MS);
     gateway.compact();
     await sent(gateway);
     expect(await found('form:day')).toEqual([
@@ -157,33 +157,33 @@ describe('a search for a range of values', () => {
 
 describe('a device that has written for years', () => {
   it('goes on behind its own words with a new client, and each record is found by them', async () => {
-    ward = await GatewayFixture.open();
-    const { network, maria, home } = ward;
+    fixture = await GatewayFixture.open();
+    const { network, maria, enrolment } = fixture;
     const patient = maria.keys.id;
     const write = async (device: PhrClient, month: string, count: number): Promise<void> => {
       const resource = utf8('{}');
       const record = { resource, category: 'vital-signs', month, keywords: ['heart', 'rate'] };
       await device.records.upload({ patient, records: Array.from({ length: count }, () => record) });
     };
-    const first = createGatewayClient(home, network.backend, network.fetchOf());
+    const first = createGatewayClient(enrolment, network.backend, network.fetchOf());
     await write(first, '2026-11', DEVICE_RECORDS_MAX - 1);
     await write(first, '2026-12', 3);
-    await write(createGatewayClient(home, network.backend, network.fetchOf()), '2026-12', 2);
+    await write(createGatewayClient(enrolment, network.backend, network.fetchOf()), '2026-12', 2);
     const search = { patient, categories: ['vital-signs'], months: ['2026-12'] };
     const { hits, complete, matched } = await maria.records.search({ ...search, keywords: 'heart rate' });
     expect([hits.length, complete, matched]).toEqual([5, true, 'questions']);
   });
 
   it('writes what several streams have in one transaction, with few tags', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch-1', pulseReadings(50));
-    await ward.post(url, 'bed', pulseReadings(50));
-    const { height } = ward.network;
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
+    await fixture.post(url, 'watch-1', pulseReadings(50));
+    await fixture.post(url, 'bed', pulseReadings(50));
+    const { height } = fixture.network;
     gateway.segment();
     await sent(gateway);
-    expect(ward.network.height).toBe(height + 1);
-    const { block } = ward.network.chain.at(-1)!;
+    expect(fixture.network.height).toBe(height + 1);
+    const { block } = fixture.network.chain.at(-1)!;
     const [{ transaction }] = decodeBlock(block).transactions.map(decodeTransaction) as [DecodedTransaction];
     const tags = transaction.kind === 'record.anchor' ? transaction.body.records.map((one) => one.tags) : [];
     expect(tags.map(({ length }) => length)).toEqual([16, 16]);
@@ -194,13 +194,13 @@ describe('a device that has written for years', () => {
 
 describe('the keys of a gateway', () => {
   it('write, and can neither open nor search: not other lanes and not their own', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch-1', pulseReadings(5));
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
+    await fixture.post(url, 'watch-1', pulseReadings(5));
     gateway.segment();
     await sent(gateway);
-    await ward.maria.records.upload({
-      patient: ward.maria.keys.id,
+    await fixture.maria.records.upload({
+      patient: fixture.maria.keys.id,
       records: [
         {
           resource: new TextEncoder().encode('{}'),
@@ -210,8 +210,8 @@ describe('the keys of a gateway', () => {
         },
       ],
     });
-    const patient = ward.maria.keys.id;
-    const client = createGatewayClient(ward.home, ward.network.backend, ward.network.fetchOf());
+    const patient = fixture.maria.keys.id;
+    const client = createGatewayClient(fixture.enrolment, fixture.network.backend, fixture.network.fetchOf());
     const keyring = await client.care.fetchKeys(patient);
     expect(keyring).toEqual({ categories: [], kits: 3 });
     for (const { kits, seeds } of client.vault.keyrings) {
@@ -220,27 +220,27 @@ describe('the keys of a gateway', () => {
     }
     const selection = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
     expect(await failureCode(client.records.search(selection))).toBe('no-access');
-    const { hits } = await ward.maria.records.search(selection);
+    const { hits } = await fixture.maria.records.search(selection);
     expect(hits).toHaveLength(2);
     for (const hit of hits) expect(await failureCode(client.records.open(hit))).toBe('no-access');
   });
 
   it('leave no reading, name of a source or key on the disk in the clear', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
     const marked = [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8867-4', value: 123.456789 }];
-    await ward.post(url, 'watch-in-the-hall', marked);
+    await fixture.post(url, 'watch-in-the-hall', marked);
     const needles = ['watch-in-the-hall', '8867-4', '123.45', String(GATEWAY_NOW_MS)].map((text) =>
       Buffer.from(text),
     );
     const float = Buffer.alloc(8);
     float.writeDoubleBE(123.456789);
-    const root = Buffer.from(ward.home.keys.root);
+    const root = Buffer.from(fixture.enrolment.keys.root);
     const search = (): void => {
-      const files = readdirSync(ward.directory);
+      const files = readdirSync(fixture.directory);
       expect(files).toContain('queue.sqlite');
       for (const file of files) {
-        const bytes = readFileSync(join(ward.directory, file));
+        const bytes = readFileSync(join(fixture.directory, file));
         for (const needle of [...needles, float, root]) expect(bytes.includes(needle), file).toBe(false);
       }
     };
@@ -252,10 +252,10 @@ describe('the keys of a gateway', () => {
   });
 
   it('stop writing when the patient revokes the device, and nothing that was accepted is thrown away', async () => {
-    ward = await GatewayFixture.open();
-    const { gateway, url } = await ward.gateway();
-    await ward.maria.care.revokeDevice(ward.home.keys.id);
-    await ward.post(url, 'watch-1', pulseReadings(5));
+    fixture = await GatewayFixture.open();
+    const { gateway, url } = await fixture.gateway();
+    await fixture.maria.care.revokeDevice(fixture.enrolment.keys.id);
+    await fixture.post(url, 'watch-1', pulseReadings(5));
     gateway.segment();
     await until(() => expect(gateway.status().failure).toMatch(/forbidden|sender-not-active/));
     expect(gateway.status().waiting).toBe(1);
@@ -264,60 +264,60 @@ describe('the keys of a gateway', () => {
 
 describe('exactly once', () => {
   it('when the node is away, when answers are lost, and over a restart', async () => {
-    ward = await GatewayFixture.open();
-    const first = await ward.gateway();
+    fixture = await GatewayFixture.open();
+    const first = await fixture.gateway();
     // The node takes the anchor, and the answer never arrives.
     let lost = 0;
-    ward.wire = async (path, send) => {
+    fixture.wire = async (path, send) => {
       const response = await send();
       if (!path.endsWith('/transactions')) return response;
       lost += 1;
       throw new TypeError('connection reset');
     };
     const readings = pulseReadings(30);
-    await ward.post(first.url, 'watch-1', readings.slice(0, 10));
+    await fixture.post(first.url, 'watch-1', readings.slice(0, 10));
     first.gateway.segment();
     await until(() => expect(lost).toBeGreaterThan(0));
-    await ward.stop(first.gateway);
-    ward.wire = () => Promise.reject(new TypeError('no route'));
-    const second = await ward.gateway();
-    await ward.post(second.url, 'watch-1', readings.slice(10, 20));
+    await fixture.stop(first.gateway);
+    fixture.wire = () => Promise.reject(new TypeError('no route'));
+    const second = await fixture.gateway();
+    await fixture.post(second.url, 'watch-1', readings.slice(10, 20));
     second.gateway.segment();
     await until(() => expect(second.gateway.status().failure).toBe('unreachable'));
-    await ward.post(second.url, 'watch-1', readings.slice(20));
-    await ward.stop(second.gateway);
-    ward.wire = (_path, send) => send();
-    const third = await ward.gateway();
+    await fixture.post(second.url, 'watch-1', readings.slice(20));
+    await fixture.stop(second.gateway);
+    fixture.wire = (_path, send) => send();
+    const third = await fixture.gateway();
     await sent(third.gateway);
-    const { readings: seen, objects } = await readBack(ward.maria, ward.maria.keys.id);
+    const { readings: seen, objects } = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(seen).toEqual(expectedPulseLines('watch-1', readings));
     expect(new Set(objects.map(({ id }) => id)).size).toBe(objects.length);
-    expect((await ward.post(third.url, 'watch-1', readings)).body).toMatchObject({
+    expect((await fixture.post(third.url, 'watch-1', readings)).body).toMatchObject({
       error: { code: 'replayed', facts: { next: 31 } },
     });
   });
 
   it('also when somebody saw the ids on their way and anchored something else under them', async () => {
-    ward = await GatewayFixture.open();
-    const mallory = await registerAndApprove(ward.network, 'mallory', 'patient', 2);
-    const seen = frontRunAnchors(ward.network, mallory, 2);
-    const { gateway, url } = await ward.gateway();
+    fixture = await GatewayFixture.open();
+    const mallory = await registerAndApprove(fixture.network, 'mallory', 'patient', 2);
+    const seen = frontRunAnchors(fixture.network, mallory, 2);
+    const { gateway, url } = await fixture.gateway();
     const readings = pulseReadings(20);
-    await ward.post(url, 'watch-1', readings.slice(0, 10));
+    await fixture.post(url, 'watch-1', readings.slice(0, 10));
     gateway.segment();
     await until(() => expect(seen.taken).toBeGreaterThan(0));
     await sent(gateway);
-    await ward.post(url, 'watch-1', readings.slice(10));
+    await fixture.post(url, 'watch-1', readings.slice(10));
     gateway.segment();
     await sent(gateway);
-    const { readings: found, objects } = await readBack(ward.maria, ward.maria.keys.id);
+    const { readings: found, objects } = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(found).toEqual(expectedPulseLines('watch-1', readings));
     expect(objects).toHaveLength(2);
   });
 
   it('two gateways on one directory: the second does not start', async () => {
-    ward = await GatewayFixture.open();
-    await ward.gateway();
-    await expect(ward.gateway()).rejects.toMatchObject({ code: 'already-running' });
+    fixture = await GatewayFixture.open();
+    await fixture.gateway();
+    await expect(fixture.gateway()).rejects.toMatchObject({ code: 'already-running' });
   });
 });

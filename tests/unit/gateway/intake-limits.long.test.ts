@@ -14,14 +14,14 @@ import { until } from '../../until.ts';
 /** What a device may send at once, in its largest messages. */
 const BURST_MESSAGES = 64;
 const SOURCES_MAX = 4_096;
-let ward: GatewayFixture;
+let fixture: GatewayFixture;
 
 /** A reading in as many bytes as a message may have. */
 const large = (n: number): string =>
   JSON.stringify({ readings: pulseReadings(1, n) }).padEnd(DEVICE_MESSAGE_BYTES_MAX, ' ');
 const small = (n: number): string => JSON.stringify({ readings: pulseReadings(1, n) });
 const arrived = async (source: string): Promise<string[]> =>
-  (await readBack(ward.maria, ward.maria.keys.id, `source:${source}`)).readings;
+  (await readBack(fixture.maria, fixture.maria.keys.id, `source:${source}`)).readings;
 
 describe.each([
   ['HTTP', overHttp],
@@ -35,16 +35,16 @@ describe.each([
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, failure: null }));
   };
   beforeAll(async () => {
-    ward = await GatewayFixture.open();
+    fixture = await GatewayFixture.open();
   });
   afterEach(async () => {
     vi.restoreAllMocks();
     await transport.close();
   });
-  afterAll(() => ward.close());
+  afterAll(() => fixture.close());
 
   it('a device that sends too fast is told when to go on, loses nothing by it, and holds up no other', async () => {
-    transport = await open(ward);
+    transport = await open(fixture);
     const [noisy, quiet] = [device('noisy'), device('quiet')];
     for (let n = 1; n <= BURST_MESSAGES; n += 1)
       expect(await transport.send(noisy, large(n)), String(n)).toEqual({
@@ -64,9 +64,9 @@ describe.each([
       refusals: { 'too-fast': 1 },
     });
     // Too early is too early, and after the time that it was told the same message is taken.
-    ward.pass(retryMs / 2);
+    fixture.pass(retryMs / 2);
     expect((await transport.send(noisy, large(BURST_MESSAGES + 1))).error?.code).toBe('too-fast');
-    ward.pass(retryMs / 2);
+    fixture.pass(retryMs / 2);
     expect((await transport.send(noisy, large(BURST_MESSAGES + 1))).next).toBe(BURST_MESSAGES + 2);
     await sent();
     const expected = Array.from({ length: BURST_MESSAGES + 1 }, (_, i) => pulseReadings(1, i + 1)).flat();
@@ -75,7 +75,7 @@ describe.each([
   });
 
   it('what the disk did not take is not acknowledged, and comes again in its order', async () => {
-    transport = await open(ward);
+    transport = await open(fixture);
     const source = device('patient-one');
     const { gateway } = transport;
     let failures = 0;
@@ -106,8 +106,8 @@ describe.each([
   });
 
   it('a new device is refused when the gateway has counters of as many as it keeps, and the known ones go on', async () => {
-    const file = new QueueDatabase(join(ward.directory, 'queue.sqlite'));
-    const seal = new DiskCipher(ward.home.keys.root);
+    const file = new QueueDatabase(join(fixture.directory, 'queue.sqlite'));
+    const seal = new DiskCipher(fixture.enrolment.keys.root);
     const { lane } = new EnrolmentQueue(file, { name: 'default', seal, recordIdOf: (nonce) => nonce });
     const known = device('known');
     const names = [seal.pseudonym(known), ...Array.from({ length: SOURCES_MAX }, (_, i) => `other-${i}`)];
@@ -117,7 +117,7 @@ describe.each([
     });
     expect(file.sources).toBe(SOURCES_MAX);
     file.close();
-    transport = await open(ward);
+    transport = await open(fixture);
     const refused = { error: { code: 'sources-full', facts: { sourcesMax: SOURCES_MAX } } };
     for (let n = 1; n <= 25; n += 1)
       expect(await transport.send(device('one-more'), small(n))).toEqual(refused);

@@ -21,7 +21,7 @@ import {
 import { until } from '../../until.ts';
 
 const YEAR_MS = 365 * 24 * 3_600_000;
-let ward: GatewayFixture;
+let fixture: GatewayFixture;
 let gateway: Gateway;
 let url: string;
 
@@ -32,10 +32,10 @@ const sent = async (): Promise<void> => {
 
 describe('a message that is refused', () => {
   beforeAll(async () => {
-    ward = await GatewayFixture.open();
-    ({ gateway, url } = await ward.gateway());
+    fixture = await GatewayFixture.open();
+    ({ gateway, url } = await fixture.gateway());
   });
-  afterAll(() => ward.close());
+  afterAll(() => fixture.close());
 
   it.each([
     ['not JSON', '{"readings": [', 400, 'message-malformed'],
@@ -94,37 +94,37 @@ describe('a message that is refused', () => {
     async (what, message, status, code) => {
       const source = what.toLowerCase().replaceAll(' ', '-');
       const before = gateway.status();
-      expect(await ward.post(url, source, message)).toMatchObject({ status, body: { error: { code } } });
+      expect(await fixture.post(url, source, message)).toMatchObject({ status, body: { error: { code } } });
       expect(gateway.status()).toMatchObject({
         messages: before.messages,
         refusals: { [code]: (before.refusals[code] ?? 0) + 1 },
       });
       // And the counter has not moved.
-      expect((await ward.post(url, source, pulseReadings(1))).status).toBe(200);
+      expect((await fixture.post(url, source, pulseReadings(1))).status).toBe(200);
     },
   );
 });
 
 describe('over HTTP', () => {
   beforeEach(async () => {
-    ward = await GatewayFixture.open();
-    ({ gateway, url } = await ward.gateway());
+    fixture = await GatewayFixture.open();
+    ({ gateway, url } = await fixture.gateway());
   });
-  afterEach(() => ward.close());
+  afterEach(() => fixture.close());
 
   it('refuses what a stranger or another source makes', async () => {
-    const foreign = ward.secrets.secretOf('watch-2');
-    expect(await ward.post(url, 'watch-1', pulseReadings(1), foreign)).toMatchObject({
+    const foreign = fixture.secrets.secretOf('watch-2');
+    expect(await fixture.post(url, 'watch-1', pulseReadings(1), foreign)).toMatchObject({
       status: 401,
       body: { error: { code: 'forged' } },
     });
-    expect((await ward.post(url, 'watch-1', pulseReadings(1), '')).status).toBe(401);
-    expect((await ward.post(url, 'Watch 1', pulseReadings(1))).status).toBe(401);
+    expect((await fixture.post(url, 'watch-1', pulseReadings(1), '')).status).toBe(401);
+    expect((await fixture.post(url, 'Watch 1', pulseReadings(1))).status).toBe(401);
     const asPage = await fetch(`${url}/v1/readings`, {
       method: 'POST',
       headers: {
         'phr-source': 'watch-1',
-        authorization: `Bearer ${ward.secrets.secretOf('watch-1')}`,
+        authorization: `Bearer ${fixture.secrets.secretOf('watch-1')}`,
         origin: 'https://elsewhere.example',
       },
       body: JSON.stringify({ readings: pulseReadings(1) }),
@@ -135,14 +135,18 @@ describe('over HTTP', () => {
 
   it('refuses a message that was taken before, and says where to go on', async () => {
     const readings = pulseReadings(10);
-    expect((await ward.post(url, 'watch-1', readings)).body).toEqual({ accepted: 10, flagged: 0, next: 11 });
+    expect((await fixture.post(url, 'watch-1', readings)).body).toEqual({
+      accepted: 10,
+      flagged: 0,
+      next: 11,
+    });
     const replayed = { status: 409, body: { error: { code: 'replayed', facts: { next: 11 } } } };
-    expect(await ward.post(url, 'watch-1', readings)).toMatchObject(replayed);
-    expect(await ward.post(url, 'watch-1', pulseReadings(5, 8))).toMatchObject(replayed);
+    expect(await fixture.post(url, 'watch-1', readings)).toMatchObject(replayed);
+    expect(await fixture.post(url, 'watch-1', pulseReadings(5, 8))).toMatchObject(replayed);
     // Counters of one source say nothing about another's.
-    expect((await ward.post(url, 'watch-2', readings)).status).toBe(200);
+    expect((await fixture.post(url, 'watch-2', readings)).status).toBe(200);
     await sent();
-    expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toHaveLength(20);
+    expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toHaveLength(20);
   });
 
   it('flags what no body has and what no clock shows, and loses neither', async () => {
@@ -153,10 +157,10 @@ describe('over HTTP', () => {
       { n: 4, timeMs: GATEWAY_NOW_MS, code: '85354-9', values: [60, 90] },
       { n: 5, timeMs: GATEWAY_NOW_MS - 24 * 3_600_000, code: '8867-4', value: 72 },
     ];
-    expect((await ward.post(url, 'watch-1', readings)).body).toEqual({ accepted: 5, flagged: 4, next: 6 });
+    expect((await fixture.post(url, 'watch-1', readings)).body).toEqual({ accepted: 5, flagged: 4, next: 6 });
     await sent();
-    const patient = ward.maria.keys.id;
-    const { readings: seen, objects } = await readBack(ward.maria, patient);
+    const patient = fixture.maria.keys.id;
+    const { readings: seen, objects } = await readBack(fixture.maria, patient);
     expect(seen).toEqual(
       [
         `watch-1 8867-4 ${GATEWAY_NOW_MS - 1000} 999 implausible`,
@@ -168,19 +172,19 @@ describe('over HTTP', () => {
     );
     const claimed = objects.find(({ tags }) => tags.includes('clock'))?.resource.extension?.[0]?.valueString;
     expect(claimed).toBe(`${GATEWAY_NOW_MS + YEAR_MS} 0`);
-    expect((await readBack(ward.maria, patient, 'flag:clock')).readings).toHaveLength(2);
+    expect((await readBack(fixture.maria, patient, 'flag:clock')).readings).toHaveLength(2);
     // An artefact is no finding: it is not in the doctor's list of abnormal values.
-    expect((await readBack(ward.maria, patient, 'flag:abnormal')).readings).toEqual([]);
+    expect((await readBack(fixture.maria, patient, 'flag:abnormal')).readings).toEqual([]);
   });
 
   it('takes many messages at once, each once', async () => {
     const sources = Array.from({ length: 20 }, (_, i) => `watch-${i}`);
-    await Promise.all(sources.map((source) => ward.post(url, source, pulseReadings(10))));
+    await Promise.all(sources.map((source) => fixture.post(url, source, pulseReadings(10))));
     await Promise.all(
-      sources.map((source) => ward.post(url, source, pulseReadings(10, 11, GATEWAY_NOW_MS - 30_000))),
+      sources.map((source) => fixture.post(url, source, pulseReadings(10, 11, GATEWAY_NOW_MS - 30_000))),
     );
     await sent();
-    const { readings } = await readBack(ward.maria, ward.maria.keys.id);
+    const { readings } = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(readings).toHaveLength(400);
     expect(new Set(readings).size).toBe(400);
   });
@@ -197,7 +201,7 @@ describe('over MQTT', () => {
   const answers: IntakeTestResponse[] = [];
 
   beforeEach(async () => {
-    ward = await GatewayFixture.open();
+    fixture = await GatewayFixture.open();
     mqttUrl = BROKER ?? (await bringBroker());
     device = await connectAsync(mqttUrl);
     answers.length = 0;
@@ -207,7 +211,7 @@ describe('over MQTT', () => {
     await device.subscribeAsync('phr/watch-1/answers');
   });
   afterEach(async () => {
-    await ward.close();
+    await fixture.close();
     await device.endAsync(true);
     const open = broker;
     if (open !== undefined) await new Promise<void>((done) => open.close(done));
@@ -225,11 +229,11 @@ describe('over MQTT', () => {
   const publish = async (readings: unknown, source = 'watch-1', secretOf = source): Promise<void> => {
     const topic = readingsTopic(source);
     const message = new TextEncoder().encode(JSON.stringify({ readings }));
-    const payload = authenticateMqttMessage(ward.secrets.secretOf(secretOf), topic, message);
+    const payload = authenticateMqttMessage(fixture.secrets.secretOf(secretOf), topic, message);
     await device.publishAsync(topic, Buffer.from(payload), { qos: 1 });
   };
   const connected = async (): Promise<void> => {
-    ({ gateway, url } = await ward.gateway({ mqttUrl }));
+    ({ gateway, url } = await fixture.gateway({ mqttUrl }));
     await until(() => expect(gateway.status().mqtt).toBe('connected'));
     await until(async () => {
       await publish([{ n: 1, timeMs: GATEWAY_NOW_MS, code: 'probe', value: 1 }]);
@@ -252,7 +256,7 @@ describe('over MQTT', () => {
     });
     await until(() => expect(gateway.status().refusals).toMatchObject({ forged: 2, 'message-too-large': 1 }));
     await sent();
-    expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toEqual(
+    expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toEqual(
       expectedPulseLines('watch-1', readings),
     );
   });
@@ -261,16 +265,16 @@ describe('over MQTT', () => {
     await connected();
     await publish(pulseReadings(5));
     await until(() => expect(answers).toContainEqual({ accepted: 5, flagged: 0, next: 6 }));
-    await ward.stop(gateway);
+    await fixture.stop(gateway);
     await publish(pulseReadings(5, 6, GATEWAY_NOW_MS - 30_000));
-    ({ gateway, url } = await ward.gateway({ mqttUrl }));
+    ({ gateway, url } = await fixture.gateway({ mqttUrl }));
     await until(() => expect(answers.at(-1)).toMatchObject({ accepted: 5, next: 11 }));
     await sent();
-    expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toHaveLength(10);
+    expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toHaveLength(10);
   });
 
   it('does not speak to a broker elsewhere without TLS', async () => {
-    const started = ward.gateway({ mqttUrl: 'mqtt://broker.example' });
+    const started = fixture.gateway({ mqttUrl: 'mqtt://broker.example' });
     await expect(started).rejects.toThrow(GatewayError);
     await expect(started).rejects.toMatchObject({ code: 'transport-insecure' });
   });

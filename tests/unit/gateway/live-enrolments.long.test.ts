@@ -12,20 +12,20 @@ import {
 } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-let ward: GatewayFixture;
+let fixture: GatewayFixture;
 beforeEach(async () => {
-  ward = await GatewayFixture.open();
+  fixture = await GatewayFixture.open();
 });
-afterEach(() => ward.close());
+afterEach(() => fixture.close());
 
-const homeFile = (bed: string): string => join(ward.directory, 'enrolments', bed, 'gateway.json');
+const enrolmentFile = (bed: string): string => join(fixture.directory, 'enrolments', bed, 'gateway.json');
 const other = (bed: string) => {
-  const found = ward.others.get(bed);
+  const found = fixture.others.get(bed);
   if (found === undefined) throw new Error(`nobody is in ${bed}`);
   return found;
 };
 const post = (url: string, bed: string, readings: unknown) =>
-  ward.post(url, `${bed}/watch`, readings, other(bed).secrets.secretOf('watch'));
+  fixture.post(url, `${bed}/watch`, readings, other(bed).secrets.secretOf('watch'));
 const seenOf = async (bed: string): Promise<string[]> => {
   const { client } = other(bed);
   return (await readBack(client, client.keys.id)).readings;
@@ -33,76 +33,78 @@ const seenOf = async (bed: string): Promise<string[]> => {
 const eventually = async (check: () => void | Promise<void>): Promise<void> => await until(check);
 const served = (gateway: Gateway): string[] => Object.keys(gateway.status().enrolments);
 const kinds = (bed: string): string[] =>
-  ward.events.filter(({ enrolment }) => enrolment === bed).map(({ kind }) => kind);
+  fixture.events.filter(({ enrolment }) => enrolment === bed).map(({ kind }) => kind);
 const cutOff = (): void => {
-  ward.wire = () => Promise.reject(new TypeError('no route'));
+  fixture.wire = () => Promise.reject(new TypeError('no route'));
 };
 const connect = (): void => {
-  ward.wire = (_path, send) => send();
+  fixture.wire = (_path, send) => send();
 };
 /** As at the start of "phr gateway run". */
 const restarted = async (): Promise<{ gateway: Gateway; url: string }> => {
   const { homes, leftOut } = await openEnrolments({
-    backend: ward.network.backend,
-    directory: ward.directory,
+    backend: fixture.network.backend,
+    directory: fixture.directory,
     passphrase: GATEWAY_FIXTURE_PASSPHRASE,
   });
-  return await ward.gateway({ homes, leftOut: leftOut.map(({ name }) => name) });
+  return await fixture.gateway({ homes, leftOut: leftOut.map(({ name }) => name) });
 };
 
 describe('an enrolment that is new', () => {
   it('counts in a gateway that runs, and disturbs nobody', async () => {
-    const { gateway, url } = await ward.gateway();
-    await ward.post(url, 'watch', pulseReadings(3));
-    await ward.enrol('bed-2');
+    const { gateway, url } = await fixture.gateway();
+    await fixture.post(url, 'watch', pulseReadings(3));
+    await fixture.enrol('bed-2');
     // By itself: nobody asks the gateway to look.
     await eventually(() => expect(served(gateway)).toEqual(['default', 'bed-2']));
     expect(kinds('bed-2')).toEqual(['taken-up']);
     expect((await post(url, 'bed-2', pulseReadings(5))).status).toBe(200);
-    expect((await ward.post(url, 'watch', pulseReadings(3, 4))).status).toBe(200);
+    expect((await fixture.post(url, 'watch', pulseReadings(3, 4))).status).toBe(200);
     gateway.segment();
     await eventually(async () =>
       expect(await seenOf('bed-2')).toEqual(expectedPulseLines('watch', pulseReadings(5))),
     );
     await eventually(async () =>
-      expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toHaveLength(6),
+      expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toHaveLength(6),
     );
   });
 
   it('is reported once when it does not open or is of another network, and taken up when it is mended', async () => {
-    await ward.enrol('bed-2');
-    const sound = readFileSync(homeFile('bed-2'), 'utf8');
-    const genesis = toBase64Url(ward.home.genesis);
-    ward.others.clear();
-    rmSync(dirname(homeFile('bed-2')), { recursive: true });
-    const { gateway, url } = await ward.gateway();
-    for (const bed of ['bed-3', 'bed-4']) mkdirSync(dirname(homeFile(bed)), { recursive: true });
-    writeFileSync(homeFile('bed-3'), '{}');
-    writeFileSync(homeFile('bed-4'), sound.replace(genesis, `${genesis.slice(0, -4)}AAAA`));
-    mkdirSync(join(ward.directory, 'enrolments', 'Somebody’s Name'));
+    await fixture.enrol('bed-2');
+    const sound = readFileSync(enrolmentFile('bed-2'), 'utf8');
+    const genesis = toBase64Url(fixture.enrolment.genesis);
+    fixture.others.clear();
+    rmSync(dirname(enrolmentFile('bed-2')), { recursive: true });
+    const { gateway, url } = await fixture.gateway();
+    for (const bed of ['bed-3', 'bed-4']) mkdirSync(dirname(enrolmentFile(bed)), { recursive: true });
+    writeFileSync(enrolmentFile('bed-3'), '{}');
+    writeFileSync(enrolmentFile('bed-4'), sound.replace(genesis, `${genesis.slice(0, -4)}AAAA`));
+    mkdirSync(join(fixture.directory, 'enrolments', 'Somebody’s Name'));
     await gateway.scanEnrolments();
     await gateway.scanEnrolments();
-    expect(ward.events).toMatchObject([
+    expect(fixture.events).toMatchObject([
       { kind: 'left-out', enrolment: 'bed-3', error: { code: 'disk-damaged' } },
       { kind: 'left-out', enrolment: 'bed-4', error: { code: 'other-network' } },
     ]);
     expect(gateway.leftOut).toEqual(['bed-3', 'bed-4']);
-    expect((await ward.post(url, 'watch', pulseReadings(1))).status).toBe(200);
-    expect((await ward.post(url, 'bed-4/watch', pulseReadings(1))).body.error?.code).toBe('source-unknown');
-    writeFileSync(homeFile('bed-4'), sound);
+    expect((await fixture.post(url, 'watch', pulseReadings(1))).status).toBe(200);
+    expect((await fixture.post(url, 'bed-4/watch', pulseReadings(1))).body.error?.code).toBe(
+      'source-unknown',
+    );
+    writeFileSync(enrolmentFile('bed-4'), sound);
     await gateway.scanEnrolments();
     expect(served(gateway)).toEqual(['default', 'bed-4']);
     expect(gateway.leftOut).toEqual(['bed-3']);
-    expect(ward.events.map(({ kind }) => kind)).toEqual(['left-out', 'left-out', 'taken-up']);
+    expect(fixture.events.map(({ kind }) => kind)).toEqual(['left-out', 'left-out', 'taken-up']);
   });
 
   it('is left out when the gateway serves as many as it may, until one of those ends', async () => {
-    await ward.enrol('bed-2');
-    const { gateway, url } = await ward.gateway({ enrolmentsMax: 2 });
-    await ward.enrol('bed-3');
+    await fixture.enrol('bed-2');
+    const { gateway, url } = await fixture.gateway({ enrolmentsMax: 2 });
+    await fixture.enrol('bed-3');
     await gateway.scanEnrolments();
     await gateway.scanEnrolments();
-    expect(ward.events).toMatchObject([
+    expect(fixture.events).toMatchObject([
       {
         kind: 'left-out',
         enrolment: 'bed-3',
@@ -113,7 +115,7 @@ describe('an enrolment that is new', () => {
       status: 401,
       body: { error: { code: 'source-unknown' } },
     });
-    withdrawEnrolment(ward.directory, 'bed-2');
+    withdrawEnrolment(fixture.directory, 'bed-2');
     await eventually(async () => {
       await gateway.scanEnrolments();
       expect(served(gateway)).toEqual(['default', 'bed-3']);
@@ -122,19 +124,21 @@ describe('an enrolment that is new', () => {
   });
 
   it('has lanes and counters of its own when it has the name of one that ended', async () => {
-    await ward.enrol('bed-2');
-    const { gateway, url } = await ward.gateway();
+    await fixture.enrol('bed-2');
+    const { gateway, url } = await fixture.gateway();
     const before = other('bed-2');
     await post(url, 'bed-2', pulseReadings(5));
-    withdrawEnrolment(ward.directory, 'bed-2');
+    withdrawEnrolment(fixture.directory, 'bed-2');
     await eventually(async () => {
       await gateway.scanEnrolments();
       expect(kinds('bed-2')).toEqual(['withdrawn', 'ended']);
     });
-    await ward.enrol('bed-2', 'who comes after');
+    await fixture.enrol('bed-2', 'who comes after');
     await gateway.scanEnrolments();
     const old = before.secrets.secretOf('watch');
-    expect((await ward.post(url, 'bed-2/watch', pulseReadings(1, 9), old)).body.error?.code).toBe('forged');
+    expect((await fixture.post(url, 'bed-2/watch', pulseReadings(1, 9), old)).body.error?.code).toBe(
+      'forged',
+    );
     expect((await post(url, 'bed-2', pulseReadings(2))).body.next).toBe(3);
     gateway.segment();
     await eventually(async () => expect(await seenOf('bed-2')).toHaveLength(2));
@@ -145,9 +149,9 @@ describe('an enrolment that is new', () => {
 
 describe('an enrolment that is withdrawn before all is sent', () => {
   const stuck = async (): Promise<{ gateway: Gateway; url: string }> => {
-    await ward.enrol('bed-2');
+    await fixture.enrol('bed-2');
     cutOff();
-    const running = await ward.gateway();
+    const running = await fixture.gateway();
     await post(running.url, 'bed-2', pulseReadings(5));
     running.gateway.segment();
     await post(running.url, 'bed-2', pulseReadings(7).slice(5));
@@ -157,104 +161,104 @@ describe('an enrolment that is withdrawn before all is sent', () => {
 
   it('takes nothing more, sends what it has when the node is back, and only then loses its keys', async () => {
     const { gateway, url } = await stuck();
-    expect(withdrawEnrolment(ward.directory, 'bed-2')).toEqual({ kind: 'running' });
+    expect(withdrawEnrolment(fixture.directory, 'bed-2')).toEqual({ kind: 'running' });
     expect((await post(url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
     await gateway.scanEnrolments();
-    expect(ward.events).toEqual([{ kind: 'withdrawn', enrolment: 'bed-2', readings: 7 }]);
-    expect(existsSync(homeFile('bed-2'))).toBe(true);
-    expect(listEnrolments(ward.directory)).toMatchObject([
+    expect(fixture.events).toEqual([{ kind: 'withdrawn', enrolment: 'bed-2', readings: 7 }]);
+    expect(existsSync(enrolmentFile('bed-2'))).toBe(true);
+    expect(listEnrolments(fixture.directory)).toMatchObject([
       { name: 'default', isWithdrawn: false },
       { name: 'bed-2', isWithdrawn: true },
     ]);
     connect();
     await eventually(async () => {
       await gateway.scanEnrolments();
-      expect(ward.events.slice(1)).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 0 }]);
+      expect(fixture.events.slice(1)).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 0 }]);
     });
     expect(await seenOf('bed-2')).toEqual(expectedPulseLines('watch', pulseReadings(7)));
-    expect(existsSync(dirname(homeFile('bed-2')))).toBe(false);
+    expect(existsSync(dirname(enrolmentFile('bed-2')))).toBe(false);
     expect(served(gateway)).toEqual(['default']);
   });
 
   it('loses nothing when the gateway is started anew before the node is back', async () => {
     const first = await stuck();
-    withdrawEnrolment(ward.directory, 'bed-2');
-    await ward.stop(first.gateway);
+    withdrawEnrolment(fixture.directory, 'bed-2');
+    await fixture.stop(first.gateway);
     // Once more, while none runs: it says what waits.
-    expect(withdrawEnrolment(ward.directory, 'bed-2')).toEqual({ kind: 'waits', readings: 7 });
+    expect(withdrawEnrolment(fixture.directory, 'bed-2')).toEqual({ kind: 'waits', readings: 7 });
     const second = await restarted();
     expect((await post(second.url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
     connect();
     await eventually(async () => {
       await second.gateway.scanEnrolments();
-      expect(ward.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'bed-2', givenUp: 0 });
+      expect(fixture.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'bed-2', givenUp: 0 });
     });
     expect(await seenOf('bed-2')).toEqual(expectedPulseLines('watch', pulseReadings(7)));
-    expect(existsSync(homeFile('bed-2'))).toBe(false);
+    expect(existsSync(enrolmentFile('bed-2'))).toBe(false);
   });
 
   it('keeps what the ledger refuses, since the patient revoked the device, until it is given up and counted', async () => {
     const { gateway } = await stuck();
-    const { client, home } = other('bed-2');
-    await client.care.revokeDevice(home.keys.id);
+    const { client, enrolment } = other('bed-2');
+    await client.care.revokeDevice(enrolment.keys.id);
     connect();
-    withdrawEnrolment(ward.directory, 'bed-2');
+    withdrawEnrolment(fixture.directory, 'bed-2');
     await eventually(async () => {
       await gateway.scanEnrolments();
       expect(gateway.status().enrolments['bed-2']).toMatch(/forbidden|sender-not-active/);
     });
     expect(kinds('bed-2')).toEqual(['withdrawn']);
-    expect(existsSync(homeFile('bed-2'))).toBe(true);
-    expect(withdrawEnrolment(ward.directory, 'bed-2', 'give-up')).toEqual({ kind: 'running' });
+    expect(existsSync(enrolmentFile('bed-2'))).toBe(true);
+    expect(withdrawEnrolment(fixture.directory, 'bed-2', 'give-up')).toEqual({ kind: 'running' });
     await eventually(async () => {
       await gateway.scanEnrolments();
-      expect(ward.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'bed-2', givenUp: 7 });
+      expect(fixture.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'bed-2', givenUp: 7 });
     });
-    expect(existsSync(homeFile('bed-2'))).toBe(false);
+    expect(existsSync(enrolmentFile('bed-2'))).toBe(false);
     expect(await seenOf('bed-2')).toEqual([]);
   });
 
   it('is given up at once while no gateway runs, and everybody else’s stays', async () => {
     const first = await stuck();
-    await ward.post(first.url, 'watch', pulseReadings(3));
-    await ward.stop(first.gateway);
-    expect(withdrawEnrolment(ward.directory, 'bed-2', 'give-up')).toEqual({ kind: 'ended', givenUp: 7 });
-    expect(withdrawEnrolment(ward.directory, 'default')).toEqual({ kind: 'waits', readings: 3 });
-    expect(listEnrolments(ward.directory)).toMatchObject([{ name: 'default', isWithdrawn: true }]);
+    await fixture.post(first.url, 'watch', pulseReadings(3));
+    await fixture.stop(first.gateway);
+    expect(withdrawEnrolment(fixture.directory, 'bed-2', 'give-up')).toEqual({ kind: 'ended', givenUp: 7 });
+    expect(withdrawEnrolment(fixture.directory, 'default')).toEqual({ kind: 'waits', readings: 3 });
+    expect(listEnrolments(fixture.directory)).toMatchObject([{ name: 'default', isWithdrawn: true }]);
     connect();
     const second = await restarted();
     await eventually(async () => {
       await second.gateway.scanEnrolments();
-      expect(ward.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'default', givenUp: 0 });
+      expect(fixture.events.at(-1)).toEqual({ kind: 'ended', enrolment: 'default', givenUp: 0 });
     });
-    expect((await readBack(ward.maria, ward.maria.keys.id)).readings).toHaveLength(3);
-    expect(listEnrolments(ward.directory)).toEqual([]);
+    expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toHaveLength(3);
+    expect(listEnrolments(fixture.directory)).toEqual([]);
   });
 
   it('does not vanish silently when its folder does: the next start says how many readings nobody can open', async () => {
     const first = await stuck();
-    await ward.stop(first.gateway);
-    rmSync(dirname(homeFile('bed-2')), { recursive: true });
-    ward.others.clear();
-    await ward.gateway();
-    expect(ward.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
+    await fixture.stop(first.gateway);
+    rmSync(dirname(enrolmentFile('bed-2')), { recursive: true });
+    fixture.others.clear();
+    await fixture.gateway();
+    expect(fixture.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
   });
 
   it('ends when it is damaged too, as soon as it has nothing to lose or is given up', async () => {
     const first = await stuck();
-    await ward.stop(first.gateway);
-    writeFileSync(homeFile('bed-2'), '{}');
-    ward.others.clear();
-    const { gateway } = await ward.gateway({ leftOut: ['bed-2'] });
-    expect(withdrawEnrolment(ward.directory, 'bed-2')).toEqual({ kind: 'running' });
+    await fixture.stop(first.gateway);
+    writeFileSync(enrolmentFile('bed-2'), '{}');
+    fixture.others.clear();
+    const { gateway } = await fixture.gateway({ leftOut: ['bed-2'] });
+    expect(withdrawEnrolment(fixture.directory, 'bed-2')).toEqual({ kind: 'running' });
     await gateway.scanEnrolments();
     expect(gateway.leftOut).toEqual(['bed-2']);
-    expect(existsSync(homeFile('bed-2'))).toBe(true);
-    withdrawEnrolment(ward.directory, 'bed-2', 'give-up');
+    expect(existsSync(enrolmentFile('bed-2'))).toBe(true);
+    withdrawEnrolment(fixture.directory, 'bed-2', 'give-up');
     await gateway.scanEnrolments();
-    expect(ward.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
+    expect(fixture.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
     expect(gateway.leftOut).toEqual([]);
-    expect(existsSync(homeFile('bed-2'))).toBe(false);
+    expect(existsSync(enrolmentFile('bed-2'))).toBe(false);
     expect(served(gateway)).toEqual(['default']);
   });
 });

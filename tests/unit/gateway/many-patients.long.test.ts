@@ -22,30 +22,30 @@ import {
 } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-/** One ward for all, since each passphrase costs a second; every test has a device of its own. */
-let ward: GatewayFixture;
+/** One fixture for all, since each passphrase costs a second; every test has a device of its own. */
+let fixture: GatewayFixture;
 let device: string;
 let devices = 0;
 beforeAll(async () => {
-  ward = await GatewayFixture.open();
-  await ward.enrol('bed-2');
-  await ward.enrol('bed-3');
+  fixture = await GatewayFixture.open();
+  await fixture.enrol('bed-2');
+  await fixture.enrol('bed-3');
 });
 beforeEach(() => {
   devices += 1;
   device = `watch-${devices}`;
 });
-afterEach(() => ward.stopAll());
-afterAll(() => ward.close());
+afterEach(() => fixture.stopAll());
+afterAll(() => fixture.close());
 
 const other = (name: string) => {
-  const found = ward.others.get(name);
+  const found = fixture.others.get(name);
   if (found === undefined) throw new Error(`nobody is in ${name}`);
   return found;
 };
 const secretIn = (bed: string): string => other(bed).secrets.secretOf(device);
 const post = (url: string, bed: string, readings: unknown) =>
-  ward.post(url, `${bed}/${device}`, readings, secretIn(bed));
+  fixture.post(url, `${bed}/${device}`, readings, secretIn(bed));
 const arrived = async (bed: string, count: number): Promise<void> =>
   await until(async () => {
     const { client } = other(bed);
@@ -57,20 +57,20 @@ const sent = async (gateway: Gateway): Promise<void> =>
 
 describe('a gateway of several patients', () => {
   it('writes each patient’s readings to that patient alone, once, over a restart with the node away', async () => {
-    const first = await ward.gateway();
-    ward.wire = () => Promise.reject(new TypeError('no route'));
+    const first = await fixture.gateway();
+    fixture.wire = () => Promise.reject(new TypeError('no route'));
     const readings = pulseReadings(10);
-    await ward.post(first.url, device, readings);
+    await fixture.post(first.url, device, readings);
     await post(first.url, 'bed-2', readings.slice(0, 4));
     await post(first.url, 'bed-3', readings.slice(0, 7));
     first.gateway.segment();
     await until(() => expect(first.gateway.status().failure).toBe('unreachable'));
-    await ward.stop(first.gateway);
-    ward.wire = (_path, send) => send();
-    const second = await ward.gateway();
+    await fixture.stop(first.gateway);
+    fixture.wire = (_path, send) => send();
+    const second = await fixture.gateway();
     await sent(second.gateway);
     for (const [client, count] of [
-      [ward.maria, 10],
+      [fixture.maria, 10],
       [other('bed-2').client, 4],
       [other('bed-3').client, 7],
     ] as const) {
@@ -83,16 +83,16 @@ describe('a gateway of several patients', () => {
   });
 
   it('lets a device write to its own patient alone: not with its secret to another’s, not with another’s name in it', async () => {
-    const { gateway, url } = await ward.gateway();
+    const { gateway, url } = await fixture.gateway();
     const secret = secretIn('bed-2');
     for (const address of [`bed-3/${device}`, device, `default/${device}`])
-      expect(await ward.post(url, address, pulseReadings(1), secret), address).toMatchObject({
+      expect(await fixture.post(url, address, pulseReadings(1), secret), address).toMatchObject({
         status: 401,
         body: { error: { code: 'forged' } },
       });
     const named = (patient: Uint8Array): string =>
       JSON.stringify({ readings: pulseReadings(1), patient: toHex(patient) });
-    expect(await post(url, 'bed-2', named(ward.maria.keys.id))).toMatchObject({
+    expect(await post(url, 'bed-2', named(fixture.maria.keys.id))).toMatchObject({
       status: 403,
       body: { error: { code: 'other-patient' } },
     });
@@ -101,19 +101,21 @@ describe('a gateway of several patients', () => {
   });
 
   it('says of a device that nobody enrolled that it is unknown', async () => {
-    const { gateway, url } = await ward.gateway();
-    expect(await ward.post(url, `bed-9/${device}`, pulseReadings(1))).toMatchObject({
+    const { gateway, url } = await fixture.gateway();
+    expect(await fixture.post(url, `bed-9/${device}`, pulseReadings(1))).toMatchObject({
       status: 401,
       body: { error: { code: 'source-unknown' } },
     });
     for (const address of ['bed-2/', '/watch-1', 'bed-2/watch-1/x', '../bed-2', ''])
-      expect((await ward.post(url, address, pulseReadings(1), 'x')).body.error?.code, address).toBe('forged');
+      expect((await fixture.post(url, address, pulseReadings(1), 'x')).body.error?.code, address).toBe(
+        'forged',
+      );
     expect(gateway.status().refusals).toMatchObject({ 'source-unknown': 1, forged: 5 });
   });
 
   it('shows a device nothing of another patient’s lane', async () => {
-    const { url } = await ward.gateway();
-    await ward.post(url, device, pulseReadings(3));
+    const { url } = await fixture.gateway();
+    await fixture.post(url, device, pulseReadings(3));
     const headers = { 'phr-source': `bed-2/${device}`, authorization: `Bearer ${secretIn('bed-2')}` };
     const status = (await (await fetch(`${url}/v1/status`, { headers })).json()) as object;
     expect(status).toMatchObject({ messages: 0 });
@@ -122,17 +124,17 @@ describe('a gateway of several patients', () => {
 
   it('opens every enrolment with the passphrase, each with keys of its own, and leaves out one that is damaged', async () => {
     const init = {
-      backend: ward.network.backend,
-      directory: ward.directory,
+      backend: fixture.network.backend,
+      directory: fixture.directory,
       passphrase: GATEWAY_FIXTURE_PASSPHRASE,
     };
     const { homes, leftOut } = await openEnrolments(init);
     expect(homes.map(({ name }) => name)).toEqual(['default', 'bed-2', 'bed-3']);
     expect(leftOut).toEqual([]);
     expect(new Set(homes.map(({ keys }) => toHex(keys.id))).size).toBe(3);
-    const file = join(ward.directory, 'enrolments', 'bed-2', 'gateway.json');
+    const file = join(fixture.directory, 'enrolments', 'bed-2', 'gateway.json');
     const sound = readFileSync(file);
-    expect(sound.includes(Buffer.from(other('bed-2').home.keys.root))).toBe(false);
+    expect(sound.includes(Buffer.from(other('bed-2').enrolment.keys.root))).toBe(false);
     writeFileSync(file, '{}');
     const after = await openEnrolments(init);
     expect(after.homes.map(({ name }) => name)).toEqual(['default', 'bed-3']);
@@ -155,7 +157,7 @@ describe('over MQTT', () => {
     wearable.on('message', (topic, payload) => answers.push(`${topic} ${payload.toString()}`));
     await wearable.subscribeAsync('phr/+/+/answers');
     try {
-      const { gateway } = await ward.gateway({ mqttUrl });
+      const { gateway } = await fixture.gateway({ mqttUrl });
       const publish = async (address: string, bed: string, n: number, inside = address): Promise<void> => {
         const message = new TextEncoder().encode(JSON.stringify({ readings: pulseReadings(1, n) }));
         const payload = authenticateMqttMessage(secretIn(bed), readingsTopic(inside), message);
@@ -186,9 +188,9 @@ describe('over MQTT', () => {
 
 describe('an enrolment that ends', () => {
   it('goes on for the others when one patient revokes it', async () => {
-    const { gateway, url } = await ward.gateway();
-    const { client, home } = other('bed-2');
-    await client.care.revokeDevice(home.keys.id);
+    const { gateway, url } = await fixture.gateway();
+    const { client, enrolment } = other('bed-2');
+    await client.care.revokeDevice(enrolment.keys.id);
     for (const bed of ['bed-2', 'bed-3']) await post(url, bed, pulseReadings(5));
     gateway.segment();
     await until(() => expect(gateway.status().enrolments['bed-2']).toMatch(/forbidden|sender-not-active/));
@@ -197,9 +199,9 @@ describe('an enrolment that ends', () => {
   });
 
   it('stops taking for an enrolment that is withdrawn, sends what it had, and forgets it', async () => {
-    const { gateway, url } = await ward.gateway();
+    const { gateway, url } = await fixture.gateway();
     await post(url, 'bed-3', pulseReadings(5));
-    withdrawEnrolment(ward.directory, 'bed-3');
+    withdrawEnrolment(fixture.directory, 'bed-3');
     expect((await post(url, 'bed-3', pulseReadings(5, 6))).body.error?.code).toBe('source-unknown');
     gateway.segment();
     await arrived('bed-3', 5);
@@ -207,8 +209,8 @@ describe('an enrolment that ends', () => {
       await gateway.scanEnrolments();
       expect(Object.keys(gateway.status().enrolments)).toEqual(['default', 'bed-2']);
     });
-    expect(listEnrolments(ward.directory).map(({ name }) => name)).toEqual(['default', 'bed-2']);
-    expect(existsSync(join(ward.directory, 'enrolments', 'bed-3'))).toBe(false);
-    expect(() => withdrawEnrolment(ward.directory, 'bed-3')).toThrow('not-enrolled');
+    expect(listEnrolments(fixture.directory).map(({ name }) => name)).toEqual(['default', 'bed-2']);
+    expect(existsSync(join(fixture.directory, 'enrolments', 'bed-3'))).toBe(false);
+    expect(() => withdrawEnrolment(fixture.directory, 'bed-3')).toThrow('not-enrolled');
   });
 });

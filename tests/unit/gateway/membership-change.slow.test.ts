@@ -6,15 +6,15 @@ import { admitFifthNode, fifthNode } from '../sdk/support/membership-changes.ts'
 import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture, pulseReadings } from './gateway-fixture.ts';
 
 it('a gateway takes the fingerprint of changed members once, and remembers them over a restart', async () => {
-  const ward = await GatewayFixture.open();
+  const fixture = await GatewayFixture.open();
   onTestFinished(async () => {
     vi.useRealTimers();
-    await ward.close();
+    await fixture.close();
   });
-  const { network, directory } = ward;
-  await admitFifthNode(ward, fifthNode(ward));
-  const { fingerprint } = await ward.maria.consortium.view();
-  ward.pass(MEMBERS_TRUST_MS + 3_600_000);
+  const { network, directory } = fixture;
+  await admitFifthNode(fixture, fifthNode(fixture));
+  const { fingerprint } = await fixture.maria.consortium.view();
+  fixture.pass(MEMBERS_TRUST_MS + 3_600_000);
   network.commit([]);
   vi.useFakeTimers({ toFake: ['Date'], now: network.timeMs, shouldAdvanceTime: true });
 
@@ -22,11 +22,11 @@ it('a gateway takes the fingerprint of changed members once, and remembers them 
   const run = async (source: string, members: string | undefined, status: object): Promise<void> => {
     const place = { backend: network.backend, directory, passphrase: GATEWAY_FIXTURE_PASSPHRASE };
     const { homes } = await openEnrolments({ ...place, members });
-    const { gateway, url } = await ward.gateway({ homes });
-    expect((await ward.post(url, source, pulseReadings(1, 1, network.timeMs - 60_000))).status).toBe(200);
+    const { gateway, url } = await fixture.gateway({ homes });
+    expect((await fixture.post(url, source, pulseReadings(1, 1, network.timeMs - 60_000))).status).toBe(200);
     gateway.segment();
     await until(() => expect(gateway.status()).toMatchObject(status));
-    await ward.stop(gateway);
+    await fixture.stop(gateway);
   };
   const allSent = { waiting: 0, messages: 0, failure: null };
   await run('watch-1', undefined, { failure: 'members-unconfirmed' });

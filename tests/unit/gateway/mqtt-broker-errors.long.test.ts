@@ -4,20 +4,20 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { GatewayFixture, pulseReadings, readBack } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-let ward: GatewayFixture;
+let fixture: GatewayFixture;
 let broker: Aedes;
 let server: Server;
 let mqttUrl: string;
 
 beforeEach(async () => {
-  ward = await GatewayFixture.open();
+  fixture = await GatewayFixture.open();
   broker = await Aedes.createBroker();
   server = createServer(broker.handle);
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
   mqttUrl = `mqtt://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });
 afterEach(async () => {
-  await ward.close();
+  await fixture.close();
   await new Promise<void>((done) => broker.close(done));
   server.close();
 });
@@ -26,7 +26,7 @@ it('a broker that refuses the connection is tried again, and the status says so 
   let isOpen = false;
   broker.authenticate = (_client, _name, _password, done) =>
     isOpen ? done(null, true) : done(Object.assign(new Error('starting'), { returnCode: 3 }), false);
-  const { gateway } = await ward.gateway({ mqttUrl });
+  const { gateway } = await fixture.gateway({ mqttUrl });
   await until(() => expect(gateway.status().mqtt).toBe('refused'));
   expect(gateway.status().refusals).toMatchObject({ 'mqtt-connection': expect.any(Number) as number });
   isOpen = true;
@@ -36,7 +36,7 @@ it('a broker that refuses the connection is tried again, and the status says so 
 it('a subscription that the broker refuses is no connection, and is asked for again', async () => {
   let isAllowed = false;
   broker.authorizeSubscribe = (_client, subscription, done) => done(null, isAllowed ? subscription : null);
-  const { gateway } = await ward.gateway({ mqttUrl });
+  const { gateway } = await fixture.gateway({ mqttUrl });
   await until(() => expect(gateway.status().mqtt).toBe('refused'));
   expect(gateway.status().refusals).toMatchObject({ 'mqtt-subscription': expect.any(Number) as number });
   isAllowed = true;
@@ -45,7 +45,7 @@ it('a subscription that the broker refuses is no connection, and is asked for ag
 
 it('reports a subscription that the broker refuses after a reconnection, and asks again', async () => {
   const connected = new Promise<Client>((resolve) => broker.once('client', resolve));
-  const { gateway } = await ward.gateway({ mqttUrl });
+  const { gateway } = await fixture.gateway({ mqttUrl });
   await until(() => expect(gateway.status().mqtt).toBe('connected'));
   let isAllowed = false;
   broker.authorizeSubscribe = (_client, subscription, done) => done(null, isAllowed ? subscription : null);
@@ -57,15 +57,16 @@ it('reports a subscription that the broker refuses after a reconnection, and ask
 
 it('has a name that the strictest broker takes', async () => {
   const named = new Promise<string>((resolve) => broker.on('client', ({ id }) => resolve(id)));
-  await ward.gateway({ mqttUrl });
+  await fixture.gateway({ mqttUrl });
   expect(await named).toMatch(/^[0-9a-zA-Z]{1,23}$/);
 });
 
 it('takes what a broker dropped when it comes later, once, and tells the device what is missing, over a restart too', async () => {
-  const first = await ward.gateway();
+  const first = await fixture.gateway();
   const all = pulseReadings(30);
   const part = (from: number, to: number) => all.slice(from - 1, to);
-  const answerTo = async (url: string, readings: unknown) => (await ward.post(url, 'watch-1', readings)).body;
+  const answerTo = async (url: string, readings: unknown) =>
+    (await fixture.post(url, 'watch-1', readings)).body;
   expect(await answerTo(first.url, part(1, 5))).toEqual({ accepted: 5, flagged: 0, next: 6 });
   expect(await answerTo(first.url, part(21, 25))).toMatchObject({ next: 26, missing: [[6, 20]] });
   expect(await answerTo(first.url, part(10, 12))).toMatchObject({
@@ -75,8 +76,8 @@ it('takes what a broker dropped when it comes later, once, and tells the device 
       [13, 20],
     ],
   });
-  await ward.stop(first.gateway);
-  const { gateway, url } = await ward.gateway();
+  await fixture.stop(first.gateway);
+  const { gateway, url } = await fixture.gateway();
   // What was taken is taken once, though a part of the message is missing.
   expect(await answerTo(url, part(8, 14))).toMatchObject({
     error: { code: 'replayed', facts: { next: 26 } },
@@ -86,7 +87,7 @@ it('takes what a broker dropped when it comes later, once, and tells the device 
   expect(await answerTo(url, part(26, 30))).toEqual({ accepted: 5, flagged: 0, next: 31 });
   gateway.segment();
   await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0 }));
-  const { readings } = await readBack(ward.maria, ward.maria.keys.id);
+  const { readings } = await readBack(fixture.maria, fixture.maria.keys.id);
   expect(readings).toHaveLength(30);
   expect(new Set(readings).size).toBe(30);
 });

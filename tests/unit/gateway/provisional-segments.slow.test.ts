@@ -22,44 +22,44 @@ const SEGMENTS = 5;
 const READINGS = 6;
 
 describe('a day that somebody watched', () => {
-  let ward: GatewayFixture;
+  let fixture: GatewayFixture;
   let gateway: Gateway;
   let url: string;
   let n = 1;
   const all = { categories: ['vital-signs'], keywords: '*' };
 
   beforeEach(async () => {
-    ward = await GatewayFixture.open();
-    ({ gateway, url } = await ward.gateway());
+    fixture = await GatewayFixture.open();
+    ({ gateway, url } = await fixture.gateway());
     n = 1;
   });
   afterEach(async () => {
-    await ward.close();
+    await fixture.close();
   });
 
   const settled = async (): Promise<void> =>
     await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
   /** Readings of two minutes, sent at once. */
   const segment = async (source = 'watch-1') => {
-    const readings = pulseReadings(READINGS, n, ward.time.wallMs - 60_000);
+    const readings = pulseReadings(READINGS, n, fixture.time.wallMs - 60_000);
     n += READINGS;
-    expect((await ward.post(url, source, readings)).status).toBe(200);
+    expect((await fixture.post(url, source, readings)).status).toBe(200);
     gateway.segment();
     await settled();
-    ward.pass(120_000);
+    fixture.pass(120_000);
     return expectedPulseLines(source, readings);
   };
   const dayIsOver = async (): Promise<void> => {
-    ward.pass(GATEWAY_NOW_MS + DAY_MS - ward.time.wallMs);
+    fixture.pass(GATEWAY_NOW_MS + DAY_MS - fixture.time.wallMs);
     gateway.compact();
     await settled();
   };
   const hitsOf = async (client: PhrClient): Promise<readonly Hit[]> =>
-    (await client.records.search({ patient: ward.maria.keys.id, ...all })).hits;
-  const get = (key: Uint8Array): Uint8Array | undefined => ward.network.state.get(key);
+    (await client.records.search({ patient: fixture.maria.keys.id, ...all })).hits;
+  const get = (key: Uint8Array): Uint8Array | undefined => fixture.network.state.get(key);
 
   it('leaves one object behind, for who held the segments, who comes later, and who asks a node', async () => {
-    const { maria, alice, network, home } = ward;
+    const { maria, alice, network, enrolment } = fixture;
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
     const lines: string[] = [];
@@ -88,7 +88,7 @@ describe('a day that somebody watched', () => {
       true,
     ]);
     // Two keys for each segment went, two came for the day; one line tells that the doctor has opened it.
-    expect(readStanding(get, patient, home.keys.id)).toBe(1);
+    expect(readStanding(get, patient, enrolment.keys.id)).toBe(1);
     for (const { recordId } of segments) expect(readRecord(get, recordId)).toBeUndefined();
     expect([...network.state.entries()].length).toBeLessThan(keys);
 
@@ -98,7 +98,7 @@ describe('a day that somebody watched', () => {
   });
 
   it('is kept by nodes as its object alone', async () => {
-    const { network, maria } = ward;
+    const { network, maria } = fixture;
     const register = new RecordNumbering({
       store: new MemoryRows(network.chain),
       height: () => network.height,
@@ -134,7 +134,7 @@ describe('a day that somebody watched', () => {
   });
 
   it('is open to a delegate: the segments while they stand, then the day', async () => {
-    const { maria, network } = ward;
+    const { maria, network } = fixture;
     const patient = maria.keys.id;
     const bob = network.client(network.person('bob'), { node: 1 });
     const lines = [...(await segment()), ...(await segment())];
@@ -163,10 +163,10 @@ describe('a day that somebody watched', () => {
   });
 
   it('loses nothing of the next day, of other devices, or of late readings', async () => {
-    const { maria } = ward;
+    const { maria } = fixture;
     const patient = maria.keys.id;
     const lines = [...(await segment()), ...(await segment('cuff'))];
-    ward.pass(Date.UTC(2026, 10, 23, 0, 0, 30) - ward.time.wallMs);
+    fixture.pass(Date.UTC(2026, 10, 23, 0, 0, 30) - fixture.time.wallMs);
     for (let i = 0; i < 2; i += 1) lines.push(...(await segment()));
     gateway.compact();
     await settled();
@@ -181,27 +181,27 @@ describe('a day that somebody watched', () => {
   });
 
   it('stays as it was when the keys of its month are gone', async () => {
-    const { maria, home } = ward;
+    const { maria, enrolment } = fixture;
     const patient = maria.keys.id;
     const lines = await segment();
     await maria.care.startGeneration(patient);
     await maria.care.giveKits(patient, {
-      device: home.keys.id,
+      device: enrolment.keys.id,
       categories: ['vital-signs'],
       months: ['2026-12'],
     });
-    ward.pass(Date.UTC(2026, 11, 1, 8) - ward.time.wallMs);
-    const later = pulseReadings(READINGS, n, ward.time.wallMs - 60_000);
-    await ward.post(url, 'watch-1', later);
+    fixture.pass(Date.UTC(2026, 11, 1, 8) - fixture.time.wallMs);
+    const later = pulseReadings(READINGS, n, fixture.time.wallMs - 60_000);
+    await fixture.post(url, 'watch-1', later);
     gateway.segment();
     gateway.compact();
     await until(() => expect(gateway.status()).toMatchObject({ failure: 'no-access' }));
-    ward.pass(DAY_MS);
+    fixture.pass(DAY_MS);
     gateway.compact();
     await until(() => expect(gateway.status()).toMatchObject({ waiting: 1, failure: 'no-access' }));
     expect((await readBack(maria, patient)).readings).toEqual(
       [...lines, ...expectedPulseLines('watch-1', later)].toSorted(),
     );
-    expect(readProvisional(get, patient, home.keys.id)).toEqual({ from: null, replaced: 0 });
+    expect(readProvisional(get, patient, enrolment.keys.id)).toEqual({ from: null, replaced: 0 });
   });
 });

@@ -6,7 +6,7 @@ const SOURCES = ['watch-1', 'watch-2', 'bed'];
 const STEPS = 60;
 /** Of the same patient for two weeks: each seed is another life of a gateway. */
 const SEEDS = [20_261_122, 7, 4_711];
-let ward: GatewayFixture;
+let fixture: GatewayFixture;
 
 /** Mulberry32: the same steps for the same seed. */
 function randomOf(seed: number): (below: number) => number {
@@ -26,8 +26,8 @@ describe('two weeks of a gateway', () => {
     'every reading that was accepted is there once, over restarts, lost answers, replays and gaps (seed %i)',
     async (seed) => {
       const random = randomOf(seed);
-      ward = await GatewayFixture.open();
-      let { gateway, url } = await ward.gateway();
+      fixture = await GatewayFixture.open();
+      let { gateway, url } = await fixture.gateway();
       const expected: string[] = [];
       const messages = new Map<string, ReturnType<typeof pulseReadings>[]>(
         SOURCES.map((source) => [source, []]),
@@ -39,14 +39,14 @@ describe('two weeks of a gateway', () => {
         const source = SOURCES[random(SOURCES.length)]!;
         const firstN = next.get(source) ?? 1;
         // A gap in the numbers is a message that the device never got out: what comes after it is taken.
-        const readings = pulseReadings(1 + random(8), firstN + random(3), ward.time.wallMs - 30_000);
-        const { status } = await ward.post(url, source, readings);
+        const readings = pulseReadings(1 + random(8), firstN + random(3), fixture.time.wallMs - 30_000);
+        const { status } = await fixture.post(url, source, readings);
         expect(status).toBe(200);
         next.set(source, readings.at(-1)!.n + 1);
         messages.get(source)!.push(readings);
         expected.push(...readings.map(({ timeMs, value }) => [source, '8867-4', timeMs, value].join(' ')));
         counts.sent += 1;
-        ward.pass(60_000);
+        fixture.pass(60_000);
       };
       const sayAgain = async (): Promise<void> => {
         const source = SOURCES[random(SOURCES.length)]!;
@@ -54,12 +54,12 @@ describe('two weeks of a gateway', () => {
         const readings = known[random(Math.max(1, known.length))];
         if (readings === undefined) return;
         // Out of order or a second time: what is older than the newest is refused, and the answer says where to go on.
-        const { status, body } = await ward.post(url, source, readings);
+        const { status, body } = await fixture.post(url, source, readings);
         expect({ status, code: body.error?.code }).toEqual({ status: 409, code: 'replayed' });
         expect(body.error?.facts?.['next']).toBe(next.get(source));
         counts.replayed += 1;
       };
-      const wires: (typeof ward.wire)[] = [
+      const wires: (typeof fixture.wire)[] = [
         (_path, send) => send(),
         async () => {
           counts.away += 1;
@@ -82,15 +82,15 @@ describe('two weeks of a gateway', () => {
           // Tried on whatever wire there is now, and then the next step.
           await until(() => expect(isTried()).toBe(true));
         },
-        () => ward.pass(60_000 * random(600)),
-        () => void (ward.wire = wires[random(wires.length)]!),
+        () => fixture.pass(60_000 * random(600)),
+        () => void (fixture.wire = wires[random(wires.length)]!),
         async () => {
-          await ward.stop(gateway);
-          ({ gateway, url } = await ward.gateway());
+          await fixture.stop(gateway);
+          ({ gateway, url } = await fixture.gateway());
           counts.restarts += 1;
         },
         () => {
-          ward.pass(26 * 3_600_000);
+          fixture.pass(26 * 3_600_000);
           gateway.compact();
           counts.days += 1;
         },
@@ -98,23 +98,23 @@ describe('two weeks of a gateway', () => {
       for (let step = 0; step < STEPS; step += 1) await steps[random(steps.length)]!();
       // At the end of every life the answer to an anchor is lost, whatever chance brought.
       const { lost } = counts;
-      ward.wire = wires[2]!;
+      fixture.wire = wires[2]!;
       await say();
       gateway.segment();
       await until(() => expect(counts.lost).toBeGreaterThan(lost));
-      ward.wire = wires[0]!;
-      await ward.stop(gateway);
-      ({ gateway } = await ward.gateway());
-      ward.pass(26 * 3_600_000);
+      fixture.wire = wires[0]!;
+      await fixture.stop(gateway);
+      ({ gateway } = await fixture.gateway());
+      fixture.pass(26 * 3_600_000);
       gateway.segment();
       await settled();
       gateway.compact();
       await settled();
       const months = ['2026-11', '2026-12'];
-      const { readings } = await readBack(ward.maria, ward.maria.keys.id, '*', months);
+      const { readings } = await readBack(fixture.maria, fixture.maria.keys.id, '*', months);
       expect(readings).toEqual(expected.toSorted());
-      expect(ward.time.wallMs - GATEWAY_NOW_MS).toBeGreaterThan(5 * 24 * 3_600_000);
-      await ward.close();
+      expect(fixture.time.wallMs - GATEWAY_NOW_MS).toBeGreaterThan(5 * 24 * 3_600_000);
+      await fixture.close();
       for (const [what, count] of Object.entries(counts)) totals.set(what, (totals.get(what) ?? 0) + count);
 
       async function settled(): Promise<void> {

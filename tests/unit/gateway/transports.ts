@@ -21,18 +21,18 @@ export interface DeviceTransport {
   close(): Promise<void>;
 }
 
-export async function overHttp(ward: GatewayFixture): Promise<DeviceTransport> {
-  const { gateway, url } = await ward.gateway();
+export async function overHttp(fixture: GatewayFixture): Promise<DeviceTransport> {
+  const { gateway, url } = await fixture.gateway();
   return {
     gateway,
     acknowledged: [],
-    send: async (source, message) => (await ward.post(url, source, message)).body,
-    close: () => ward.stop(gateway),
+    send: async (source, message) => (await fixture.post(url, source, message)).body,
+    close: () => fixture.stop(gateway),
   };
 }
 
 export async function overMqtt(
-  ward: GatewayFixture,
+  fixture: GatewayFixture,
   init: Partial<GatewayInit> = {},
 ): Promise<DeviceTransport> {
   const broker = await Aedes.createBroker();
@@ -44,7 +44,7 @@ export async function overMqtt(
   broker.on('subscribe', (_topics, client) => {
     if (client.id.startsWith('phrgateway')) resolve();
   });
-  const { gateway } = await ward.gateway({ ...init, mqttUrl });
+  const { gateway } = await fixture.gateway({ ...init, mqttUrl });
   broker.on('ack', (_packet, client) => {
     if (client?.id.startsWith('phrgateway')) acknowledged.push(gateway.status().messages);
   });
@@ -61,7 +61,7 @@ export async function overMqtt(
     async send(source, message) {
       const topic = readingsTopic(source);
       const payload = authenticateMqttMessage(
-        ward.secrets.secretOf(source),
+        fixture.secrets.secretOf(source),
         topic,
         new TextEncoder().encode(message),
       );
@@ -74,7 +74,7 @@ export async function overMqtt(
       }, 5);
     },
     async close() {
-      await ward.stop(gateway);
+      await fixture.stop(gateway);
       await device.endAsync(true);
       await new Promise<void>((done) => broker.close(done));
       server.close();

@@ -6,7 +6,7 @@ import type { DisplayKind, ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
 
-/** What the rule of one type says; `readingOf` adds what holds for all types. */
+/** The result of one type's rule; `displayResource` adds the parts that all types share. */
 export type DisplayDraft = Partial<Omit<ResourceDisplay, 'type' | 'isSafe' | 'kind' | 'statement'>> & {
   readonly kind: DisplayKind;
   readonly statement: Phrase;

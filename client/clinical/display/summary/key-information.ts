@@ -45,7 +45,7 @@ export type KeyInformationSectionId = (typeof KEY_INFORMATION_SECTIONS)[number];
 export interface KeyInformationGroup {
   readonly section: KeyInformationSectionId;
   /** The worst or newest first. */
-  readonly items: readonly { readonly reading: ResourceDisplay; readonly resource: Resource }[];
+  readonly items: readonly { readonly display: ResourceDisplay; readonly resource: Resource }[];
   /** What the record says when there is no item: that there is none, that nobody knows; null when it says nothing. */
   readonly absence: AbsenceStatement | null;
   /**
@@ -226,7 +226,7 @@ const startMs = ({ time }: ResourceDisplay): number => fhirDateStartMs(time?.sta
  * contradicts it. Sections without an item and without a word are left out, but for those whose silence would mislead.
  */
 export function buildKeyInformation(context: RecordContext): KeyInformationGroup[] {
-  const items = new Map<KeyInformationSectionId, { reading: ResourceDisplay; resource: Resource }[]>();
+  const items = new Map<KeyInformationSectionId, { display: ResourceDisplay; resource: Resource }[]>();
   const absences = new Map<KeyInformationSectionId, AbsenceStatement>();
   const unread = new Map<KeyInformationSectionId, number>();
   for (const resource of context.resources) {
@@ -239,10 +239,10 @@ export function buildKeyInformation(context: RecordContext): KeyInformationGroup
       unread.set(section, (unread.get(section) ?? 0) + 1);
     else if (absence !== undefined) absences.set(section, stronger(absences.get(section), absence));
     else {
-      const reading = displayResource(resource, context);
-      const isFound = !isRedCellAntibody(resource) || hasAntibody(reading);
-      if (reading.standing === 'current' && isFound)
-        items.set(section, [...(items.get(section) ?? []), { reading, resource }]);
+      const display = displayResource(resource, context);
+      const isFound = !isRedCellAntibody(resource) || hasAntibody(display);
+      if (display.standing === 'current' && isFound)
+        items.set(section, [...(items.get(section) ?? []), { display, resource }]);
     }
   }
   return KEY_INFORMATION_SECTIONS.flatMap((section): KeyInformationGroup[] => {
@@ -265,15 +265,15 @@ function stronger(before: AbsenceStatement | undefined, next: AbsenceStatement):
 /** Worst or newest first; the same line from two visits once. */
 function sortAndDeduplicate(
   section: KeyInformationSectionId,
-  items: readonly { reading: ResourceDisplay; resource: Resource }[],
+  items: readonly { display: ResourceDisplay; resource: Resource }[],
 ) {
   const sorted = items.toSorted((a, b) =>
     section === 'allergies'
       ? allergyRiskRank(b.resource) - allergyRiskRank(a.resource)
-      : startMs(b.reading) - startMs(a.reading),
+      : startMs(b.display) - startMs(a.display),
   );
   const seen = new Set<string>();
-  return sorted.filter(({ reading: { type, statement, qualifiers, value }, resource }) => {
+  return sorted.filter(({ display: { type, statement, qualifiers, value }, resource }) => {
     // Of a procedure, a vaccine or a finding the newest stands for all; of a drug every dose counts.
     const isRepeated =
       section === 'procedures' ||
@@ -312,30 +312,30 @@ const SELF_EXPLANATORY_BLOOD_GROUP = /^(blood )?(group |type )?(A|B|AB|O|0)\s?([
 /** `2026-11-22`: what holds for years needs no hour. */
 const DAY = 10;
 
-function itemPhrase(reading: ResourceDisplay, section: KeyInformationSectionId): Phrase {
+function itemPhrase(display: ResourceDisplay, section: KeyInformationSectionId): Phrase {
   if (
     section === 'blood-group' &&
-    typeof reading.value === 'string' &&
-    SELF_EXPLANATORY_BLOOD_GROUP.test(reading.value)
+    typeof display.value === 'string' &&
+    SELF_EXPLANATORY_BLOOD_GROUP.test(display.value)
   )
-    return joinPhrases([reading.value, timePhrase(reading.time, DAY)]);
-  const labels = reading.labels.filter(
+    return joinPhrases([display.value, timePhrase(display.time, DAY)]);
+  const labels = display.labels.filter(
     (label) => !(typeof label === 'object' && 'word' in label && OF_SECTION.has(label.word)),
   );
-  const value = valuePhrase(reading);
-  const time = timePhrase(reading.time, DAY);
+  const value = valuePhrase(display);
+  const time = timePhrase(display.time, DAY);
   return joinPhrases([
-    joinPhrases([headPhrase({ ...reading, labels }), value], ': '),
+    joinPhrases([headPhrase({ ...display, labels }), value], ': '),
     isEmptyPhrase(time) && DATED.has(section) ? keyedPhrase('no-date') : time,
   ]);
 }
 
 /** The lines of one section of the key information; one at least. */
-export function keyInformationPhrases(holding: KeyInformationGroup): Phrase[] {
-  const { section, items, unread } = holding;
+export function keyInformationPhrases(group: KeyInformationGroup): Phrase[] {
+  const { section, items, unread } = group;
   return [
-    ...items.map(({ reading }) => itemPhrase(reading, section)),
-    unread === 0 ? absencePhrase(holding) : keyedPhrase('unread', { count: unread }),
+    ...items.map(({ display }) => itemPhrase(display, section)),
+    unread === 0 ? absencePhrase(group) : keyedPhrase('unread', { count: unread }),
   ].filter((phrase) => !isEmptyPhrase(phrase));
 }
 

@@ -27,16 +27,16 @@ export interface PatientBannerData {
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const { patient, nowMs, language } = context;
-  const holdings = buildKeyInformation(context);
-  const allergies = holdings.find(({ section }) => section === 'allergies');
-  const directives = holdings.find(({ section }) => section === 'directives');
+  const groups = buildKeyInformation(context);
+  const allergies = groups.find(({ section }) => section === 'allergies');
+  const directives = groups.find(({ section }) => section === 'directives');
   return {
     name: patient === null ? '' : currentNameOf(patient, nowMs),
     hasDied: patient !== null && deathOf(patient) !== null,
     identity: patient === null ? [] : demographicPhrases(patient, nowMs),
     directives:
-      directives?.items.map(({ reading }) =>
-        joinPhrases([headPhrase(reading), valuePhrase(reading)], ': '),
+      directives?.items.map(({ display }) =>
+        joinPhrases([headPhrase(display), valuePhrase(display)], ': '),
       ) ?? [],
     allergies: allergies?.items.map(({ resource }) => allergyPhrase(resource, language)) ?? [],
     noAllergies: allergies === undefined || allergies.unread > 0 ? '' : absencePhrase(allergies),

@@ -54,22 +54,22 @@ const isVital = (resource: Resource): boolean =>
  * the newest of each result and sign. The three that the IPS requires are there even when they are empty.
  */
 export function patientSummarySections(context: RecordContext, words: DisplayMessages): SummarySection[] {
-  const holdings = new Map(buildKeyInformation(context).map((holding) => [holding.section, holding]));
+  const groups = new Map(buildKeyInformation(context).map((group) => [group.section, group]));
   const held = SECTIONS.flatMap(([title, code, of]): SummarySection[] => {
-    const found = of.flatMap((section) => holdings.get(section) ?? []);
+    const found = of.flatMap((section) => groups.get(section) ?? []);
     if (found.length === 0) return [];
     const resources = found.flatMap(({ items }) => items.map(({ resource }) => resource));
-    const lines = found.flatMap((holding) =>
-      keyInformationPhrases(holding).map((phrase) => renderPhraseInline(phrase, words)),
+    const lines = found.flatMap((group) =>
+      keyInformationPhrases(group).map((phrase) => renderPhraseInline(phrase, words)),
     );
     return [{ title, code, lines, resources, empty: resources.length > 0 ? null : emptyOf(found) }];
   });
-  const groups = holdings.get('blood-group')?.items ?? [];
-  const known = new Set([...holdings.values()].flatMap(({ items }) => items.map(({ resource }) => resource)));
+  const bloodGroups = groups.get('blood-group')?.items ?? [];
+  const known = new Set([...groups.values()].flatMap(({ items }) => items.map(({ resource }) => resource)));
   // A directive that a newer one took back is no result either.
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one, context) !== 'directives';
-  const results = [...groups, ...newestOfEach(context, isOther)];
+  const results = [...bloodGroups, ...newestOfEach(context, isOther)];
   return [
     ...held,
     ...sectionOf('Diagnostic results', '30954-2', results, words),
@@ -77,8 +77,8 @@ export function patientSummarySections(context: RecordContext, words: DisplayMes
   ];
 }
 
-const emptyOf = (holdings: readonly KeyInformationGroup[]): 'nilknown' | 'unavailable' =>
-  holdings.every(({ absence }) => absence?.kind === 'none' && absence.isWhole) ? 'nilknown' : 'unavailable';
+const emptyOf = (groups: readonly KeyInformationGroup[]): 'nilknown' | 'unavailable' =>
+  groups.every(({ absence }) => absence?.kind === 'none' && absence.isWhole) ? 'nilknown' : 'unavailable';
 
 type Item = KeyInformationGroup['items'][number];
 
@@ -94,7 +94,7 @@ const sectionOf = (
         {
           title,
           code,
-          lines: items.map(({ reading }) => renderDisplayLine(reading, words)),
+          lines: items.map(({ display }) => renderDisplayLine(display, words)),
           resources: items.map(({ resource }) => resource),
           empty: null,
         },
@@ -106,10 +106,10 @@ function newestOfEach(context: RecordContext, isMeant: (resource: Resource) => b
   const seen = new Set<string>();
   return context.resources
     .filter((resource) => isMeant(resource) && otherSubject(resource, context) === null)
-    .map((resource) => ({ resource, reading: displayResource(resource, context) }))
-    .filter(({ reading }) => reading.standing === 'current' && reading.isSafe && reading.isBelieved)
-    .toSorted((a, b) => whenOf(b.reading) - whenOf(a.reading))
-    .filter(({ reading: { statement, qualifiers } }) => {
+    .map((resource) => ({ resource, display: displayResource(resource, context) }))
+    .filter(({ display }) => display.standing === 'current' && display.isSafe && display.isBelieved)
+    .toSorted((a, b) => whenOf(b.display) - whenOf(a.display))
+    .filter(({ display: { statement, qualifiers } }) => {
       const name = JSON.stringify([statement, qualifiers]);
       return !seen.has(name) && seen.add(name);
     });

@@ -33,14 +33,14 @@ export function upcomingAppointments(context: RecordContext): UpcomingAppointmen
 function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppointment | undefined {
   const time = timeOf(resource);
   if (time === undefined || time.endMs < context.nowMs) return undefined;
-  const reading = displayResource(resource, context);
-  const { standing, labels, statement } = reading;
+  const display = displayResource(resource, context);
+  const { standing, labels, statement } = display;
   // Somebody entered it by mistake, or it has taken place before its time.
   if (standing === 'void' || standing === 'ended') return undefined;
   return {
     resource,
     what: statement,
-    aside: valuePhrase(reading),
+    aside: valuePhrase(display),
     status: joinPhrases(labels),
     isOff: standing === 'not-done',
     start: time.start,

@@ -20,10 +20,10 @@ export const isAppleEcg = (head: string): boolean => RATE.test(head.split('\n', 
 export async function* parseAppleEcg(
   source: ByteSource,
   subject: string,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
   let text = '';
-  for await (const piece of decodeTextStream(source, reading)) {
+  for await (const piece of decodeTextStream(source, counter)) {
     text += piece;
     if (text.length > LENGTH_MAX) return yield { kind: 'reject', line: 1, code: 'too-large' };
   }

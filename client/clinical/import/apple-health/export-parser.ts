@@ -75,12 +75,12 @@ const OTHER_ELEMENTS = new Set(['Workout', 'ActivitySummary', 'Audiogram', 'Visi
 
 /** Reads tags into findings; what was found waits in `found` until it is taken. */
 class ExportReader {
-  found: ParsedItem[] = [];
+  items: ParsedItem[] = [];
   isRooted = false;
   readonly #subject: string;
   readonly #pressures: BloodPressurePairer;
   readonly #steps = new StepSourceByMinute();
-  readonly #once = new WarningCounter();
+  readonly #warnings = new WarningCounter();
   #inCorrelation = 0;
 
   constructor(subject: string) {
@@ -95,19 +95,19 @@ class ExportReader {
       this.#inCorrelation += 1;
       this.#pressures.openCorrelation();
     } else if (name === 'Record') this.#record(attributes, line);
-    else if (OTHER_ELEMENTS.has(name)) this.#once.add('measure-unknown', line, { column: name });
+    else if (OTHER_ELEMENTS.has(name)) this.#warnings.add('measure-unknown', line, { column: name });
   }
 
   close(name: string): void {
     if (name !== 'Correlation') return;
     this.#inCorrelation -= 1;
-    this.found.push(...this.#pressures.closeCorrelation());
+    this.items.push(...this.#pressures.closeCorrelation());
   }
 
   /** What nothing came for, and what is told once. */
   *finish(): Generator<ParsedItem> {
     yield* this.#pressures.finish();
-    yield* this.#once.take();
+    yield* this.#warnings.take();
   }
 
   #record(attributes: Readonly<Record<string, string>>, line: number): void {
@@ -117,7 +117,7 @@ class ExportReader {
     // What stands in a correlation stands at the top level as well (the export's own DTD says so).
     if (this.#inCorrelation > 0 && !isPressure) return;
     const column = type.replace(/^HK\w+?TypeIdentifier/, '');
-    if (!sign && !isPressure) return this.#once.add('measure-unknown', line, { column });
+    if (!sign && !isPressure) return this.#warnings.add('measure-unknown', line, { column });
     const start = timeOf(attributes['startDate']);
     const end = timeOf(attributes['endDate']);
     const text = attributes['value'] ?? '';
@@ -125,12 +125,12 @@ class ExportReader {
     const isTime = start !== undefined && end !== undefined && Date.parse(end) >= Date.parse(start);
     if (!isTime || Number.isNaN(value)) {
       if (this.#inCorrelation === 0)
-        this.found.push({ kind: 'reject', line, code: isTime ? 'bad-value' : 'bad-time', about: { column } });
+        this.items.push({ kind: 'reject', line, code: isTime ? 'bad-value' : 'bad-time', about: { column } });
       return;
     }
     const source = attributes['sourceName'] ?? '';
     if (sign === STEPS && !this.#steps.isCountedBy(source, Date.parse(start), Date.parse(end)))
-      return this.#once.add('not-a-reading', line, { column });
+      return this.#warnings.add('not-a-reading', line, { column });
     const tag = {
       type,
       source,
@@ -139,8 +139,8 @@ class ExportReader {
       end,
       value,
     };
-    if (sign) this.found.push(this.#reading(sign, tag, line, column));
-    else this.found.push(...this.#pressures.add({ ...tag, isUpper: type === SYSTOLIC, line }));
+    if (sign) this.items.push(this.#reading(sign, tag, line, column));
+    else this.items.push(...this.#pressures.add({ ...tag, isUpper: type === SYSTOLIC, line }));
   }
 
   #reading(sign: VitalSign, tag: RecordTag, line: number, column: string): ParsedItem {
@@ -175,7 +175,7 @@ const STRANGE_ATTRIBUTE = /attribute|whitespace between/;
 export async function* parseAppleHealthExport(
   source: ByteSource,
   subject: string,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
   const parser = new SaxesParser();
   const reader = new ExportReader(subject);
@@ -199,7 +199,7 @@ export async function* parseAppleHealthExport(
     }
   };
   let rest = '';
-  for await (const text of decodeTextStream(source, reading)) {
+  for await (const text of decodeTextStream(source, counter)) {
     const clean = stripInvalidXmlCharacters(text);
     for (let at = 0; at < clean.length && !failure; at += SLICE_LENGTH) {
       const slice = rest + clean.slice(at, at + SLICE_LENGTH);
@@ -209,8 +209,8 @@ export async function* parseAppleHealthExport(
       parse(() => parser.write(stripInvalidXmlReferences(whole)));
       if (sinceTag > ELEMENT_LENGTH_MAX)
         failure = new RecordsError('too-large', { bytesMax: ELEMENT_LENGTH_MAX });
-      yield* reader.found;
-      reader.found = [];
+      yield* reader.items;
+      reader.items = [];
     }
     if (failure) break;
   }
@@ -219,7 +219,7 @@ export async function* parseAppleHealthExport(
       parser.write(rest);
       parser.close();
     });
-  yield* reader.found;
+  yield* reader.items;
   yield* reader.finish();
   // Last, so that nothing is lost that stands before the break.
   if (failure) throw failure;
@@ -238,11 +238,11 @@ export function importAppleHealth(
   source: ByteSource,
   options: ImportOptions & { readonly subject: string },
 ): AsyncGenerator<ImportItem> {
-  const reading: ByteCounter = { bytesRead: 0 };
+  const counter: ByteCounter = { bytesRead: 0 };
   return deduplicate(
     'apple-health',
-    parseAppleHealthExport(source, options.subject, reading),
-    reading,
+    parseAppleHealthExport(source, options.subject, counter),
+    counter,
     options,
   );
 }

@@ -24,20 +24,20 @@ const isRead = (entry: ZipEntry): boolean =>
 export async function openArchive(
   open: () => ByteSource,
   options: OpenRecordsOptions,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): Promise<AsyncGenerator<ParsedItem>> {
   const entries = await verifyZip(open, isRead);
   return parseArchiveEntries(
     open,
     entries.filter((entry) => !isSkipped(entry)),
     options,
-    reading,
+    counter,
   );
 }
 
-async function* counted(source: ByteSource, reading: ByteCounter): AsyncGenerator<Uint8Array> {
+async function* counted(source: ByteSource, counter: ByteCounter): AsyncGenerator<Uint8Array> {
   for await (const slice of readSlices(source)) {
-    reading.bytesRead += slice.length;
+    counter.bytesRead += slice.length;
     yield slice;
   }
 }
@@ -46,37 +46,37 @@ async function* parseArchiveEntries(
   open: () => ByteSource,
   entries: readonly ZipEntry[],
   options: OpenRecordsOptions,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const once = new WarningCounter();
+  const warnings = new WarningCounter();
   const together = { stepDays: new StepSourceByDay(), ...options };
-  const reader = new ByteReader(counted(open(), reading));
+  const reader = new ByteReader(counted(open(), counter));
   let failure: RecordsError | undefined;
   try {
     for (const entry of entries) {
       const { name } = entry;
       if (!isRead(entry)) {
-        once.add('file-unknown', 1, { column: name.replace(/^(?:[^/]*\/)?([^/]+)\/.*$/, '$1') });
+        warnings.add('file-unknown', 1, { column: name.replace(/^(?:[^/]*\/)?([^/]+)\/.*$/, '$1') });
         continue;
       }
       try {
         const file = await peek(unzip(reader, entry));
         const kind = detectFormat(file.head, file.isWhole, name);
-        if (kind === 'zip' || kind === 'gzip') once.add('file-unknown', 1, { column: name });
+        if (kind === 'zip' || kind === 'gzip') warnings.add('file-unknown', 1, { column: name });
         else
-          for await (const found of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))
-            yield { ...found, part: name };
+          for await (const item of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))
+            yield { ...item, part: name };
       } catch (error) {
         if (!(error instanceof RecordsError)) throw error;
         // The other files may be whole. They are stored, which `file-damaged` would deny.
         if (error.code === 'breaks-off') failure ??= error;
         else if (error.code === 'file-damaged') failure ??= new RecordsError('breaks-off');
-        else once.add('file-unknown', 1, { column: name });
+        else warnings.add('file-unknown', 1, { column: name });
       }
     }
   } finally {
     await reader.close();
   }
-  yield* once.take();
+  yield* warnings.take();
   if (failure) throw failure;
 }

@@ -56,10 +56,10 @@ function documentPatient(
 export async function* parseCda(
   source: ByteSource,
   subject: string,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
   let document = '';
-  for await (const piece of decodeTextStream(source, reading)) {
+  for await (const piece of decodeTextStream(source, counter)) {
     document += piece;
     if (document.length > DOCUMENT_BYTES_MAX)
       throw new RecordsError('too-large', { bytesMax: DOCUMENT_BYTES_MAX });

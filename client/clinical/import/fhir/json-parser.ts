@@ -130,13 +130,13 @@ function* parseBundleEntry(
   }
   if (!span) return;
   const { start } = span;
-  const found = parseResourceSpan(
+  const items = parseResourceSpan(
     lineAt(start),
     bytes.slice(start, span.end),
     (at) => lineAt(start + at),
     depth + 1,
   );
-  for (const one of found)
+  for (const one of items)
     yield one.kind === 'record' && one.resource.resourceType === 'Patient' && one.url === undefined
       ? { ...one, ...urlOf(bytes, element) }
       : one;
@@ -155,8 +155,8 @@ function deletionIn(bytes: Uint8Array, { start, end }: JsonSpan): { withdraws?: 
 }
 
 /** A resource a line. */
-export async function* parseFhirNdjson(source: ByteSource, reading: ByteCounter): AsyncGenerator<ParsedItem> {
-  for await (const { line, bytes } of readByteLines(source, reading, RESOURCE_BYTES_MAX)) {
+export async function* parseFhirNdjson(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
+  for await (const { line, bytes } of readByteLines(source, counter, RESOURCE_BYTES_MAX)) {
     if (bytes === null) yield { kind: 'reject', line, code: 'too-large' };
     else yield* parseNdjsonLine(line, bytes);
   }
@@ -172,8 +172,8 @@ function* parseNdjsonLine(line: number, bytes: Uint8Array): Generator<ParsedItem
 
 /** FHIR Bulk Data: a resource a line, of any type, each kept byte for byte; of a Bundle what is in it. */
 export function importNdjson(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
-  const reading: ByteCounter = { bytesRead: 0 };
-  return deduplicate('ndjson', parseFhirNdjson(source, reading), reading, options);
+  const counter: ByteCounter = { bytesRead: 0 };
+  return deduplicate('ndjson', parseFhirNdjson(source, counter), counter, options);
 }
 
 /** The resources of a JSON list. */
@@ -192,8 +192,8 @@ const isJson = (bytes: Uint8Array): boolean => {
 };
 
 /** One JSON text. @throws RecordsError as `importBundle` */
-export async function* parseFhirJson(source: ByteSource, reading: ByteCounter): AsyncGenerator<ParsedItem> {
-  const whole = await readAllBytes(source, reading, BUNDLE_BYTES_MAX);
+export async function* parseFhirJson(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
+  const whole = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
   const marked = whole[0] === 0xef && whole[1] === 0xbb && whole[2] === 0xbf;
   const bytes = marked ? whole.subarray(3) : whole;
   const lineAt = lineCounter(bytes);
@@ -268,6 +268,6 @@ function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt)
  * @throws RecordsError `not-json`, `not-a-bundle`, `ambiguous`, `too-large`; `breaks-off` behind what came before the break
  */
 export function importBundle(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
-  const reading: ByteCounter = { bytesRead: 0 };
-  return deduplicate('bundle', parseFhirJson(source, reading), reading, options);
+  const counter: ByteCounter = { bytesRead: 0 };
+  return deduplicate('bundle', parseFhirJson(source, counter), counter, options);
 }

@@ -80,7 +80,7 @@ const XHTML = 'http://www.w3.org/1999/xhtml';
  */
 export async function convertFhirXml(
   source: ByteSource,
-  reading: ByteCounter = { bytesRead: 0 },
+  counter: ByteCounter = { bytesRead: 0 },
 ): Promise<Uint8Array> {
   const parser = new SaxesParser({ xmlns: true });
   const open: OpenElement[] = [];
@@ -135,8 +135,8 @@ export async function convertFhirXml(
     } else close(parent.members, done);
   });
   try {
-    for await (const text of decodeTextStream(source, reading)) {
-      if (reading.bytesRead > BUNDLE_BYTES_MAX)
+    for await (const text of decodeTextStream(source, counter)) {
+      if (counter.bytesRead > BUNDLE_BYTES_MAX)
         throw new RecordsError('too-large', { bytesMax: BUNDLE_BYTES_MAX });
       parser.write(text);
     }

@@ -12,7 +12,7 @@ export interface ByteLine {
 /** Lines of a source, in bounded memory. Ends are LF or CRLF; a byte order mark is taken off. */
 export async function* readByteLines(
   source: ByteSource,
-  reading: ByteCounter,
+  counter: ByteCounter,
   bytesMax: number,
 ): AsyncGenerator<ByteLine> {
   let parts: Uint8Array[] = [];
@@ -26,7 +26,7 @@ export async function* readByteLines(
     return done;
   };
   for await (const chunk of source) {
-    reading.bytesRead += chunk.length;
+    counter.bytesRead += chunk.length;
     let from = 0;
     for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, from)) {
       held += at - from;

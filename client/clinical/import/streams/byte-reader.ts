@@ -67,16 +67,16 @@ export interface ByteCounter {
 /** A whole source in memory. The counter must start at zero. @throws RecordsError `too-large` */
 export async function readAllBytes(
   source: ByteSource,
-  reading: ByteCounter,
+  counter: ByteCounter,
   bytesMax: number,
 ): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   for await (const part of source) {
-    reading.bytesRead += part.length;
-    if (reading.bytesRead > bytesMax) throw new RecordsError('too-large', { bytesMax });
+    counter.bytesRead += part.length;
+    if (counter.bytesRead > bytesMax) throw new RecordsError('too-large', { bytesMax });
     parts.push(part.slice());
   }
-  const all = new Uint8Array(reading.bytesRead);
+  const all = new Uint8Array(counter.bytesRead);
   let at = 0;
   for (const part of parts) {
     all.set(part, at);

@@ -7,7 +7,7 @@ const BLOCK_BYTES = 64 * 1024;
 /** The bytes of a source in blocks of one size, the last one shorter. */
 export async function* readFixedBlocks(
   source: ByteSource,
-  reading: ByteCounter,
+  counter: ByteCounter,
   size = BLOCK_BYTES,
 ): AsyncGenerator<Uint8Array> {
   let block = new Uint8Array(size);
@@ -18,7 +18,7 @@ export async function* readFixedBlocks(
       block.set(part, held);
       held += part.length;
       at += part.length;
-      reading.bytesRead += part.length;
+      counter.bytesRead += part.length;
       if (held < size) continue;
       yield block;
       block = new Uint8Array(size);
@@ -90,14 +90,14 @@ const guessEncoding = (bytes: Uint8Array, knownIn: (text: string) => number): st
  */
 export async function* decodeTextStream(
   source: ByteSource,
-  reading: ByteCounter,
+  counter: ByteCounter,
   knownIn: (text: string) => number = () => 0,
 ): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
   let rest = new Uint8Array(0);
   let isFirst = true;
   let declared: string | undefined;
-  for await (const block of readFixedBlocks(source, reading)) {
+  for await (const block of readFixedBlocks(source, counter)) {
     if (isFirst) {
       const encoding = detectUtf16(block);
       if (encoding !== undefined) decoder = new TextDecoder(encoding);

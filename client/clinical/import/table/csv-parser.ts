@@ -84,9 +84,9 @@ function* unrecognizedTableError(
 export async function* parseCsv(
   source: ByteSource,
   options: TableImportOptions,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const pieces = decodeTextStream(source, reading, (text) => detectHeader(text, false, options)?.score ?? 0);
+  const pieces = decodeTextStream(source, counter, (text) => detectHeader(text, false, options)?.score ?? 0);
   let head = '';
   let isWhole = false;
   while (head.length < HEAD_LENGTH && !isWhole) {
@@ -140,6 +140,6 @@ export type TableImportOptions = ImportOptions &
  * @throws RecordsError `no-table`, `no-time-column`, `no-measure-column`
  */
 export function importCsv(source: ByteSource, options: TableImportOptions): AsyncGenerator<ImportItem> {
-  const reading: ByteCounter = { bytesRead: 0 };
-  return deduplicate('csv', parseCsv(source, options, reading), reading, options);
+  const counter: ByteCounter = { bytesRead: 0 };
+  return deduplicate('csv', parseCsv(source, options, counter), counter, options);
 }

@@ -46,9 +46,9 @@ function parsed(bytes: Uint8Array): unknown {
 export async function* parseJsonTable(
   source: ByteSource,
   options: TableImportOptions,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const bytes = await readAllBytes(source, reading, BUNDLE_BYTES_MAX);
+  const bytes = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
   const value = parsed(bytes);
   const tables = isFhir(value) ? [] : tablesIn(value);
   if (tables.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });

@@ -49,9 +49,9 @@ export class TableSection {
   #daysSince: SpreadsheetEpoch | undefined;
   readonly #stepDays: StepSourceByDay;
   /** Of a table of days that has several rows for each, the one that counts most. */
-  readonly #sums = new Map<string, { readonly found: ParsedItem; readonly count: number }>();
+  readonly #sums = new Map<string, { readonly item: ParsedItem; readonly count: number }>();
   /** What one answer mends, and what no column says: told once, at the end. */
-  readonly #once = new WarningCounter();
+  readonly #warnings = new WarningCounter();
 
   constructor(line: number, columns: readonly ImportColumn[], options: TableImportOptions) {
     this.#line = line;
@@ -81,7 +81,7 @@ export class TableSection {
   *#begin(): Generator<ParsedItem> {
     const rows = this.#waiting;
     this.#waiting = [];
-    if (rows.length === 0) this.#once.add('no-rows', this.#line, {});
+    if (rows.length === 0) this.#warnings.add('no-rows', this.#line, {});
     const columns = withUnitsBelow(this.#columns, rows[0]?.fields ?? []);
     if (columns !== this.#columns) rows.shift();
     const days = this.#timeIndexes().flatMap((index) => rows.map(({ fields }) => fields?.[index] ?? ''));
@@ -114,8 +114,8 @@ export class TableSection {
 
   *end(): Generator<ParsedItem> {
     if (!this.#layout) yield* this.#begin();
-    for (const { found } of this.#sums.values()) yield found;
-    yield* this.#once.take();
+    for (const { item } of this.#sums.values()) yield item;
+    yield* this.#warnings.take();
   }
 
   *#read({ line, fields }: CsvRow, layout: TableLayout): Generator<ParsedItem> {
@@ -123,7 +123,7 @@ export class TableSection {
     const cells = this.#cellsOf(fields);
     for (const { index, role, text, isSummary } of layout.columns)
       if (role === undefined && index !== layout.at.event && !isBlankCell(cells[index] ?? ''))
-        this.#once.add(isSummary ? 'column-summary' : 'column-unknown', this.#line, {
+        this.#warnings.add(isSummary ? 'column-summary' : 'column-unknown', this.#line, {
           column: text || `${index + 1}`,
         });
     const hasValue = [...layout.measures.map(({ index }) => index), layout.at.value ?? -1].some(
@@ -152,7 +152,7 @@ export class TableSection {
         const choices = SPREADSHEET_EPOCHS.map((since) =>
           formatSerialDate(parseSerialDate(cells[counted.index] ?? ''), since, false),
         );
-        return this.#once.add('date-number', line, { column: counted.text, choices });
+        return this.#warnings.add('date-number', line, { column: counted.text, choices });
       }
       return yield { kind: 'reject', line, code: 'bad-time', about: { column } };
     }
@@ -160,20 +160,20 @@ export class TableSection {
     const said = toFhirDateTime(zoned, layout, this.#nowMs);
     const person = cells[layout.at.person ?? -1] ?? '';
     if ('iso' in said)
-      for (const found of this.#values(line, cells, said.iso, layout))
-        if (layout.form?.days && found.kind === 'record') this.#sum(found, said.iso, cells, layout);
-        else yield found.kind === 'record' && !isBlankCell(person) ? { ...found, person } : found;
+      for (const item of this.#values(line, cells, said.iso, layout))
+        if (layout.form?.days && item.kind === 'record') this.#sum(item, said.iso, cells, layout);
+        else yield item.kind === 'record' && !isBlankCell(person) ? { ...item, person } : item;
     else if (said.fault === 'bad-time') yield { kind: 'reject', line, code: 'bad-time', about: { column } };
-    else this.#once.add(said.fault, line, { column });
+    else this.#warnings.add(said.fault, line, { column });
   }
 
   /** Keeps the row of a day that counts all devices, or else the one that counts most. */
-  #sum(found: ParsedItem, day: string, cells: readonly string[], { form, at, measures }: TableLayout): void {
+  #sum(item: ParsedItem, day: string, cells: readonly string[], { form, at, measures }: TableLayout): void {
     const isAll = cells[at.event ?? -1] === form?.days?.all;
     const count = isAll ? Infinity : Number(cells[measures[0]?.index ?? -1]);
     const most = this.#sums.get(day);
-    if (most) this.#once.add('not-a-reading', found.line, { column: form?.days?.heading ?? '' });
-    if (most === undefined || count > most.count) this.#sums.set(day, { found, count });
+    if (most) this.#warnings.add('not-a-reading', item.line, { column: form?.days?.heading ?? '' });
+    if (most === undefined || count > most.count) this.#sums.set(day, { item, count });
   }
 
   /** Whether a row is about the person whose record this is; of several people somebody has to say who that is. */
@@ -183,8 +183,8 @@ export class TableSection {
     const about = { column: columns[at.person ?? -1]?.text ?? '' };
     const wanted = this.#options.people ?? (people.length > 1 ? undefined : people);
     if (wanted?.includes(person)) return true;
-    if (wanted === undefined) this.#once.add('person-missing', this.#line, { ...about, choices: people });
-    else this.#once.add('other-person', line, about);
+    if (wanted === undefined) this.#warnings.add('person-missing', this.#line, { ...about, choices: people });
+    else this.#warnings.add('other-person', line, about);
     return false;
   }
 
@@ -264,7 +264,7 @@ export class TableSection {
       }
       const sign = column.role;
       if (sign === STEPS && !this.#stepDays.isCountedBy(this.#options.name ?? '', effective)) {
-        this.#once.add('not-a-reading', line, { column: column.text });
+        this.#warnings.add('not-a-reading', line, { column: column.text });
         continue;
       }
       const key = `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.value}`;
@@ -288,7 +288,7 @@ export class TableSection {
     const { role } = kind;
     if (role === undefined || (typeof role !== 'object' && role !== 'pressure')) {
       if (!isBlankCell(cells[at.value ?? -1] ?? ''))
-        this.#once.add('measure-unknown', line, { column: text });
+        this.#warnings.add('measure-unknown', line, { column: text });
       return measures;
     }
     return [...measures, { ...value, ...(kind.unit === undefined ? {} : { unit: kind.unit }), role }];
@@ -318,7 +318,7 @@ export class TableSection {
     if (unit !== undefined) return { value: quantity.value, unit };
     const choices = commonUnits(sign);
     if (choices.length === 1) return { value: quantity.value };
-    this.#once.add('unit-missing', this.#line, { ...about, choices });
+    this.#warnings.add('unit-missing', this.#line, { ...about, choices });
     return undefined;
   }
 }

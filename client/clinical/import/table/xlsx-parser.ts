@@ -12,9 +12,9 @@ import { verifyZip } from '../archive/zip.ts';
 export async function* parseXlsx(
   source: ByteSource,
   options: TableImportOptions,
-  reading: ByteCounter,
+  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const bytes = await readAllBytes(source, reading, WORKBOOK_BYTES_MAX);
+  const bytes = await readAllBytes(source, counter, WORKBOOK_BYTES_MAX);
   // Larger parts are refused when they are used.
   await verifyZip(
     () => [bytes],
@@ -24,7 +24,7 @@ export async function* parseXlsx(
   const [only, ...others] = sheets;
   const known = { daysSince, ...options };
   if (only && others.length === 0) return yield* parseCsv(only.rows(), known, { bytesRead: 0 });
-  const once = new WarningCounter();
+  const warnings = new WarningCounter();
   let failure: RecordsError | undefined;
   let isRead = false;
   /** Of sheets that are no tables of readings: it matters when all are none. */
@@ -32,9 +32,9 @@ export async function* parseXlsx(
   for (const { name, rows } of sheets) {
     let waiting: ParsedItem[] | undefined = [];
     try {
-      for await (const found of parseCsv(rows(), known, { bytesRead: 0 })) {
-        const one = { ...found, part: name };
-        if (found.kind === 'reject' && waiting) waiting.push(one);
+      for await (const item of parseCsv(rows(), known, { bytesRead: 0 })) {
+        const one = { ...item, part: name };
+        if (item.kind === 'reject' && waiting) waiting.push(one);
         else {
           yield* waiting ?? [];
           waiting = undefined;
@@ -47,12 +47,12 @@ export async function* parseXlsx(
       if (!(error instanceof RecordsError)) throw error;
       strange.push(...(waiting ?? []));
       failure ??= error;
-      once.add('file-unknown', 1, { column: name });
+      warnings.add('file-unknown', 1, { column: name });
     }
   }
   if (!isRead) {
     yield* strange;
     throw failure ?? new RecordsError('no-table', { line: 1 });
   }
-  yield* once.take();
+  yield* warnings.take();
 }

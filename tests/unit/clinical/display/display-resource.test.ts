@@ -138,9 +138,9 @@ describe('a reading', () => {
       const resources = readBundleEntries(url).map(({ resource }) => resource);
       const context = createRecordContext(resources, { nowMs: Date.parse(SAMPLE_NOW) });
       for (const resource of resources) {
-        const reading = displayResource(resource, context);
-        const line = renderDisplayLine(structuredClone(reading), ENGLISH_DISPLAY_MESSAGES);
-        expect(line).toBe(renderDisplayLine(reading, ENGLISH_DISPLAY_MESSAGES));
+        const display = displayResource(resource, context);
+        const line = renderDisplayLine(structuredClone(display), ENGLISH_DISPLAY_MESSAGES);
+        expect(line).toBe(renderDisplayLine(display, ENGLISH_DISPLAY_MESSAGES));
         expect(line).not.toMatch(/undefined|\[object|\{\w+\}|\n/);
         expect(line.length).toBeGreaterThan(2);
       }
