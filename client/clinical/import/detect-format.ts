@@ -39,6 +39,9 @@ const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
   [128, 'DICM', 'a DICOM picture'],
 ];
 
+/** The first entry, or the marker that precedes it in an archive that was set to split (APPNOTE.TXT 8.5.3 and 8.5.4). */
+const ZIP_SIGNATURES = ['PK\u0003\u0004', 'PK\u0007\u0008PK', 'PK00PK'];
+
 /** Not at all, or by DEFLATE. */
 export const ZIP_COMPRESSION_METHODS: readonly number[] = [0, 8];
 
@@ -121,7 +124,7 @@ function kindOfJson(text: string, isWhole: boolean, name: string): DetectedForma
 export function detectFormat(head: Uint8Array, isWhole: boolean, name: string): DetectedFormat {
   if (head[0] === 0x1f && head[1] === 0x8b) return 'gzip';
   const start = String.fromCodePoint(...head.subarray(0, 16));
-  if (start.startsWith('PK\u0003\u0004')) return kindOfArchive(head);
+  if (ZIP_SIGNATURES.some((signature) => start.startsWith(signature))) return kindOfArchive(head);
   const other = OTHERS.find(([signature]) => start.startsWith(signature));
   const later = OTHERS_LATER.find(
     ([at, signature]) => String.fromCodePoint(...head.subarray(at, at + signature.length)) === signature,

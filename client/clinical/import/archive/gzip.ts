@@ -1,7 +1,7 @@
 import { Gunzip } from 'fflate';
 import { concatBytes } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
-import { readSlices, toDataView } from '../streams/byte-reader.ts';
+import { readSlices, SLICE_BYTES, toDataView } from '../streams/byte-reader.ts';
 import { Crc32 } from './crc32.ts';
 import type { ByteSource } from '../import-item.ts';
 
@@ -9,10 +9,12 @@ import type { ByteSource } from '../import-item.ts';
 const TRAILER_BYTES = 8;
 /** fflate reports the end of a member after the next member's header, so that much is kept of earlier slices. */
 const HEADER_BYTES_MAX = 4096;
+/** An empty member ends with the most zeros: one byte of data and its whole trailer. */
+const FINAL_ZEROS_MAX = 1 + TRAILER_BYTES;
 
 /**
- * The contents of a gzip file (RFC 1952) with any number of members. A checksum follows its data, so nothing is verified
- * until the generator ends.
+ * The contents of a gzip file (RFC 1952) with any number of members. Zeros after the last member are padding, as they are
+ * for gzip itself. A checksum follows its data, so nothing is verified until the generator ends.
  * @throws RecordsError `file-damaged`
  */
 export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
@@ -20,29 +22,51 @@ export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
   let checksum = new Crc32();
   let recent: Uint8Array = new Uint8Array(0);
   let position = 0;
-  const endMember = (end: number): void => {
+  const isTrailerBefore = (end: number): boolean => {
     const trailer = toDataView(recent);
     const at = recent.length - (position - end) - TRAILER_BYTES;
-    if (!checksum.matches(trailer.getUint32(at, true), trailer.getUint32(at + 4, true)))
-      throw new RecordsError('file-damaged');
-    checksum = new Crc32();
+    return at >= 0 && checksum.matches(trailer.getUint32(at, true), trailer.getUint32(at + 4, true));
+  };
+  const remember = (slice: Uint8Array): void => {
+    recent = concatBytes(recent.subarray(-HEADER_BYTES_MAX - TRAILER_BYTES), slice);
+    position += slice.length;
   };
   const inflater = new Gunzip((data) => {
     checksum.add(data);
     parts.push(data);
   });
-  inflater.onmember = endMember;
-  const push = (slice: Uint8Array, isLast: boolean): Uint8Array[] => {
-    recent = concatBytes(recent.subarray(-HEADER_BYTES_MAX - TRAILER_BYTES), slice);
-    position += slice.length;
+  inflater.onmember = (start) => {
+    if (!isTrailerBefore(start)) throw new RecordsError('file-damaged');
+    checksum = new Crc32();
+  };
+  const inflate = (slice: Uint8Array, isLast = false): Uint8Array[] => {
+    remember(slice);
     try {
       inflater.push(slice, isLast);
-      if (isLast) endMember(position);
     } catch {
       throw new RecordsError('file-damaged');
     }
     return parts.splice(0);
   };
-  for await (const slice of readSlices(source)) yield* push(slice, false);
-  yield* push(new Uint8Array(0), true);
+
+  // fflate would read padding as another member, so zeros are held back until something else follows them.
+  let zeros = 0;
+  for await (const slice of readSlices(source)) {
+    const length = slice.findLastIndex((byte) => byte !== 0) + 1;
+    if (length > 0) {
+      for (; zeros > 0; zeros -= Math.min(zeros, SLICE_BYTES))
+        yield* inflate(new Uint8Array(Math.min(zeros, SLICE_BYTES)));
+      yield* inflate(slice.subarray(0, length));
+    }
+    zeros += slice.length - length;
+  }
+
+  // fflate needs only the first zero, which can be data. Each further one may be the end of the trailer.
+  const end = position + Math.min(zeros, FINAL_ZEROS_MAX);
+  yield* inflate(new Uint8Array(Math.min(zeros, 1)), true);
+  if (zeros > 0 && isTrailerBefore(position - 1)) return;
+  while (!isTrailerBefore(position)) {
+    if (position === end) throw new RecordsError('file-damaged');
+    remember(new Uint8Array(1));
+  }
 }

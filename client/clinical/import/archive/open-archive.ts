@@ -7,8 +7,8 @@ import { peek } from '../streams/peek.ts';
 import { StepSourceByDay } from '../table/step-deduplication.ts';
 import { unzip, verifyZip, type ZipEntry } from './zip.ts';
 
-/** What systems put beside people's files. */
-const SYSTEM_FILES = /(?:^|\/)(?:\._|__MACOSX\/|\.DS_Store$|desktop\.ini$)/i;
+/** Metadata files of macOS and Windows. */
+const SYSTEM_FILES = /(?:^|\/)(?:\._|__MACOSX\/|\.DS_Store$|desktop\.ini$|Thumbs\.db$)/i;
 /** Pictures, routes on a map, and the export's own copy of itself in another form. */
 const UNREAD = /\.(?:gpx|fit|tcx|jpe?g|png|heic|pdf|html?|css|js|db|txt|md)$|export_cda\.xml$/i;
 
@@ -18,8 +18,8 @@ const isRead = (entry: ZipEntry): boolean =>
 
 /**
  * Verifies an archive, such as the one that a phone makes of its health data, and returns everything that is read here
- * in its files. Each finding says in which file it is.
- * @throws RecordsError `file-damaged`; while the findings are read, `breaks-off` after those of all other files
+ * in its files. Each item names its file.
+ * @throws RecordsError `file-damaged`; while the items are read, `breaks-off` after those of all other files
  */
 export async function openArchive(
   open: () => ByteSource,

@@ -2,7 +2,7 @@
  * Zip archives (PKWARE's APPNOTE.TXT), read by their central directory. fflate's streaming reader does not expose the
  * checksums, and finds entries by searching for signatures, which can also occur inside their data.
  */
-import { Inflate, strFromU8 } from 'fflate';
+import { Inflate } from 'fflate';
 import { concatBytes, equalBytes } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
 import { ByteReader, toDataView } from '../streams/byte-reader.ts';
@@ -17,7 +17,7 @@ const [LOCAL_BYTES, CENTRAL_BYTES, END_BYTES, LOCATOR_64_BYTES] = [30, 46, 22, 2
 const TAIL_BYTES = 66 * 1024;
 /** A field with this value is in the entry's Zip64 extra field (4.5.3). */
 const IN_ZIP_64 = 0xff_ff_ff_ff;
-const [ENCRYPTED, UTF_8] = [0x1, 0x800];
+const ENCRYPTED = 0x1;
 
 export interface ZipEntry {
   readonly name: string;
@@ -154,7 +154,8 @@ async function readEntry(reader: ByteReader): Promise<ZipEntry> {
     return value === IN_ZIP_64 ? uint64(extra, zip64Start(extra) + 8 * wideFields++) : value;
   };
   return {
-    name: strFromU8(rawName, (flags & UTF_8) === 0),
+    // macOS and Info-ZIP write UTF-8 without its flag; Windows PowerShell 5 separates folders with backslashes.
+    name: new TextDecoder().decode(rawName).replaceAll('\\', '/'),
     rawName,
     isSupported: (flags & ENCRYPTED) === 0 && ZIP_COMPRESSION_METHODS.includes(method),
     method,

@@ -3,7 +3,7 @@ import { RecordsError } from '../../records-error.ts';
 import type { ByteSource } from '../import-item.ts';
 
 /** Most that is decompressed at a time: a slice can grow a thousandfold. */
-const SLICE_BYTES = 16 * 1024;
+export const SLICE_BYTES = 16 * 1024;
 
 /** A source in slices that are safe to decompress. */
 export async function* readSlices(source: ByteSource): AsyncGenerator<Uint8Array, void> {

@@ -11,6 +11,12 @@ const ZIP_64 = Buffer.from(
   'base64',
 );
 
+/** Written by `zip -s 64k`: a marker precedes the first entry. Six readings. */
+const SPLIT_ZIP = Buffer.from(
+  'UEsHCFBLAwQUAAAACACaKZtdlWK6bEkAAACmAAAACQAcAHB1bHNlLmNzdlVUCQADU54wa1eeMGt1eAsAAQQAAAAABAAAAABLSSxJ1clITSwqUSgCMhU0kgpyNbmMDIwMdA0MgSjEwMLKwACIonTMDBHiRsjiRghxY2RxY4S4CbK4CULcFFncFCFuhixuxgUAUEsBAh4DFAAAAAgAmimbXZViumxJAAAApgAAAAkAGAAAAAAAAQAAAKSBBAAAAHB1bHNlLmNzdlVUBQADU54wa3V4CwABBAAAAAAEAAAAAFBLBQYAAAAAAQABAE8AAACQAAAAAAA=',
+  'base64',
+);
+
 const HEADING = 'date,heart rate (bpm)\n';
 const rows = (count: number, from = 0): string =>
   Array.from({ length: count }, (_, i) => {
@@ -101,4 +107,68 @@ it('reads a streamed archive whose data contains the signatures of a zip', async
   }
   zip.end();
   expect(await read('export.zip', parts)).toEqual({ records: Array(3).fill(expect.any(String)) });
+});
+
+describe('a gzip file with padding', () => {
+  const whole = gzipSync(table(6));
+
+  it.each([
+    ['one member', whole],
+    ['an empty last member', Buffer.concat([whole, gzipSync('')])],
+  ])('is read whatever the number of zeros after %s', async (_, members) => {
+    const expected = await read('a.csv.gz', [whole]);
+    expect(expected.records).toHaveLength(6);
+    for (const zeros of [0, 1, 3, 4, 9, 10, 40_000])
+      for (const size of [7, 50_000])
+        expect(await read('a.csv.gz', inChunks(Buffer.concat([members, Buffer.alloc(zeros)]), size))).toEqual(
+          expected,
+        );
+  });
+
+  it('is damaged when zeros replace its end, or when anything else follows', async () => {
+    const zeros = Buffer.alloc(512);
+    for (const parts of [
+      [whole.subarray(0, -1)],
+      [whole.subarray(0, -4), zeros],
+      [whole.subarray(0, -20), zeros],
+      [whole, whole.subarray(0, 2), zeros],
+      [whole, whole.subarray(0, 10), zeros],
+      [whole, zeros, whole],
+    ])
+      expect(await read('a.csv.gz', parts)).toEqual({ records: [], code: 'file-damaged' });
+  });
+
+  it('keeps a long run of zeros inside its data', async () => {
+    const zip = zipSync({ 'a.jpg': new Uint8Array(60_000), 'a.csv': table(2) }, { level: 0 });
+    const { records } = await read('a.zip.gz', [gzipSync(zip, { level: 0 })]);
+    expect(records).toHaveLength(2);
+  });
+});
+
+describe('zip archives of other systems', () => {
+  async function partsOf(zip: Uint8Array) {
+    const { items } = await openRecords([zip], { name: 'a.zip', subject: 'Patient/1' });
+    return (await Array.fromAsync(items)).map(({ kind, part }) => [kind, part]);
+  }
+
+  it('reads a name in UTF-8 that is not flagged as such, as macOS writes it', async () => {
+    const plain = Buffer.from(zipSync({ 'M??rz.csv': table(1) })).toString('latin1');
+    const zip = Buffer.from(plain.replaceAll('M??rz', 'M\u00C3\u00A4rz'), 'latin1');
+    expect(await partsOf(zip)).toEqual([['record', 'März.csv']]);
+  });
+
+  it('skips the folders and metadata of Windows, whose paths have backslashes', async () => {
+    const empty = new Uint8Array(0);
+    const zip = zipSync({
+      'a\\b\\': empty,
+      'a\\desktop.ini': empty,
+      'a\\Thumbs.db': empty,
+      'a\\c.csv': table(1),
+    });
+    expect(await partsOf(zip)).toEqual([['record', 'a/c.csv']]);
+  });
+
+  it('reads an archive that was set to split and fits into one part', async () => {
+    expect(await partsOf(SPLIT_ZIP)).toEqual(Array(6).fill(['record', 'pulse.csv']));
+  });
 });
