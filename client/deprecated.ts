@@ -3,6 +3,7 @@ import * as api from '#node/api';
 import { sealedVaultSchema as vault } from './sdk/account/vault.ts';
 import { profileSchema as profile } from './sdk/people/profile.ts';
 import { toShape } from './deprecated/shape.ts';
+import * as wire from './deprecated/wire.ts';
 
 export {
   /** @deprecated Use `ConsultThread`. */
@@ -453,8 +454,10 @@ export {
 
 // The schemas keep the members that they had before they were written in zod.
 
-/** @deprecated Use a validation library such as zod. */
-export * as wire from './deprecated/wire.ts';
+export {
+  /** @deprecated Use a validation library such as zod. */
+  wire,
+};
 
 /** @deprecated Use the client, or the schema in the node's OpenAPI document. */
 export const adviceNotesSchema = toShape(api.adviceNotesSchema);
