@@ -333,10 +333,7 @@ export {
   /** @deprecated Handle the error `members-unconfirmed`. */
   MEMBERS_TRUST_MS,
 } from './sdk/ledger/member-history.ts';
-export type {
-  /** @deprecated Use `NewestItems`. */
-  NewestItems as Newest,
-} from './sdk/ledger/newest-items.ts';
+export type { NewestItems as Newest } from './sdk/ledger/counted-list.ts';
 export {
   /** @deprecated Use `client.identities`. */
   identityInputs,
@@ -383,10 +380,7 @@ export {
   /** @deprecated Use `client.erasure`, whose type is `PhrClient['erasure']`. */
   Erasure,
 } from './sdk/records/erasure.ts';
-export {
-  /** @deprecated Use `isProvisional` of `UploadedRecord`. */
-  provisionalFrom,
-} from './sdk/records/provisional.ts';
+export { provisionalFrom } from './sdk/records/lane-counters.ts';
 export {
   /** @deprecated Use `client.records`, whose type is `PhrClient['records']`. */
   Records,

@@ -32,7 +32,8 @@ export { derivePersonKeys, nobleBackend, rootFromRecoveryCode, unwrapRoot } from
 export type Backend = crypto.Backend;
 /** The secret and public keys of a person or a device. `id` identifies the account. */
 export type PersonKeys = crypto.PersonKeys;
-export { unlockAccount, type AccountNode, type CredentialInfo, type Unlock } from './sdk/account/account.ts';
+export type { CredentialInfo } from './sdk/account/account.ts';
+export { unlockAccount, type AccountNode, type Unlock } from './sdk/account/unlock.ts';
 export { emptyVault, openVault, sealVault, type SealedVault, type Vault } from './sdk/account/vault.ts';
 export { reviewAccess, type AccessReview } from './sdk/key-rotation/access-review.ts';
 export { withFormerKeys } from './sdk/key-rotation/former-roots.ts';
@@ -44,12 +45,11 @@ export {
 
 // People
 export type { Assignment, Grant, GrantRequest, Person, PersonRole } from '#consensus/ledger';
-export { emptyProfile } from './sdk/people/empty-profile.ts';
+export { emptyProfile, type Profile, type ProfileInit } from './sdk/people/profile.ts';
 export type { Identity } from './sdk/people/identity-input.ts';
 export type { IdentityCheck } from './sdk/people/identity-matching.ts';
 export type { RegisterInit } from './sdk/people/people.ts';
-export type { Profile, ProfileInit } from './sdk/people/profile.ts';
-export { writeOwnerOnce } from './sdk/people/write-owner.ts';
+export { writeOwnerOnce } from './sdk/people/owner-resource.ts';
 
 // FHIR resources
 export {
@@ -136,7 +136,7 @@ export { verifyFalseConversion, type FalseConversion } from './sdk/evidence/fals
 
 // The ledger
 export { readGrant, readPerson, readRecord, stateKeys } from '#consensus/ledger';
-export type { NewestItems } from './sdk/ledger/newest-items.ts';
+export type { NewestItems } from './sdk/ledger/counted-list.ts';
 export type { ProvenValues } from './sdk/ledger/proven-state.ts';
 export type { Submitted } from './sdk/ledger/submission.ts';
 

@@ -1,7 +1,8 @@
 import { fromBase64Url, fromHex, type Backend, type CID, type PersonKeys } from '#crypto';
 import type { Header } from '#consensus';
 import type { Bodies, Genesis, Receipt, TransactionKind } from '#consensus/ledger';
-import { Account, unlockAccount } from './account/account.ts';
+import { Account } from './account/account.ts';
+import { unlockAccount } from './account/unlock.ts';
 import { withFormerKeys } from './key-rotation/former-roots.ts';
 import type { AccountAccess } from './key-rotation/key-replacement.ts';
 import { certifiedHeadSchema, ClientError, statusSchema, type NodeStatus } from '#node/api';
@@ -41,7 +42,7 @@ import {
   type ResourceSearchResult,
 } from './records/resources.ts';
 import type { UploadedRecord } from './records/seal-and-upload.ts';
-import { writeOwnerOnce } from './people/write-owner.ts';
+import { writeOwnerOnce } from './people/owner-resource.ts';
 
 /**
  * The client of one person or device. Its keys never leave it. It verifies the node's answers against the genesis, and

@@ -1,6 +1,6 @@
 import { fromHex, nobleBackend, toHex, type Backend, type PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis } from '#consensus/ledger';
-import { unlockAccount, type Unlock } from './account/account.ts';
+import { unlockAccount, type Unlock } from './account/unlock.ts';
 import { withFormerKeys } from './key-rotation/former-roots.ts';
 import { emptyVault } from './account/vault.ts';
 import { ClientError, statusSchema } from '#node/api';

@@ -1,12 +1,6 @@
 export * from '#node/api';
-export {
-  Account,
-  ACCOUNT_NAME_LENGTH_MAX,
-  unlockAccount,
-  type AccountNode,
-  type CredentialInfo,
-  type Unlock,
-} from './account/account.ts';
+export { Account, ACCOUNT_NAME_LENGTH_MAX, type CredentialInfo } from './account/account.ts';
+export { unlockAccount, type AccountNode, type Unlock } from './account/unlock.ts';
 export { Audit, recordedBy, type AuditList, type NumberedAuditLine } from './audit/audit.ts';
 export {
   AUDIT_FILE_BYTES_MAX,
@@ -77,7 +71,7 @@ export {
 } from './transport/call-options.ts';
 export { Emergencies } from './emergency/emergency.ts';
 export { mayReview, type EmergencyNotice } from './emergency/notices.ts';
-export type { NewestItems } from './ledger/newest-items.ts';
+export type { NewestItems } from './ledger/counted-list.ts';
 export type { EmergencyOpening } from './emergency/open-records.ts';
 export type { SummaryStatus } from './emergency/summary-status.ts';
 export { SUMMARY_KEYWORD } from './emergency/summary-document.ts';
@@ -108,8 +102,7 @@ export {
 } from './key-rotation/key-replacement.ts';
 export type { Resealing } from './key-rotation/resealing.ts';
 export { accountPatient, knownPatients } from './people/patient-lookup.ts';
-export { isOwner, OWNER_RECORD, ownerResource } from './people/owner-resource.ts';
-export { writeOwnerOnce } from './people/write-owner.ts';
+export { isOwner, OWNER_RECORD, ownerResource, writeOwnerOnce } from './people/owner-resource.ts';
 export { Guardians } from './care/guardians.ts';
 export {
   Identities,
@@ -119,11 +112,10 @@ export {
 } from './people/identity-matching.ts';
 export { identityInputs, nameWords, type Identity, type IdentityBasis } from './people/identity-input.ts';
 export { MEMBERS_TRUST_MS, TRUST_NODE, type MemberTrust } from './ledger/member-history.ts';
-export { provisionalFrom } from './records/provisional.ts';
+export { provisionalFrom } from './records/lane-counters.ts';
 export type { OpenedRecord } from './records/open-record.ts';
 export { People, type RegisterInit } from './people/people.ts';
-export { emptyProfile } from './people/empty-profile.ts';
-export { Profiles, profileSchema, type Profile } from './people/profile.ts';
+export { emptyProfile, Profiles, profileSchema, type Profile } from './people/profile.ts';
 export type { ProvenValues } from './ledger/proven-state.ts';
 export { verifyReceipt, type VerifiedReceipt } from './evidence/access-receipt.ts';
 export { verifyFalseConversion, type FalseConversion } from './evidence/false-conversion.ts';

@@ -5,6 +5,7 @@ import {
   decodeGenesis,
   readAudit,
   readAuditCount,
+  stateKeys,
   verifyProof,
   type AuditLine,
   type Genesis,
@@ -22,12 +23,12 @@ import {
   type GrantSegment,
 } from './audit-grants.ts';
 import { CborStreamReader, encodeCborPreamble, type AuditByteSource } from './cbor-stream.ts';
-import { auditSegmentKeys } from './audit-segment.ts';
 import {
   buildValidatorHistory,
   ClientError,
   parseSetChanges,
   setChangesField,
+  STATE_KEYS_MAX,
   toProofError,
   type StateEvidence,
 } from '#node/api';
@@ -69,6 +70,9 @@ export const AUDIT_FILE_BYTES_MAX = 256 * 1024 * 1024;
 const SEGMENT_LINES_MAX = 512;
 /** In canonical order; `changes` is there when there are any. */
 const FILE_FIELDS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
+
+/** Lines that one request proves, with one key left for the count. */
+export const AUDIT_SEGMENT_LINES = STATE_KEYS_MAX - 1;
 
 /**
  * The self-contained file is canonical DAG-CBOR of chain, patient, segments of grants and of lines. This is all of it but the
@@ -332,4 +336,10 @@ function verifySegmentProof(
   } catch (cause) {
     throw toProofError('segment', cause);
   }
+}
+
+/** State keys that a segment proves, in the order in which they were asked. */
+export function auditSegmentKeys(patient: Uint8Array, first: number, count: number): Uint8Array[] {
+  const lines = Array.from({ length: count }, (_, i) => stateKeys.audit(patient, first + i));
+  return first === 0 ? [stateKeys.auditCount(patient), ...lines] : lines;
 }

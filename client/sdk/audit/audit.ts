@@ -7,19 +7,19 @@ import {
   type TransactionKind,
 } from '#consensus/ledger';
 import { concatBytes, toHex } from '#crypto';
-import { readEntriesById } from '../ledger/counted-list.ts';
-import type { NewestItems } from '../ledger/newest-items.ts';
+import { readEntriesById, type NewestItems } from '../ledger/counted-list.ts';
 import { ClientError, refusalsSchema, type NodeRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import {
+  AUDIT_SEGMENT_LINES,
+  auditSegmentKeys,
   encodeAuditPreamble,
   encodeAuditSegment,
   type AuditSegment,
   type PartialAudit,
 } from './audit-file.ts';
 import { collectGrants } from './audit-grants.ts';
-import { AUDIT_SEGMENT_LINES, auditSegmentKeys } from './audit-segment.ts';
 
 /** A line of a patient's audit log, with its position. */
 export type NumberedAuditLine = AuditLine & { readonly position: number };

@@ -1,7 +1,6 @@
 import { toHex } from '#crypto';
 import { readPerson, stateKeys, type Person } from '#consensus/ledger';
-import { readEntriesById } from '../ledger/counted-list.ts';
-import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
+import { readEntriesById, type NewestItems, type NewestOptions } from '../ledger/counted-list.ts';
 import {
   ClientError,
   decodeNonEmptyBlock,

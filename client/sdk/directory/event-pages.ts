@@ -1,6 +1,6 @@
 import { readAudit, readAuditCount, stateKeys, type AuditLine } from '#consensus/ledger';
 import { CertifiedBlocks, type CertifiedBlock } from '../ledger/certified-blocks.ts';
-import type { NewestItems } from '../ledger/newest-items.ts';
+import type { NewestItems } from '../ledger/counted-list.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

@@ -6,7 +6,7 @@ import {
   type CertifiedBlock,
 } from '../ledger/certified-blocks.ts';
 import { eventDetails, type ReplayedEvent } from '../ledger/chain-replay.ts';
-import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
+import type { NewestItems, NewestOptions } from '../ledger/counted-list.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';

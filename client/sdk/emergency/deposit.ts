@@ -16,7 +16,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { Consortium } from '../consortium/consortium.ts';
 import { storeDeposit } from '../threshold/store-deposit.ts';
-import { readNewest } from '../ledger/newest-items.ts';
+import { readNewest } from '../ledger/counted-list.ts';
 import { EMERGENCY_COMPARTMENT } from './open-records.ts';
 import type { DepositState } from './summary-status.ts';
 import type { Keyrings } from '../keyring/keyring.ts';

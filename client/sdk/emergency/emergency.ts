@@ -13,8 +13,7 @@ import {
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readCountedList } from '../ledger/counted-list.ts';
-import type { NewestItems } from '../ledger/newest-items.ts';
+import { readCountedList, type NewestItems } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { currentDepositThreshold } from './deposit.ts';
 import { emergencyNotices, type EmergencyNotice, type EmergencyNoticeOptions } from './notices.ts';

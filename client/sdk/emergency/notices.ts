@@ -11,8 +11,14 @@ import {
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
-import { readNewest, type NewestItems, type NewestOptions, type OwnedList } from '../ledger/newest-items.ts';
+import {
+  readCountedList,
+  readEntriesById,
+  readNewest,
+  type NewestItems,
+  type NewestOptions,
+  type OwnedList,
+} from '../ledger/counted-list.ts';
 
 /** An emergency access that concerns the signed-in person, and what she should do about it. */
 export interface EmergencyNotice {

@@ -18,7 +18,7 @@ import {
 import { unlockedSchema } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { NodeHttpClient } from '../transport/http-client.ts';
-import type { AccountNode } from '../account/account.ts';
+import type { AccountNode } from '../account/unlock.ts';
 import { keysUnderId } from './former-keys.ts';
 
 /** As many roots as one account box holds. */

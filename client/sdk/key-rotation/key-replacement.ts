@@ -25,7 +25,8 @@ import {
 import type { PhrClient } from '../client.ts';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { CredentialInfo, Unlock } from '../account/account.ts';
+import type { CredentialInfo } from '../account/account.ts';
+import type { Unlock } from '../account/unlock.ts';
 import { keysUnderId } from './former-keys.ts';
 import { linkFormerKeys } from './former-roots.ts';
 import { resealAfterKeyChange, type Resealing } from './resealing.ts';

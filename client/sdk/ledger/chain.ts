@@ -4,7 +4,7 @@ import type { LedgerEventSummary } from '../directory/ledger-events.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { CertifiedBlocks } from './certified-blocks.ts';
-import type { NewestItems, NewestOptions } from './newest-items.ts';
+import type { NewestItems, NewestOptions } from './counted-list.ts';
 
 /** The ledger's certified blocks, and the events that `Directory` finds in them. */
 export class Chain extends CertifiedBlocks {

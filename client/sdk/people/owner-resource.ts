@@ -1,10 +1,19 @@
 import { toHex } from '#crypto';
-import { objectsOf, type Authored, type Resource } from '#client/clinical';
+import { encodeResource, objectsOf, parseResource, type Authored, type Resource } from '#client/clinical';
 import type { Profile } from './profile.ts';
+import type { PhrClient } from '../client.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { openPatientResources, parsePatientResource } from './patient-lookup.ts';
+import { resourceRecord } from '../records/resource-record.ts';
 
 const GENDERS = ['female', 'male', 'other', 'unknown'] as const;
 /** What the office gave the patient as her number: it means something there and nowhere else. */
 const NUMBER_SYSTEM = 'urn:phr-mesh:office-number';
+
+/** Under which her doctors find it at once, out of whatever long life. */
+export const OWNER_RECORD = { category: 'demographics', name: 'who the patient is by her account' } as const;
+
+type OwnerWriterClient = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
 
 /** Who somebody is by her approved application. The id is that of her account, so that what is written for her names it. */
 export function ownerResource(patient: Uint8Array, profile: Profile): Authored<'Patient'> {
@@ -26,5 +35,38 @@ export const isOwner = (resource: Resource, patient: Uint8Array): boolean =>
   (resource['id'] === toHex(patient) ||
     objectsOf(resource['identifier']).some(({ system }) => system === NUMBER_SYSTEM));
 
-/** Under which her doctors find it at once, out of whatever long life. */
-export const OWNER_RECORD = { category: 'demographics', name: 'who the patient is by her account' } as const;
+/**
+ * Writes a patient's profile into her record as a Patient resource, unless it is already there. Only she and her
+ * institution's administrators can read the profile itself. `care.acceptAssignment` calls this; call it yourself
+ * before `guardians.accept` and `emergencies.optIn`. It writes nothing for a caller who cannot read the profile.
+ * @throws ClientError
+ */
+export async function writeOwnerOnce(
+  client: OwnerWriterClient,
+  patient: Uint8Array,
+  options: CallOptions = {},
+): Promise<void> {
+  const { hit, nonce } = await client.records.named({ patient, ...OWNER_RECORD }, options);
+  if (hit !== undefined) return;
+  // One from before it had a name gets it with a new version.
+  const before = (await openPatientResources(client, { patient }, options)).find(
+    (record) =>
+      record.hit.amendedBy === null &&
+      parsePatientResource(record.resource).some((one) => isOwner(one, patient)),
+  );
+  const resource = before?.resource ?? (await ownerFromApplication(client, patient, options));
+  if (resource === undefined) return;
+  const derived = resourceRecord(parseResource(resource), { bytes: resource, author: toHex(client.keys.id) });
+  const record = { ...derived, nonce, ...(before && { amends: before.hit }) };
+  await client.records.upload({ patient, records: [record] }, options);
+}
+
+async function ownerFromApplication(
+  client: OwnerWriterClient,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<Uint8Array | undefined> {
+  const person = await client.people.find(patient, options);
+  const profile = person && (await client.profiles.of(person, options));
+  return profile && encodeResource(ownerResource(patient, profile));
+}

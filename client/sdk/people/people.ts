@@ -10,12 +10,15 @@ import {
 } from '#consensus/ledger';
 import { ClientError, type PersonEvent } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
+import {
+  readCountedList,
+  readEntriesById,
+  type NewestItems,
+  type NewestOptions,
+} from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { profileBlock, profileLink } from './profile-block.ts';
-import type { Profile } from './profile.ts';
+import { profileBlock, profileLink, type Profile } from './profile.ts';
 import { Directory, type ListedPerson } from '../directory/directory.ts';
-import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readRoster } from '../consortium/roster.ts';
 import { storeSealedNote } from '../sharing/sealed-note.ts';

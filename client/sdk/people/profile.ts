@@ -2,21 +2,25 @@ import * as z from 'zod/mini';
 import {
   decode,
   DOMAIN,
+  encode,
   equalBytes,
   expectBytes,
   expectList,
   expectMap,
   hash,
+  linkOf,
   openBox,
+  personIdOf,
+  sealBox,
+  type CID,
   type PublicKeys,
 } from '#crypto';
 
-import { readFormerKeys, stateKeys, type Person } from '#consensus/ledger';
+import { readFormerKeys, stateKeys, type Person, type PersonRole } from '#consensus/ledger';
 import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
-import { emptyProfile } from './empty-profile.ts';
 
 export const PROFILE_RECIPIENTS_MAX = 12;
 
@@ -34,6 +38,18 @@ const optionalDate = z.string().check(
   z.regex(/^(?:\d{4}-\d{2}-\d{2})?$/),
   z.refine((day) => day === '' || isDay(day)),
 );
+
+/** A profile with every field empty, as the initial value of a form. */
+export const emptyProfile = {
+  family: '',
+  given: '',
+  birthDate: '',
+  sex: '',
+  number: '',
+  speciality: '',
+  contact: '',
+  message: '',
+} as const;
 
 function isDay(day: string): boolean {
   const timeMs = Date.parse(`${day}T00:00:00Z`);
@@ -153,3 +169,45 @@ function decodeBlock(block: Uint8Array): {
     throw new ClientError('record-invalid', { what: 'profile' }, { cause });
   }
 }
+
+/**
+ * Professionals answer for their acts by name, to every member of the network: their name, speciality and number are in
+ * the clear. Everything about a patient is sealed to the administrators who decide, and to herself.
+ */
+const isPublic = (role: PersonRole): boolean => role !== 'patient';
+
+/**
+ * The block that a registration links. Sealed to the first administrators of the home institution: others who join
+ * later do not see it.
+ * @throws ClientError `input-invalid`
+ */
+export function profileBlock(
+  { backend, chainId, keys }: Connection,
+  init: {
+    readonly role: PersonRole;
+    /** Of the home institution. */
+    readonly administrators: readonly PublicKeys[];
+    readonly profile: Profile;
+  },
+): Uint8Array {
+  const parsed = profileSchema.safeParse(init.profile);
+  if (!parsed.success) throw new ClientError('input-invalid', { what: 'profile' });
+  const shown = { ...parsed.data, birthDate: '', sex: '', contact: '', message: '' } satisfies Profile;
+  const boxes = [keys.publicKeys, ...init.administrators]
+    .slice(0, PROFILE_RECIPIENTS_MAX)
+    .map((recipient) => {
+      const to = recipient === keys.publicKeys ? keys.id : personIdOf(recipient);
+      const box = sealBox(backend, {
+        sender: { id: keys.id, secretKey: keys.sign.secretKey },
+        recipientSeal: recipient.seal,
+        context: profileBoxContext(chainId, keys.id, to),
+        plaintext: encode({ profile: parsed.data, salt: backend.random(16) }),
+      });
+      return { to, box };
+    });
+  const block = encode({ version: 1, shown: isPublic(init.role) ? shown : null, boxes });
+  if (block.length > PROFILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'profile' });
+  return block;
+}
+
+export const profileLink = (block: Uint8Array): CID => linkOf('raw', block);

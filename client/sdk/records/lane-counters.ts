@@ -1,5 +1,14 @@
 import { keywordKey, normaliseKeyword, searchTag, toHex, type WriterKit } from '#crypto';
-import { readIndex, readRecord, stateKeys, type ReplacedRecord } from '#consensus/ledger';
+import {
+  readIndex,
+  readNextSequence,
+  readProvisional,
+  readRecord,
+  RULES,
+  rulesAt,
+  stateKeys,
+  type ReplacedRecord,
+} from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
@@ -12,6 +21,7 @@ import {
   recordProbeResults,
   type LengthProbe,
 } from '../search/length-probe.ts';
+import type { PhrClient } from '../client.ts';
 
 /** Probes of one counter in one round: two rounds find a counter below 8 and four one below 2,000. */
 const PROBES_MAX = 8;
@@ -25,6 +35,26 @@ interface CounterProbe extends LengthProbe {
 export interface CounterRequest {
   readonly kit: WriterKit;
   readonly keywords: readonly string[];
+}
+
+/** The next free places, counted on from what is anchored over all batches that are on their way. */
+export interface LanePositions {
+  readonly isProvisional: boolean;
+  /** What the next anchor takes the place of. */
+  replaces: readonly ReplacedRecord[];
+  /** Every tag is whole and gets an entry in the index: so it is before version 3 of the rules. */
+  readonly isIndexed: boolean;
+  sequence: number;
+  sealed: number;
+  /** By keyword key as hex. */
+  readonly next: Map<string, number>;
+}
+
+interface LanePositionsInit {
+  readonly patient: Uint8Array;
+  readonly wanted: readonly CounterRequest[];
+  readonly isProvisional: boolean;
+  readonly isReplacing: boolean;
 }
 
 /** What of this device's lane its next anchor has to name, see `AnchorBody`. */
@@ -163,4 +193,46 @@ export class LaneCounters {
     for (const { hunt, n, tag } of probes)
       recordProbeResults(hunt, n, readIndex(proven.get, patient, keys.id, tag) !== undefined);
   }
+}
+
+/** What of a writer's lane is free for records with these keywords. */
+export async function nextLanePositions(
+  connection: Connection,
+  counters: LaneCounters,
+  { patient, wanted, isProvisional, ...how }: LanePositionsInit,
+  options: CallOptions,
+): Promise<LanePositions> {
+  const { keys, state } = connection;
+  const about = [
+    stateKeys.lane(patient, keys.id),
+    stateKeys.provisional(patient, keys.id),
+    stateKeys.rules(),
+  ];
+  const { get, height } = await state.read(about, options);
+  const rules = rulesAt(get, height + 1);
+  const { from } = readProvisional(get, patient, keys.id);
+  const isReplacing = how.isReplacing && from !== null;
+  // What follows takes the places of their tags as well.
+  if (isReplacing) counters.forget();
+  const isIndexed = rules < RULES.wordsInAnchors;
+  const end = isReplacing ? from : undefined;
+  await counters.discover(patient, { wanted, isIndexed, end }, options);
+  return {
+    isProvisional: isProvisional && rules >= RULES.provisionalRecords,
+    replaces: isReplacing ? await readAnchorProvisional(connection, patient, options) : [],
+    isIndexed,
+    sequence: readNextSequence(get, patient, keys.id),
+    sealed: 0,
+    next: new Map(),
+  };
+}
+
+/** From which place of a device's lane on its records stand until it replaces them; null when none do. Browsers need none of it. */
+export async function provisionalFrom(
+  client: Pick<PhrClient, 'read'>,
+  { patient, writer }: { readonly patient: Uint8Array; readonly writer: Uint8Array },
+  options: CallOptions,
+): Promise<number | null> {
+  const { get } = await client.read([stateKeys.provisional(patient, writer)], options);
+  return readProvisional(get, patient, writer).from;
 }

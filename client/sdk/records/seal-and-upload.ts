@@ -28,9 +28,8 @@ import { encodeContentPieces } from './content.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
-import { LaneCounters } from './lane-counters.ts';
+import { LaneCounters, nextLanePositions, type LanePositions } from './lane-counters.ts';
 import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
-import { nextLanePositions, type LanePositions } from './lane-positions.ts';
 
 /** An anchor stays well below the ledger's 256 KiB, receipts and envelope included. */
 const ANCHOR_BYTES_MAX = 192 * 1024;

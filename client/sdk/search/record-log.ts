@@ -13,6 +13,7 @@ import {
 import {
   assertProof,
   ClientError,
+  ERASURE_LANE,
   erasurePosition,
   LOG_STRETCHES_MAX,
   type CommittedTransaction,
@@ -22,8 +23,8 @@ import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { TAG_PADDING } from '../records/tag-padding.ts';
 import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
-import { ErasureTracker } from './erasure-tracker.ts';
 import { LaneLog, WHOLE_LOG, type LogRecord, type LogWindow } from './lane-log.ts';
+
 /** A device that streams has hundreds of records a day: above this many its lane is asked about, not taken. */
 export const DEVICE_RECORDS_MAX = 2_000;
 
@@ -316,3 +317,36 @@ export const laneStateKeys = (patient: Uint8Array, writer: Uint8Array): Uint8Arr
   stateKeys.provisional(patient, writer),
   stateKeys.person(writer),
 ];
+
+/**
+ * Which erasures of a patient's records are not here yet. No count proves them: of a node that keeps one back a search lists
+ * the record, and opening says that it is gone.
+ */
+class ErasureTracker {
+  #from = 0;
+  #to = 0;
+  #end = 0;
+  #auditLines = 0;
+
+  /** Every erasure is a line in the patient's list: as long as that does not grow there is nothing to ask for. */
+  growTo(height: number, auditLines: number): void {
+    if (auditLines === this.#auditLines) return;
+    this.#auditLines = auditLines;
+    this.#end = erasurePosition(height + 1, 0);
+    this.#to = this.#end;
+  }
+
+  missing(): LaneRange[] {
+    return this.#from < this.#to ? [{ writer: ERASURE_LANE, from: this.#from, to: this.#to }] : [];
+  }
+
+  /** The places of an answer, which come from the end; none: there is no other. */
+  take(places: readonly number[]): void {
+    if (places.length === 0) this.#from = this.#end;
+    else {
+      const first = Math.min(...places);
+      assertProof(first >= this.#from && first < this.#to, 'lane not whole');
+      this.#to = first;
+    }
+  }
+}

@@ -25,6 +25,19 @@ interface CompartmentQuery {
 export const compartmentText = ({ category, generation, period }: CompartmentName): string =>
   `${category}/${generation}/${period}`;
 
+/**
+ * Which key generations a grant covers. The issuer writes this into the keywords of the terms, so that the delegate can tell
+ * whether a search may miss records.
+ */
+export interface GrantCoverage {
+  /** The serial of the newest generation that the issuer knew. Absent in grants of earlier releases. */
+  readonly serial?: number;
+  /** Compartments of former generations that were empty in this block were left out. */
+  readonly emptyAtHeight?: number;
+}
+
+const COVERAGE = /^keys:(\d{1,15})(?::(\d{1,15}))?$/;
+
 /** The compartments of the condition under the seeds that `isWanted`, each once, in an order that all readers agree on. */
 function matchingCompartments(
   keyrings: Keyrings,
@@ -76,4 +89,15 @@ export async function compartmentsUpTo(
   const { get } = await state.read([...keys.values()].flat(), options);
   const needed = places.filter((place) => keys.get(place)?.some((key) => get(key) !== undefined) ?? true);
   return { names: needed.map(({ name }) => name), emptyAtHeight: first.height };
+}
+
+export const encodeGrantCoverage = (serial: number, emptyAtHeight: number | undefined): string =>
+  emptyAtHeight === undefined ? `keys:${serial}` : `keys:${serial}:${emptyAtHeight}`;
+
+export function parseGrantCoverage(keywords: readonly string[]): GrantCoverage {
+  const [, serial, emptyAtHeight] = keywords.map((keyword) => COVERAGE.exec(keyword)).find(Boolean) ?? [];
+  return {
+    ...(serial === undefined ? {} : { serial: Number(serial) }),
+    ...(emptyAtHeight === undefined ? {} : { emptyAtHeight: Number(emptyAtHeight) }),
+  };
 }

@@ -44,8 +44,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { newestSeed } from '../keyring/merge-seeds.ts';
 import { encodeCoveringLetter } from './covering-letter.ts';
-import { compartmentsOfGeneration, compartmentsUpTo } from './grant-compartments.ts';
-import { encodeGrantCoverage } from './grant-coverage.ts';
+import { compartmentsOfGeneration, compartmentsUpTo, encodeGrantCoverage } from './grant-compartments.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 

@@ -31,7 +31,7 @@ import { collectProxyAnswers, type ProxyAnswers } from '../threshold/collect-con
 import type { ConvertedAccess, SignedProxyAnswer } from '../threshold/verify-conversion.ts';
 import { assertThresholdMet, readHolders } from '../threshold/collect-shares.ts';
 import { encodeFalseConversion } from '../evidence/false-conversion.ts';
-import { fetchAccessProof } from '../evidence/fetch-access-proof.ts';
+import { fetchAccessProof } from '../evidence/access-proof.ts';
 import { encodeAccessReceipt } from '../evidence/access-receipt.ts';
 import { purposeCommitment } from './sealed-note.ts';
 import type { Hit } from '../search/search.ts';

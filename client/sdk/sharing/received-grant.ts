@@ -1,11 +1,12 @@
 /** A grant as its delegate sees it: opened with its extensions, and with what it does not reach. */
-import { toHex, type CompartmentName, type GrantTerms } from '#crypto';
+import { checkRekey, equalBytes, openTerms, toHex, type CompartmentName, type GrantTerms } from '#crypto';
 import {
   nextExtensionOf,
   readGrant,
   readKitSerial,
   readKitSince,
   readRunningGrant,
+  readSignKeysAt,
   stateKeys,
   type Grant,
   type RunningGrant,
@@ -16,9 +17,8 @@ import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { compartmentText } from './grant-compartments.ts';
-import { parseGrantCoverage } from './grant-coverage.ts';
-import { openGrantTerms } from './grant-terms.ts';
+import { compartmentText, parseGrantCoverage } from './grant-compartments.ts';
+import { tryEachKey } from '../key-rotation/former-keys.ts';
 
 /** One grant on the ledger with its opened terms. */
 export interface GrantPart {
@@ -157,4 +157,40 @@ function areRoundsWhole(parts: readonly (GrantPart | undefined)[], partsPerRound
     if (!first.every(isGiven)) return false;
   }
   return !parts.slice(0, partsPerRound).includes(undefined);
+}
+
+/** Fetches, opens and checks the terms of a grant to us, see `Sharing.open`. */
+async function openGrantTerms(
+  connection: Connection,
+  grant: Grant,
+  options: CallOptions,
+): Promise<GrantTerms> {
+  const { backend, keys, blocks, state } = connection;
+  const issuerKeys = [stateKeys.person(grant.issuer), stateKeys.keyHistory(grant.issuer)];
+  const proven = await state.read(issuerKeys, options);
+  // The issuer may have other keys by now: what counts is the one of the grant's block.
+  const signKeys = readSignKeysAt(proven.get, grant.issuer, grant.height);
+  if (signKeys.length === 0) throw new ClientError('not-found', { what: 'issuer' });
+  const box = await blocks.get(grant.terms, options);
+  let terms: ReturnType<typeof openTerms>;
+  try {
+    terms = tryEachKey(signKeys, (signPublicKey) => {
+      const issuer = { id: grant.issuer, signPublicKey };
+      return openTerms(backend, { delegate: keys, issuer, grantId: grant.id, box });
+    });
+  } catch (cause) {
+    throw new ClientError('record-invalid', { what: 'terms' }, { cause });
+  }
+  const isSound =
+    equalBytes(terms.commitment, grant.termsCommitment) &&
+    terms.expiresAtMs === grant.expiresAtMs &&
+    terms.compartments.every(({ rekey: rekeyIndex, compartment: { A } }) => {
+      const rekey = grant.rekeys[rekeyIndex];
+      return (
+        rekey !== undefined &&
+        checkRekey(backend, { delegate: keys, grantId: grant.id, rekeyIndex, rekey, A })
+      );
+    });
+  if (!isSound) throw new ClientError('record-invalid', { what: 'terms' });
+  return terms;
 }

@@ -1,9 +1,21 @@
 import { toHex, type CID, type CompartmentName } from '#crypto';
-import { ACCESS_ITEMS_MAX, readGrant, stateKeys, type Grant, type GrantRequest } from '#consensus/ledger';
+import {
+  ACCESS_ITEMS_MAX,
+  readGrant,
+  readRequest,
+  stateKeys,
+  type Grant,
+  type GrantRequest,
+} from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
-import type { NewestItems, NewestOptions } from '../ledger/newest-items.ts';
+import {
+  readCountedList,
+  readEntriesById,
+  readNewest,
+  type NewestItems,
+  type NewestOptions,
+} from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Records, RecordSelection } from '../records/records.ts';
@@ -12,11 +24,9 @@ import { search, SEARCH_WINDOW_MS, type Hit, type SearchInit, type SearchResult 
 import type { CoveringLetter } from './covering-letter.ts';
 import { openSharedEach, openSharedHits, type SharedHits, type SharedOpening } from './open-shared.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { newestRequests, type RequestDirection } from './access-requests.ts';
 import { openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
-import { compartmentText } from './grant-compartments.ts';
-import { parseGrantCoverage } from './grant-coverage.ts';
+import { compartmentText, parseGrantCoverage } from './grant-compartments.ts';
 import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 import { checkCategories } from '../records/resources.ts';
@@ -44,6 +54,11 @@ export interface GrantInit extends RecordSelection {
   /** For the delegate alone. */
   readonly letter?: Partial<CoveringLetter>;
 }
+
+const LISTS = { received: 'requests-to', sent: 'requests-from', about: 'requests-of' } as const;
+
+/** `about`: to see something of this patient, whoever was asked. */
+export type RequestDirection = keyof typeof LISTS;
 
 /** Conditional sharing (SCHEME 5): requests, grants, revocations, and reading what was shared. */
 export class Sharing {
@@ -381,4 +396,20 @@ function inOrder(received: ReceivedGrant, hits: readonly Hit[]): SharedHits[] {
     else batches.push({ ...part, hits: [hit] });
   }
   return batches;
+}
+
+/** See `Sharing.newestRequests`. */
+async function newestRequests(
+  connection: Connection,
+  way: RequestDirection,
+  options: NewestOptions,
+): Promise<NewestItems<GrantRequest>> {
+  const list = LISTS[way];
+  const { entries: ids, older } = await readNewest(
+    connection,
+    [{ list, owner: connection.keys.id }],
+    options,
+  );
+  const entries = await readEntriesById(connection, ids, stateKeys.request, readRequest, options);
+  return { entries, older };
 }

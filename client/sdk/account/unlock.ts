@@ -1,0 +1,198 @@
+import {
+  CryptoError,
+  derivePersonKeys,
+  equalBytes,
+  fromBase64Url,
+  fromHex,
+  openAccountBox,
+  rootFromRecoveryCode,
+  secretsFromPasskey,
+  secretsFromPassphrase,
+  secretsFromRoot,
+  toHex,
+  unwrapAccount,
+  wipe,
+  type AccountPlace,
+  type AccountRoot,
+  type AccountSecrets,
+  type Backend,
+  type PersonKeys,
+} from '#crypto';
+import { ClientError, genesisSchema, recoveredSchema, unlockedSchema } from '#node/api';
+import { Connection, type ConnectionInit } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { NodeHttpClient } from '../transport/http-client.ts';
+import { keysUnderId } from '../key-rotation/former-keys.ts';
+import { hardenPassphrase } from './passphrase-hardening.ts';
+
+/** A credential that unlocks an account's keys. */
+export type Unlock =
+  | { readonly kind: 'passphrase'; readonly name: string; readonly passphrase: string }
+  /** 32 bytes of the passkey's PRF for `passkeySalt`. */
+  | { readonly kind: 'passkey'; readonly prf: Uint8Array }
+  | { readonly kind: 'recovery-code'; readonly code: string };
+
+/** Where an account is unlocked. A passphrase needs the verified members, so `vault` and `members` apply as they do to a client. */
+export interface AccountNode
+  extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members' | 'isNodeIdClaimed'> {
+  readonly baseUrl: string;
+  readonly backend: Backend;
+  readonly fetch?: typeof fetch;
+  /** Canonical genesis bytes, if the caller has them: else the node gives those of this chain. */
+  readonly genesisBytes?: Uint8Array;
+}
+
+/** A passphrase that opened an account in a way that is to be made anew, until that is done or the keys are forgotten. */
+interface LegacyPassphrase {
+  readonly name: string;
+  readonly secrets: AccountSecrets;
+}
+
+export const legacyPassphrases = new WeakMap<PersonKeys, LegacyPassphrase>();
+
+export async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock): Promise<AccountSecrets> {
+  switch (unlock.kind) {
+    case 'passphrase': {
+      const { chainId, nodeId } = place;
+      return await secretsFromPassphrase({ ...unlock, chainId, nodeId });
+    }
+    case 'passkey':
+      return secretsFromPasskey(unlock.prf);
+    case 'recovery-code':
+      return secretsFromRoot(rootFromRecoveryCode(unlock.code));
+  }
+}
+
+/**
+ * Returns the keys that a credential unlocks. `connect` calls this by itself. A passphrase takes about a second of one
+ * core.
+ * @throws CryptoError `open-failed` when nothing opens here, `recovery-code-invalid`; ClientError when the node fails
+ */
+export async function unlockAccount(
+  node: AccountNode,
+  unlock: Unlock,
+  options: CallOptions = {},
+): Promise<PersonKeys> {
+  const secrets = await deriveAccountSecrets(node, unlock);
+  const api = new NodeHttpClient(
+    node.baseUrl,
+    node.fetch ?? ((input, init) => globalThis.fetch(input, init)),
+  );
+  try {
+    const isTyped = unlock.kind === 'passphrase';
+    const opened = isTyped
+      ? await unlockWithHardening(node, api, secrets, options)
+      : await unlockWithoutHardening(api, secrets, options);
+    const { root, person } = opened;
+    const keys = keysUnderId(derivePersonKeys(node.backend, root), person);
+    wipe(root);
+    if (isTyped && opened.isFormer) {
+      const kept = { lookup: secrets.lookup, key: Uint8Array.from(secrets.key) };
+      legacyPassphrases.set(keys, { name: unlock.name.trim(), secrets: kept });
+    }
+    return keys;
+  } catch (error) {
+    const isAbsent = error instanceof CryptoError && error.code === 'open-failed';
+    if (unlock.kind !== 'recovery-code' || !isAbsent) throw error;
+    return await resolveRecoveredKeys(
+      api,
+      derivePersonKeys(node.backend, rootFromRecoveryCode(unlock.code)),
+      options,
+    );
+  } finally {
+    wipe(secrets.key);
+  }
+}
+
+type UnlockedRoot = AccountRoot & { readonly isFormer: boolean };
+
+/** What the node keeps under an id. @throws CryptoError `open-failed` */
+async function fetchWrappedRoot(
+  api: NodeHttpClient,
+  { lookup }: AccountSecrets,
+  options: CallOptions,
+): Promise<{ box: Uint8Array; isFormer: boolean }> {
+  const request = { method: 'POST', path: '/unlock', json: { lookup: toHex(lookup) } } as const;
+  const { box, isFormer = false } = await api.json(request, unlockedSchema, options, 'no-session');
+  return { box: fromBase64Url(box), isFormer };
+}
+
+/** For passkeys and recovery codes only: the node could test guesses of a passphrase against this lookup. */
+async function unlockWithoutHardening(
+  api: NodeHttpClient,
+  secrets: AccountSecrets,
+  options: CallOptions,
+): Promise<UnlockedRoot> {
+  const { box } = await fetchWrappedRoot(api, secrets, options);
+  return { ...unwrapAccount(secrets, box), isFormer: false };
+}
+
+/**
+ * Opens the account through the door of any institution that takes part in the passphrase.
+ * @throws ClientError `unreachable` with `other-institutions` when none of them answers, and with `passphrase-upgrade` when
+ * nothing opens while the node is still upgrading passphrases of an earlier release
+ */
+async function unlockWithHardening(
+  node: AccountNode,
+  api: NodeHttpClient,
+  secrets: AccountSecrets,
+  options: CallOptions,
+): Promise<UnlockedRoot> {
+  const way = { api, backend: node.backend, connect: () => connectionTo(node, api, options) };
+  const { doors, hasFormer } = await hardenPassphrase(way, secrets, { isNew: false }, options);
+  for (const door of doors) {
+    try {
+      const { box, isFormer } = await fetchWrappedRoot(api, door, options);
+      return { ...unwrapAccount(secrets, openAccountBox(door, box)), isFormer };
+    } catch (error) {
+      if (!(error instanceof CryptoError)) throw error;
+    }
+  }
+  if (hasFormer) throw new ClientError('unreachable', { what: 'passphrase-upgrade' });
+  throw new CryptoError('open-failed');
+}
+
+async function connectionTo(
+  node: AccountNode,
+  api: NodeHttpClient,
+  options: CallOptions,
+): Promise<Connection> {
+  const { baseUrl, backend, chainId, nodeId, fetch, vault, members, isNodeIdClaimed } = node;
+  let genesis = node.genesisBytes;
+  if (genesis === undefined) {
+    const request = { method: 'GET', path: '/genesis' } as const;
+    genesis = fromBase64Url((await api.json(request, genesisSchema, options, 'no-session')).genesis);
+  }
+  const connection = new Connection({
+    baseUrl,
+    backend,
+    genesis,
+    nodeId: toHex(nodeId),
+    isNodeIdClaimed,
+    fetch,
+    vault,
+    members,
+  });
+  if (!equalBytes(connection.chainId, chainId)) throw new ClientError('proof-invalid', { what: 'genesis' });
+  return connection;
+}
+
+/**
+ * Keys out of a recovery code, under the id of the account that a recovery gave them to; as they are when the node knows of
+ * none. Its word is enough: under another id they open no session.
+ */
+async function resolveRecoveredKeys(
+  api: NodeHttpClient,
+  keys: PersonKeys,
+  options: CallOptions,
+): Promise<PersonKeys> {
+  const request = { method: 'POST', path: '/unlock/recovered', json: { keys: toHex(keys.id) } } as const;
+  try {
+    const { person } = await api.json(request, recoveredSchema, options, 'no-session');
+    return person === null ? keys : keysUnderId(keys, fromHex(person));
+  } catch (error) {
+    // A node of an earlier release.
+    if (error instanceof ClientError && error.api?.code === 'not-found') return keys;
+    throw error;
+  }
+}
