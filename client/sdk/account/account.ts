@@ -27,7 +27,7 @@ import {
   type SessionInfo,
   type WrapKind,
 } from '#node/api';
-import { Connection } from '../connection.ts';
+import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { addCredential, changeCredential } from './credentials.ts';
 import { deriveAccountSecrets, legacyPassphrases, type Unlock } from './unlock.ts';

@@ -21,7 +21,7 @@ import {
 import { ClientError, genesisSchema, recoveredSchema, unlockedSchema } from '#node/api';
 import { Connection, type ConnectionInit } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { NodeHttpClient } from '../transport/http-client.ts';
+import { NodeHttpClient } from '../transport/http-client.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 import { hardenPassphrase } from './passphrase-hardening.ts';
 
