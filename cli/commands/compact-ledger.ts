@@ -101,17 +101,17 @@ async function copyState(
   const state = new StateStore({ store, limits: { heldBytesMax: 0 } }).open(stateRoot);
   const pages = openStatePages(directory, name);
   try {
-    const keeper = new StateStore({ store, pages, limits });
+    const rebuilt = new StateStore({ store, pages, limits });
     const pause = createTimeSlicer(systemClock);
-    for (const _ of keeper.storeRows(entriesAfter(state, keeper.stored.lastKey()), head.height)) {
+    for (const _ of rebuilt.storeRows(entriesAfter(state, rebuilt.stored.lastKey()), head.height)) {
       // Keys are hashes: the first bytes of the last one say how far it is.
-      const share = Buffer.from(keeper.stored.lastKey() ?? [0, 0]).readUInt16BE() / 0x1_0000;
+      const share = Buffer.from(rebuilt.stored.lastKey() ?? [0, 0]).readUInt16BE() / 0x1_0000;
       const bytes = sizeOf(join(directory, name));
       show?.(() => formatProgressLine(bytes, share === 0 ? undefined : bytes / share, 'state'));
       await pause();
       signal?.throwIfAborted();
     }
-    if (!equalBytes(keeper.stored.root, stateRoot))
+    if (!equalBytes(rebuilt.stored.root, stateRoot))
       throw new StorageError('read-failed', { facts: { height: head.height } });
   } finally {
     pages.close();

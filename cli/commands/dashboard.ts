@@ -4,7 +4,6 @@ import { resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { fromHex, toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
-import { pagesManifest } from '#node/version.ts';
 import {
   EXIT,
   flagOption,
@@ -17,6 +16,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { connectPerson, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
+import { pagesManifest } from '../installed-paths.ts';
 
 const MANIFEST_BYTES_MAX = 1024 * 1024;
 const FILE_BYTES_MAX = 8 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
-import { devnetProgram } from '#node/version.ts';
 import { EXIT, type Command, type ExitCode } from '../command.ts';
+import { devnetProgram } from '../installed-paths.ts';
 
 const EXIT_CODES: ReadonlySet<number> = new Set(Object.values(EXIT));
 const isExitCode = (code: number | null): code is ExitCode => code !== null && EXIT_CODES.has(code);

@@ -16,6 +16,7 @@ import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 import { obtainPassphrase } from '../passphrase.ts';
 import { MEMBERS_OPTION, PASSPHRASE_FILE_OPTION, PERSON_OPTIONS } from '../connect.ts';
 import { loadNativeBackend } from '../native-backend.ts';
+import { whenAborted } from '../wait.ts';
 
 const PORT_DEFAULT = 7_480;
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
@@ -105,8 +106,7 @@ async function run(args: CommandArgs): Promise<ExitCode> {
   const enrolments = homes.map(({ name }) => name);
   io.out(`${JSON.stringify({ event: 'started', port: opened, enrolments })}\n`);
   try {
-    if (!io.signal.aborted)
-      await new Promise<void>((done) => io.signal.addEventListener('abort', () => done(), { once: true }));
+    await whenAborted(io.signal);
     return gateway.leftOut.length === 0 ? EXIT.ok : EXIT.degraded;
   } finally {
     await gateway.stop();

@@ -198,7 +198,7 @@ function proposalJson(proposal: Proposal) {
     fromHeight,
     status,
     effectiveHeight,
-    voices: voices.map((voice) => ({ node: toHex(voice.institution), person: toHex(voice.administrator) })),
+    voices: voices.map((one) => ({ node: toHex(one.institution), person: toHex(one.administrator) })),
   };
 }
 
@@ -239,7 +239,7 @@ async function rulesOf(client: PhrClient, signal: AbortSignal): Promise<RulesVie
 
 function rulesProposalJson(proposal: RulesProposal) {
   const { id, version, fromHeight, status, effectiveHeight, voices } = proposal;
-  const by = voices.map((voice) => ({ node: toHex(voice.institution), person: toHex(voice.administrator) }));
+  const by = voices.map((one) => ({ node: toHex(one.institution), person: toHex(one.administrator) }));
   return { proposal: toHex(id), kind: 'rules', version, fromHeight, status, effectiveHeight, voices: by };
 }
 

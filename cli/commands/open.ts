@@ -19,7 +19,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { writeFileAtomically } from './export/run.ts';
+import { writeFileAtomically } from '../files/atomic-write.ts';
 import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
 import { gapWarning, idOption, monthRangeOption, SELECTION_OPTIONS } from '../filter-options.ts';

@@ -3,6 +3,7 @@ import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
 import { CONFIG_OPTION, EXIT, requiredOption, type Command } from '../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
+import { whenAborted, withTimeout } from '../wait.ts';
 
 /** What a node is made of; the caller of `runCli` brings backend and logger. */
 export interface NodeStartInputs {
@@ -65,22 +66,4 @@ export function readNodeStartInputs(configFile: string): NodeStartInputs {
   const key = readNodeKeyFile(config.nodeKeyFile);
   requireSameNetworkKind(config, { genesis: isDevnetGenesis(genesis), nodeKey: key.devnet });
   return { config, genesis, nodeRoot: key.root };
-}
-
-function whenAborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((done) => signal.addEventListener('abort', () => done(), { once: true }));
-}
-
-/** Waits for the work, but no longer than the limit: an operator's stop must end. */
-async function withTimeout(work: Promise<void>, timeoutMs: number): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const limit = new Promise<void>((done) => {
-    timer = setTimeout(done, timeoutMs);
-  });
-  try {
-    await Promise.race([work, limit]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

@@ -1,5 +1,5 @@
 import type { RecordsErrorCode } from '#client/clinical';
-import type { ErrorHelp } from './ledger-texts.ts';
+import type { ErrorHelp } from './error-help.ts';
 
 export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> = {
   'not-json': ['The file is not UTF-8 or not JSON.', 'Check that it was copied whole, and its format.'],

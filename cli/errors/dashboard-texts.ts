@@ -1,4 +1,4 @@
-import type { ErrorHelp } from './ledger-texts.ts';
+import type { ErrorHelp } from './error-help.ts';
 
 /** Of `DashboardError`: a test compares them with its codes, since nothing here may know the dashboard. */
 export const DASHBOARD_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {

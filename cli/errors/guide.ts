@@ -1,7 +1,8 @@
 import { ERROR_TEXTS } from '#node/services/error-texts.ts';
 import { DASHBOARD_ERROR_TEXTS } from './dashboard-texts.ts';
 import { GATEWAY_ERROR_TEXTS } from './gateway-texts.ts';
-import { LEDGER_ERROR_TEXTS, LEDGER_REFUSAL_TEXTS, type ErrorHelp } from './ledger-texts.ts';
+import { LEDGER_ERROR_TEXTS, LEDGER_REFUSAL_TEXTS } from './ledger-texts.ts';
+import type { ErrorHelp } from './error-help.ts';
 import { NODE_ERROR_TEXTS, SYSTEM_ERROR_TEXTS } from './node-texts.ts';
 import { RECORDS_ERROR_TEXTS } from './clinical-texts.ts';
 import {
@@ -20,7 +21,7 @@ export interface ErrorExplanation {
   action: string;
 }
 
-/** The codes of one room. */
+/** The codes of one package. */
 interface ErrorGroup {
   readonly name: string;
   /** Where a person or a program meets these codes. */
@@ -33,7 +34,7 @@ interface ErrorGroup {
 const NOTHING_SENT = 'Nothing was changed.';
 const ON_DISK = 'Agreed blocks are on the other institutions’ disks as well.';
 
-/** Every room but the API. Where two share a code, "phr explain" says what the first of them means. */
+/** Every package but the API. Where two share a code, "phr explain" says what the first of them means. */
 export const ERROR_GROUPS: readonly ErrorGroup[] = [
   { name: 'Command line', about: 'Of "phr" itself.', safe: NOTHING_SENT, texts: CLI_ERROR_TEXTS },
   {
@@ -97,7 +98,7 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   { name: 'Cryptography', about: 'Keys and encrypted bytes.', safe: NOTHING_SENT, texts: CRYPTO_ERROR_TEXTS },
 ];
 
-/** Every code. Where two rooms share one, the one nearest to the person wins. */
+/** Every code. Where two packages share one, the one nearest to the person wins. */
 const ERROR_GUIDE: Readonly<Record<string, ErrorExplanation>> = {
   ...Object.fromEntries(
     ERROR_GROUPS.toReversed().flatMap(({ texts, safe }) =>

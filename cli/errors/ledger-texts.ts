@@ -1,7 +1,5 @@
 import type { LedgerErrorCode, RefusalCode } from '#consensus/ledger';
-
-/** What a code means, and what to do. */
-export type ErrorHelp = readonly [meaning: string, action: string];
+import type { ErrorHelp } from './error-help.ts';
 
 /** Refusals of the ledger: the transaction has no effect. */
 export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {

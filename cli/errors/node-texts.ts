@@ -1,6 +1,6 @@
 import type { ConsensusErrorCode } from '#consensus';
 import type { StartRefusedCode } from '#node/runtime/start-refused.ts';
-import type { ErrorHelp } from './ledger-texts.ts';
+import type { ErrorHelp } from './error-help.ts';
 
 /** Why a node does not start, or stops by itself. */
 export const NODE_ERROR_TEXTS: Readonly<

@@ -15,7 +15,7 @@ const BUNDLE_DEPTH_MAX = 4;
 
 /** What is wrong with a file, for whoever has it before her. */
 export class FhirFileError extends Error {
-  override readonly name = 'FileFault';
+  override readonly name = 'FhirFileError';
 }
 
 export interface FhirFile {

@@ -16,7 +16,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../../command.ts';
-import { writeFileAtomically } from '../export/run.ts';
+import { writeFileAtomically } from '../../files/atomic-write.ts';
 import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 
 const HEIGHT_OPTION = { min: 0, max: 999_999_999 };

@@ -4,7 +4,7 @@ import { equalBytes } from '#crypto';
 import { ClientError, verifyPartialAudit, type PhrClient } from '#client/sdk';
 import { openFileSource } from './render.ts';
 import { EXIT, requiredOption, type CliIo, type CommandArgs, type ExitCode } from '../../command.ts';
-import { partialFilePath, requireUnusedPath, writeFileAtomically } from '../export/run.ts';
+import { partialFilePath, requireUnusedPath, writeFileAtomically } from '../../files/atomic-write.ts';
 import { connectPerson } from '../../connect.ts';
 import { formatProgressLine, withProgress } from '../../terminal/progress.ts';
 import { idOption } from '../../filter-options.ts';

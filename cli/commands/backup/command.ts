@@ -68,12 +68,12 @@ async function create(args: CommandArgs): Promise<ExitCode> {
 async function verify(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
   const { config } = placeOf(args);
-  const [trial, named] = [await verificationFromArgs(args), textOption(values, 'scratch')];
+  const [verification, named] = [await verificationFromArgs(args), textOption(values, 'scratch')];
   const scratch = named === undefined ? undefined : resolve(io.cwd, named);
   const findings = await withProgress(io, flagOption(values, 'json'), (work) =>
-    verifyBackup(trial, scratch, work),
+    verifyBackup(verification, scratch, work),
   );
-  const { list } = trial;
+  const { list } = verification;
   const isWhole = findings.every(({ state }) => state === 'ok');
   recordBackup(config.dataDir, { ...formatFinding(list, Date.now()), isWhole });
   if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), isWhole, findings })}\n`);
@@ -88,10 +88,10 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
   const { config } = placeOf(args);
   const release = lockDirectory(config.dataDir);
   try {
-    const trial = await verificationFromArgs(args);
-    const { list } = trial;
+    const verification = await verificationFromArgs(args);
+    const { list } = verification;
     const { findings, aside } = await withProgress(io, flagOption(values, 'json'), (work) =>
-      restoreBackup(trial, config.dataDir, work),
+      restoreBackup(verification, config.dataDir, work),
     );
     const bad = findings.find(({ state }) => state === 'failed');
     if (bad !== undefined) throw new Error(`nothing was changed: ${bad.part}: ${bad.text}`);

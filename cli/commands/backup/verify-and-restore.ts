@@ -46,17 +46,17 @@ export interface BackupFinding {
  * @param scratch where that directory is made; by default beside the backup, since temporary files often lie in memory
  */
 export async function verifyBackup(
-  trial: BackupVerification,
+  verification: BackupVerification,
   scratch: string | undefined,
   work: ProgressContext = {},
 ): Promise<BackupFinding[]> {
-  const { directory, list } = trial;
+  const { directory, list } = verification;
   const name = `phr-verify-${workDirectoryName(list)}`;
   const place = scratch === undefined ? createWorkDirectory(directory, name) : join(scratch, name);
   mkdirSync(place, { recursive: true, mode: 0o700 });
   const release = lockDirectory(place);
   try {
-    const findings = await verifyDatabases(trial, place, work);
+    const findings = await verifyDatabases(verification, place, work);
     const found = await countBlocks(
       join(directory, BACKUP_BLOCKS_DIRECTORY),
       blockCopyOptions(work, list.blocks.bytes),
@@ -75,18 +75,18 @@ export async function verifyBackup(
  * journal stays, so that no vote is forgotten.
  */
 export async function restoreBackup(
-  trial: BackupVerification,
+  verification: BackupVerification,
   dataDir: string,
   work: ProgressContext = {},
 ): Promise<{ findings: BackupFinding[]; aside: string | null }> {
-  const { directory, list } = trial;
+  const { directory, list } = verification;
   const name = `${RESTORE}${workDirectoryName(list)}`;
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   for (const other of readdirSync(dataDir))
     if (/^restore-[0-9a-f]{16}$/.test(other) && other !== name)
       rmSync(join(dataDir, other), { recursive: true });
   const place = join(dataDir, name);
-  const findings = await verifyDatabases(trial, place, work);
+  const findings = await verifyDatabases(verification, place, work);
   if (isGood(findings)) {
     const options = blockCopyOptions(work, list.blocks.bytes);
     findings.push(
@@ -138,21 +138,21 @@ function swapIntoPlace(place: string, dataDir: string): string | null {
 }
 
 async function verifyDatabases(
-  trial: BackupVerification,
+  verification: BackupVerification,
   place: string,
   work: ProgressContext,
 ): Promise<BackupFinding[]> {
-  const { list, genesis } = trial;
+  const { list, genesis } = verification;
   const isChain = list.chainId === toHex(chainIdOf(genesis));
   const findings: BackupFinding[] = [
-    await copyFiles(trial, place, work),
+    await copyFiles(verification, place, work),
     {
       part: 'chain',
       state: isChain ? 'ok' : 'failed',
       text: isChain ? genesis.name : 'the backup is of another network',
     },
   ];
-  return isGood(findings) ? [...findings, ...(await verifyLedger(trial, place, work))] : findings;
+  return isGood(findings) ? [...findings, ...(await verifyLedger(verification, place, work))] : findings;
 }
 
 async function copyFiles(
@@ -179,11 +179,11 @@ async function copyFiles(
 }
 
 async function verifyLedger(
-  trial: BackupVerification,
+  verification: BackupVerification,
   place: string,
   work: ProgressContext,
 ): Promise<BackupFinding[]> {
-  const { list } = trial;
+  const { list } = verification;
   const store = openLedgerStore(dirname(join(place, BACKUP_DATABASES.ledger)));
   try {
     const head = store.head();
@@ -193,7 +193,10 @@ async function verifyLedger(
     const isRoot = toHex(header.stateRoot) === list.stateRoot;
     return [
       { part: 'ledger', state: isRoot ? 'ok' : 'failed', text: `height ${head.height}` },
-      ...((await checkChain({ ...trial, store, head, pages: store.pages() }, work)) as BackupFinding[]),
+      ...((await checkChain(
+        { ...verification, store, head, pages: store.pages() },
+        work,
+      )) as BackupFinding[]),
     ];
   } finally {
     store.close();

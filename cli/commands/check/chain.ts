@@ -30,16 +30,16 @@ export async function checkChain(
   { backend, genesis, store, head, pages }: ChainCheck,
   { signal, show }: ProgressContext,
 ): Promise<CheckFinding[]> {
-  const keeper = new StateStore({ store, pages, limits: { heldBytesMax: 0 } });
+  const rebuilt = new StateStore({ store, pages, limits: { heldBytesMax: 0 } });
   const pause = createTimeSlicer(systemClock);
   let keys = 0;
-  for (const { height, rows } of keeper.storeAll()) {
+  for (const { height, rows } of rebuilt.storeAll()) {
     keys += rows;
     show?.(() => `state: block ${height} of ${head.height}, ${keys} keys written`);
     await pause();
     signal?.throwIfAborted();
   }
-  const state = keeper.stored;
+  const state = rebuilt.stored;
   return [checkBlocks(backend, store, genesis, head.height, state), checkState(state, head)];
 }
 

@@ -16,6 +16,7 @@ import { diagnoseRunningNode } from './running-node.ts';
 import type { Diagnostic } from './diagnostic.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
+import { diagnoseApi, diagnoseDashboard, diagnosePorts } from './endpoints.ts';
 
 /** Without these no node starts. */
 const REQUIRED_PARTS: ReadonlySet<Diagnostic['part']> = new Set(['config', 'genesis', 'key']);
@@ -32,26 +33,30 @@ Exit codes: 0 all is well, 1 the node cannot start, 3 something else is wrong, 4
   options: { ...CONFIG_OPTION, ...JSON_OPTION },
   async run({ values, io }) {
     const configFile = resolve(io.cwd, requiredOption(values, 'config'));
-    const symptoms = await diagnoseNode(configFile, await loadNativeBackend());
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify(symptoms)}\n`);
-    else for (const diagnostic of symptoms) printFinding(io, { ...diagnostic, text: withAdvice(diagnostic) });
-    return exitCodeForDiagnostics(symptoms);
+    const diagnostics = await diagnoseNode(configFile, await loadNativeBackend());
+    if (flagOption(values, 'json')) io.out(`${JSON.stringify(diagnostics)}\n`);
+    else
+      for (const diagnostic of diagnostics) printFinding(io, { ...diagnostic, text: withAdvice(diagnostic) });
+    return exitCodeForDiagnostics(diagnostics);
   },
 };
 
 async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagnostic[]> {
-  const { symptoms, config, genesis, self } = await diagnoseFiles(configFile, backend);
-  if (config === undefined) return symptoms;
-  // Node's part for HTTP takes a third of the time in which every other command has begun.
-  const { diagnoseApi, diagnoseDashboard, diagnosePorts } = await import('./endpoints.ts');
-  const { symptom, status } = await diagnoseApi(config, self);
+  const { diagnostics, config, genesis, self } = await diagnoseFiles(configFile, backend);
+  if (config === undefined) return diagnostics;
+  const { diagnostic, status } = await diagnoseApi(config, self);
   const around = await Promise.all([
     diagnosePorts(config, status !== undefined),
     status === undefined ? [] : diagnoseDashboard(config, status.node),
     diagnosePeers(config, genesis, self, status),
-    status === undefined ? [] : diagnoseRunningNode(status),
   ]);
-  return [...symptoms, symptom, ...diagnoseCertificate(config), ...around.flat()];
+  return [
+    ...diagnostics,
+    diagnostic,
+    ...diagnoseCertificate(config),
+    ...around.flat(),
+    ...(status === undefined ? [] : diagnoseRunningNode(status)),
+  ];
 }
 
 function withAdvice({ text, safe, mend }: Diagnostic): string {
@@ -59,8 +64,8 @@ function withAdvice({ text, safe, mend }: Diagnostic): string {
   return advice.length === 0 ? text : `${text}. ${advice.join(' ')}`;
 }
 
-function exitCodeForDiagnostics(symptoms: readonly Diagnostic[]): ExitCode {
-  const failed = symptoms.filter(({ state }) => state === 'failed').map(({ part }) => part);
+function exitCodeForDiagnostics(diagnostics: readonly Diagnostic[]): ExitCode {
+  const failed = diagnostics.filter(({ state }) => state === 'failed').map(({ part }) => part);
   if (failed.some((part) => REQUIRED_PARTS.has(part))) return EXIT.error;
   if (failed.includes('api')) return EXIT.unavailable;
   return failed.length > 0 ? EXIT.degraded : EXIT.ok;

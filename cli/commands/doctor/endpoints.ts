@@ -15,13 +15,13 @@ const NOTHING_LOST = 'Nothing is lost.';
 export async function diagnoseApi(
   config: Config,
   self: string | undefined,
-): Promise<{ symptom: Diagnostic; status?: NodeStatus }> {
+): Promise<{ diagnostic: Diagnostic; status?: NodeStatus }> {
   const { port } = config.api;
   const answer = await fetchNodeStatus(localApiUrl(config), RESPONSE_TIMEOUT_MS);
   const holder = lockHolderPid(config.dataDir);
   if (!answer.ok && holder !== undefined)
     return {
-      symptom: {
+      diagnostic: {
         part: 'api',
         state: 'failed',
         text: `the node runs as process ${holder}, and does not answer on port ${port} (${answer.reason})`,
@@ -31,7 +31,7 @@ export async function diagnoseApi(
     };
   if (!answer.ok)
     return {
-      symptom: {
+      diagnostic: {
         part: 'api',
         state: 'failed',
         text: `no node answers on port ${port} (${answer.reason})`,
@@ -41,9 +41,9 @@ export async function diagnoseApi(
     };
   const { status } = answer;
   if (status.node === self)
-    return { symptom: okDiagnostic('api', `the node answers on port ${port}`), status };
+    return { diagnostic: okDiagnostic('api', `the node answers on port ${port}`), status };
   return {
-    symptom: {
+    diagnostic: {
       part: 'api',
       state: 'failed',
       text: `another node answers on port ${port}: ${status.name}`,

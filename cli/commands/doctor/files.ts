@@ -11,7 +11,7 @@ import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic
 
 /** What the files of a node say; a part that cannot be read is left out. */
 interface FileDiagnostics {
-  symptoms: Diagnostic[];
+  diagnostics: Diagnostic[];
   config?: Config;
   genesis?: Genesis;
   /** Id of the node, in hex. */
@@ -19,22 +19,22 @@ interface FileDiagnostics {
 }
 
 export async function diagnoseFiles(configFile: string, backend: Backend): Promise<FileDiagnostics> {
-  const symptoms: Diagnostic[] = [];
+  const diagnostics: Diagnostic[] = [];
   const attempt = <T>(part: Diagnostic['part'], read: () => T): T | undefined => {
     try {
       return read();
     } catch (error) {
-      symptoms.push(diagnosticFromError(part, error));
+      diagnostics.push(diagnosticFromError(part, error));
       return undefined;
     }
   };
   const config = attempt('config', () => loadConfig(configFile));
-  if (config === undefined) return { symptoms };
-  symptoms.push(okDiagnostic('config', configFile));
+  if (config === undefined) return { diagnostics };
+  diagnostics.push(okDiagnostic('config', configFile));
   const genesis = attempt('genesis', () => {
     const decoded = decodeGenesis(readGenesisFile(config.genesisFile));
     verifyGenesis(backend, decoded);
-    symptoms.push(okDiagnostic('genesis', `${decoded.name}, chain ${toHex(chainIdOf(decoded))}`));
+    diagnostics.push(okDiagnostic('genesis', `${decoded.name}, chain ${toHex(chainIdOf(decoded))}`));
     return decoded;
   });
   const key = attempt('key', () => readNodeKeyFile(config.nodeKeyFile));
@@ -43,13 +43,13 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
       requireSameNetworkKind(config, { genesis: isDevnetGenesis(genesis), nodeKey: key.devnet });
       return true;
     });
-    if (isSameKind) symptoms.push(await keyDiagnostic(backend, config, genesis, key.root));
+    if (isSameKind) diagnostics.push(await keyDiagnostic(backend, config, genesis, key.root));
   }
   if (key !== undefined && genesis === undefined)
-    symptoms.push(okDiagnostic('key', 'readable by its owner only'));
-  symptoms.push(permissionsDiagnostic(configFile, config), await diskDiagnostic(config));
+    diagnostics.push(okDiagnostic('key', 'readable by its owner only'));
+  diagnostics.push(permissionsDiagnostic(configFile, config), await diskDiagnostic(config));
   return {
-    symptoms,
+    diagnostics,
     config,
     ...(genesis && { genesis }),
     ...(key && { self: toHex(deriveNodeKeys(backend, key.root).id) }),

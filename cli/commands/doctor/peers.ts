@@ -5,6 +5,7 @@ import type { Genesis } from '#consensus/ledger';
 import type { NodeStatus } from '#client/sdk';
 import type { Config } from '#node/config';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+import { withTimeout } from '../../wait.ts';
 
 /** For the name and the connection of one address, each. */
 const ADDRESS_TIMEOUT_MS = 3_000;
@@ -75,7 +76,13 @@ function listPeers(config: Config, genesis: Genesis | undefined): PeerTarget[] {
 async function probePeer(address: string): Promise<Reachability> {
   const [, name, port] = ADDRESS.exec(address) ?? [];
   if (name === undefined) return 'no-address';
-  const host = await withTimeout(lookup(name).then((found) => found.address));
+  const host = await withTimeout(
+    lookup(name).then(
+      (found) => found.address,
+      () => undefined,
+    ),
+    ADDRESS_TIMEOUT_MS,
+  );
   return host === undefined ? 'name-unknown' : probeAddress(host, Number(port));
 }
 
@@ -92,17 +99,4 @@ function probeAddress(host: string, port: number): Promise<Reachability> {
       end(error.code === 'ECONNREFUSED' ? 'refused' : 'silent'),
     );
   });
-}
-
-/** The result, or undefined when it failed or took too long. */
-async function withTimeout<T>(work: Promise<T>): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const limit = new Promise<undefined>((done) => {
-    timer = setTimeout(() => done(undefined), ADDRESS_TIMEOUT_MS);
-  });
-  try {
-    return await Promise.race([work.catch(() => undefined), limit]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

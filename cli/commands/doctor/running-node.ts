@@ -1,14 +1,14 @@
 import type { NodeStatus } from '#client/sdk';
+import { CLOCK_OFFSET_MS_MAX } from '#node/consensus/head-statements.ts';
 import { nodeVersion } from '#node/version.ts';
 import { describeNetworkCondition, exitCodeForStatus } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
-export async function diagnoseRunningNode(status: NodeStatus): Promise<Diagnostic[]> {
-  const { CLOCK_OFFSET_MS_MAX } = await import('#node/consensus/head-statements.ts');
+export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
   return [
     networkDiagnostic(status),
-    clockDiagnostic(status, CLOCK_OFFSET_MS_MAX),
+    clockDiagnostic(status),
     releaseDiagnostic(status),
     rulesDiagnostic(status),
   ];
@@ -31,12 +31,12 @@ function networkDiagnostic(status: NodeStatus): Diagnostic {
   };
 }
 
-function clockDiagnostic({ othersAheadMs, validators }: NodeStatus, offsetMsMax: number): Diagnostic {
+function clockDiagnostic({ othersAheadMs, validators }: NodeStatus): Diagnostic {
   const heard = validators.filter(({ connected, self }) => connected && !self).length;
   if (othersAheadMs === undefined || heard < 2)
     return { part: 'clock', state: 'skipped', text: 'two others must be connected to compare clocks' };
   const text = `${Math.abs(othersAheadMs) / 1000} s ${othersAheadMs > 0 ? 'behind' : 'ahead of'} the others`;
-  if (Math.abs(othersAheadMs) <= offsetMsMax) return okDiagnostic('clock', text);
+  if (Math.abs(othersAheadMs) <= CLOCK_OFFSET_MS_MAX) return okDiagnostic('clock', text);
   return {
     part: 'clock',
     state: 'failed',

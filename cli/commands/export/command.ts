@@ -12,14 +12,8 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../../command.ts';
-import {
-  EXPORT_FORMATS,
-  requireUnusedPath,
-  runExport,
-  writeFileAtomically,
-  type ExportFormat,
-  type ExportReport,
-} from './run.ts';
+import { EXPORT_FORMATS, runExport, type ExportFormat, type ExportReport } from './run.ts';
+import { requireUnusedPath, writeFileAtomically } from '../../files/atomic-write.ts';
 import { ExportSpool, exportSpoolPath } from './spool.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { createProgressDisplay } from '../../terminal/progress.ts';

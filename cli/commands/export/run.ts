@@ -1,14 +1,3 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  ftruncateSync,
-  openSync,
-  renameSync,
-  rmSync,
-  writeSync,
-} from 'node:fs';
-import { basename, dirname } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
 import { readGrant, stateKeys } from '#consensus/ledger';
 import {
@@ -16,15 +5,18 @@ import {
   bundleOf,
   consentOf,
   encodeResource,
+  encodeSummary,
   exportEntriesOf,
   exportForResearch,
   ndjsonOf,
   parseResource,
+  SummaryCollector,
   type ExportEntry,
   type ResearchReport,
   type Resource,
 } from '#client/clinical';
 import {
+  accountPatient,
   listAttachedFiles,
   recordedBy,
   type CallOptions,
@@ -35,9 +27,9 @@ import {
 import { UsageError } from '../../command.ts';
 import { writeBulkFolder } from './bulk-data.ts';
 import { writeBundleWithAttachments, writeTarArchive, type AttachmentCounts } from './attachments.ts';
-import { findRecordsToExport, openRecordsToExport, type ExportedRecord } from './records.ts';
+import { findRecordsToExport, openRecordsToExport, spooledRecord, type ExportedRecord } from './records.ts';
 import type { ExportSpool } from './spool.ts';
-import { exportPatientSummary } from './patient-summary.ts';
+import { setImmediate } from 'node:timers/promises';
 
 export const EXPORT_FORMATS = [
   'bundle',
@@ -185,43 +177,29 @@ async function consentsOf({ client, patient, options, timeMs }: ExportRun): Prom
   });
 }
 
-/** @throws UsageError when there is something of that name, or no place for it */
-export function requireUnusedPath(path: string): void {
-  if (existsSync(path)) throw new UsageError(`${basename(path)} is there already, and is not overwritten`);
-  if (!existsSync(dirname(path))) throw new UsageError(`there is no folder ${dirname(path)}`);
+const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
+
+/** The International Patient Summary of the patient, not of whoever else has a Patient in the record. */
+async function exportPatientSummary(
+  run: ExportRun,
+  records: AsyncIterable<ExportedRecord>,
+): Promise<Uint8Array> {
+  const { client, patient, timeMs, options, grant } = run;
+  const collector = new SummaryCollector<Hit>((hit) => resourcesOf(spooledRecord(run, hit)), timeMs);
+  for await (const record of records) collector.add(record.hit, resourcesOf(record));
+  const known = grant === undefined ? await accountPatient(client, patient, options) : undefined;
+  const unknown = {
+    resourceType: 'Patient',
+    identifier: [{ system: 'urn:phr-mesh:person', value: toHex(patient) }],
+  };
+  const record = await collector.record({ known, unknown, freshUrl }, async (done, total) => {
+    options.onProgress?.({ what: 'read', done, total });
+    await setImmediate();
+    options.signal?.throwIfAborted();
+  });
+  const [documentId, compositionId] = [freshUrl(), freshUrl()];
+  return encodeSummary({ documentId, compositionId, author: record.patient.fullUrl, timeMs, ...record });
 }
 
-/** Where a file is until it is whole. */
-export const partialFilePath = (file: string): string => `${file}.part`;
-
-/**
- * A file that is there whole or not at all, for its owner alone.
- * @param keptBytes so much of an earlier part stays, and the part outlives a failure
- * @throws UsageError when there is one already
- */
-export async function writeFileAtomically<T>(
-  file: string,
-  work: (write: ExportRun['write']) => Promise<T>,
-  keptBytes?: number,
-): Promise<T> {
-  requireUnusedPath(file);
-  const part = partialFilePath(file);
-  let end = keptBytes ?? 0;
-  const handle = openSync(part, end === 0 ? 'w' : 'r+', 0o600);
-  try {
-    ftruncateSync(handle, end);
-    const result = await work((bytes, position = end) => {
-      for (let at = 0; at < bytes.length;)
-        at += writeSync(handle, bytes, at, bytes.length - at, position + at);
-      end = Math.max(end, position + bytes.length);
-    });
-    fsyncSync(handle);
-    renameSync(part, file);
-    return result;
-  } catch (error) {
-    if (keptBytes === undefined || end === 0) rmSync(part, { force: true });
-    throw error;
-  } finally {
-    closeSync(handle);
-  }
-}
+const resourcesOf = (record: ExportedRecord | undefined): Resource[] =>
+  record === undefined ? [] : exportEntriesOf(record).map(({ bytes }) => parseResource(bytes));

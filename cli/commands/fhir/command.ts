@@ -19,6 +19,7 @@ import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
 import { createAuditQueueDirectory } from './audit-queue.ts';
 import { readSmallFile, readSmallTextFile, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
+import { whenAborted } from '../../wait.ts';
 
 const PORT_DEFAULT = 7_490;
 const CLIENTS_BYTES_MAX = 4 * 1024 * 1024;
@@ -95,8 +96,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   const address = url ?? `http://127.0.0.1:${opened}/fhir`;
   io.out(`${JSON.stringify({ event: 'started', url: address, ...(isNew ? { token } : {}) })}\n`);
   try {
-    if (!io.signal.aborted)
-      await new Promise<void>((done) => io.signal.addEventListener('abort', () => done(), { once: true }));
+    await whenAborted(io.signal);
     return EXIT.ok;
   } finally {
     await server.stop();

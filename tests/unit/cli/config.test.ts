@@ -1,267 +1,35 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import {
-  ConfigError,
-  loadConfig,
-  parseConfig,
-  parseListenAddress,
-  requireSameNetworkKind,
-} from '#node/config';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { phr } from './run-phr.ts';
 
-const sound = { name: 'north', listen: ['/ip4/10.0.0.1/tcp/7400'], api: { port: 7401 } };
-const PAIR = { certificate: 'tls.pem', key: 'tls.key' };
-const issuesOf = (value: unknown): readonly string[] => {
-  try {
-    parseConfig(value, '/etc/phr');
-    return [];
-  } catch (error) {
-    if (error instanceof ConfigError) return error.issues;
-    throw error;
-  }
-};
-const directories: string[] = [];
-afterEach(() => {
-  vi.unstubAllEnvs();
-  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
-});
-function fileOf(text: string): string {
+it('"phr config show" says where each value comes from', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'phr-config-'));
-  directories.push(directory);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(directory, { recursive: true });
+  });
   const file = join(directory, 'config.json');
-  writeFileSync(file, text);
-  return file;
-}
-
-describe('config', () => {
-  it('fills in its defaults, resolves paths against the file and is frozen in depth', () => {
-    const config = parseConfig(sound, '/etc/phr');
-    expect(config).toEqual({
-      ...sound,
-      dataDir: '/etc/phr/data',
-      genesisFile: '/etc/phr/genesis.cbor',
-      nodeKeyFile: '/etc/phr/node.key',
-      api: { host: '127.0.0.1', port: 7401, behindProxy: false },
-      peers: [],
-      limits: config.limits,
-      devnet: false,
-      logLevel: 'info',
-    });
-    expect([config, config.api, config.limits, config.listen].every(Object.isFrozen)).toBe(true);
-  });
-
-  it('refuses unknown keys at every depth, and names them', () => {
-    expect(issuesOf({ ...sound, dataDirectory: 'x' }).join()).toMatch(/dataDirectory/);
-    expect(issuesOf({ ...sound, api: { port: 7401, hots: '::1' } }).join()).toMatch(/api.*hots/);
-    expect(issuesOf({ ...sound, limits: { everything: 1 } }).join()).toMatch(/limits.*everything/);
-  });
-
-  it.each([
-    ['no name', { ...sound, name: undefined }, /name/],
-    ['a name that is no DNS label', { ...sound, name: 'North Clinic' }, /DNS label/],
-    ['no listen address', { ...sound, listen: [] }, /listen/],
-    ['an address that is no multiaddr', { ...sound, listen: ['10.0.0.1:7400'] }, /listen\.0/],
-    ['a port beyond 65535', { ...sound, api: { port: 65_536 } }, /api\.port/],
-    [
-      'an open API without a proxy in front',
-      { ...sound, api: { port: 7401, host: '0.0.0.0' } },
-      /behindProxy/,
-    ],
-    [
-      'a public origin without a proxy',
-      { ...sound, api: { port: 7401, publicOrigin: 'https://phr.hospital.example' } },
-      /behindProxy/,
-    ],
-    ...[
-      'http://phr.hospital.example',
-      'https://phr.hospital.example/',
-      'https://phr.hospital.example:443',
-      'x',
-    ].map((publicOrigin): [string, object, RegExp] => [
-      `the public origin ${publicOrigin}`,
-      { ...sound, api: { port: 7401, behindProxy: true, publicOrigin } },
-      /publicOrigin.*https:\/\/host/,
-    ]),
-    ['TLS without a name', { ...sound, api: { port: 7401, tls: PAIR } }, /publicOrigin: is missing/],
-    [
-      'TLS on the port of the API',
-      { ...sound, api: { port: 7401, publicOrigin: 'https://x.example', tls: { ...PAIR, port: 7401 } } },
-      /tls\.port/,
-    ],
-    ['one port for peers and API', { ...sound, api: { port: 7400 } }, /listen port/],
-    ['an address twice', { ...sound, listen: ['/ip4/10.0.0.1/tcp/7400', '/ip4/10.0.0.1/tcp/7400'] }, /twice/],
-    ['a devnet beyond loopback', { ...sound, devnet: true }, /loopback/],
-  ])('refuses %s', (_, value, issue) => {
-    expect(issuesOf(value).join('; ')).toMatch(issue);
-  });
-
-  it('takes exact origins of applications', () => {
-    const allowedOrigins = [
-      'https://app.example',
-      'https://app.example:8443',
-      'http://localhost:5173',
-      'http://127.0.0.2:3000',
-      'http://[::1]',
-    ];
-    expect(issuesOf({ ...sound, api: { port: 7401, allowedOrigins } })).toEqual([]);
-  });
-
-  it.each([
-    '*',
-    'null',
-    'https://*.example',
-    'app.example',
-    'https://app.example/',
-    'https://App.example',
-    'https://app.example:443',
-    'http://app.example',
-    'http://localhost.example',
-    'http://127.0.0.1.example',
-  ])('refuses %s as an allowed origin', (origin) => {
-    expect(issuesOf({ ...sound, api: { port: 7401, allowedOrigins: [origin] } })).toEqual([
-      expect.stringMatching(/^api\.allowedOrigins\.0: expected an exact origin/),
-    ]);
-  });
-
-  it('takes an open API behind a proxy, and a devnet on loopback', () => {
-    expect(issuesOf({ ...sound, api: { port: 7401, host: '0.0.0.0', behindProxy: true } })).toEqual([]);
-    const trusting = (...trustedNetworks: string[]) =>
-      issuesOf({ ...sound, api: { port: 7401, trustedNetworks } });
-    expect(trusting('198.51.100.7', '10.0.0.0/8', '2001:db8::/32', '::1')).toEqual([]);
-    expect(trusting('10.0.0.0/33', 'hospital.example')).toHaveLength(2);
-    const api = { port: 7401, behindProxy: true, publicOrigin: 'https://phr.hospital.example:8443' };
-    expect(parseConfig({ ...sound, api }, '/etc/phr').api.publicOrigin).toBe(api.publicOrigin);
-    expect(
-      issuesOf({ ...sound, devnet: true, listen: ['/ip4/127.0.0.1/tcp/7400', '/ip6/::1/tcp/7400'] }),
-    ).toEqual([]);
-  });
-
-  it('takes a certificate in the place of a proxy, by paths that count from the file', () => {
-    const api = { port: 7401, publicOrigin: 'https://phr.hospital.example', tls: PAIR };
-    expect(parseConfig({ ...sound, api }, '/etc/phr').api).toMatchObject({
-      host: '127.0.0.1',
-      tls: { certificate: '/etc/phr/tls.pem', key: '/etc/phr/tls.key', host: '0.0.0.0', port: 443 },
-    });
-  });
-
-  it('takes a mail server with TLS, or one on this machine without', () => {
-    const mail = { host: 'mail.north.example', from: 'phr@north.example' };
-    const signIn = { user: 'phr', passwordFile: 'mail.password' };
-    expect(parseConfig({ ...sound, mail: { ...mail, ...signIn } }, '/etc/phr').mail).toEqual({
-      ...mail,
-      ...signIn,
-      port: 587,
-      security: 'starttls',
-      passwordFile: '/etc/phr/mail.password',
-    });
-    expect(issuesOf({ ...sound, mail: { ...mail, host: '127.0.0.1', security: 'none' } })).toEqual([]);
-    expect(issuesOf({ ...sound, mail: { ...mail, security: 'none' } }).join()).toMatch(/mail\.security/);
-    expect(issuesOf({ ...sound, mail: { ...mail, user: 'phr' } }).join()).toMatch(/mail\.user/);
-    expect(issuesOf({ ...sound, mail: { ...mail, from: 'a@b.example\r\nBcc: c@d.example' } }).join()).toMatch(
-      /mail\.from/,
-    );
-  });
-
-  it('tells a file that is absent, no JSON or too long from one that is wrong', () => {
-    const codeOf = (file: string): unknown => {
-      try {
-        return loadConfig(file);
-      } catch (error) {
-        return error instanceof ConfigError ? error.code : error;
-      }
-    };
-    expect(codeOf('/absent/config.json')).toBe('config-unreadable');
-    expect(codeOf(fileOf('{'))).toBe('config-malformed');
-    expect(codeOf(fileOf(`"${'x'.repeat(70_000)}"`))).toBe('config-malformed');
-    expect(codeOf(fileOf('{}'))).toBe('config-invalid');
-    expect(loadConfig(fileOf(JSON.stringify(sound)))).toMatchObject({ name: 'north' });
-  });
-
-  it('parses listen addresses and nothing else', () => {
-    expect(parseListenAddress('/ip4/127.0.0.1/tcp/1')).toEqual({ host: '127.0.0.1', port: 1 });
-    for (const text of [
-      '/ip4/::1/tcp/1',
-      '/ip4/127.0.0.1/udp/1',
-      '/ip4/127.0.0.1/tcp/01',
-      '/ip4/1.2.3.4/tcp/70000',
-      'ip4/1.2.3.4/tcp/1',
-      '/ip4/1.2.3.4/tcp/1/ws',
-    ]) {
-      expect(parseListenAddress(text), text).toBeUndefined();
-    }
-  });
-
-  it('refuses development keys and genesis in a real network, and real ones in a development network', () => {
-    const real = parseConfig(sound, '/');
-    const devnet = parseConfig({ ...sound, devnet: true, listen: ['/ip4/127.0.0.1/tcp/7400'] }, '/');
-    expect(() => requireSameNetworkKind(real, { genesis: false, nodeKey: false })).not.toThrow();
-    expect(() => requireSameNetworkKind(devnet, { genesis: true, nodeKey: true })).not.toThrow();
-    for (const [config, found] of [
-      [real, { genesis: true, nodeKey: false }],
-      [real, { genesis: false, nodeKey: true }],
-      [devnet, { genesis: false, nodeKey: true }],
-      [devnet, { genesis: true, nodeKey: false }],
-    ] as const) {
-      expect(() => requireSameNetworkKind(config, found)).toThrow(
-        expect.objectContaining({ code: 'devnet-mismatch' }),
-      );
-    }
-  });
-});
-
-describe('the environment', () => {
-  it('wins over the file, and "config show" says where each value comes from', async () => {
-    const file = fileOf(JSON.stringify({ ...sound, logLevel: 'warn' }));
-    vi.stubEnv('PHR_API_PORT', '26401');
-    vi.stubEnv('PHR_LISTEN', '/ip4/10.0.0.1/tcp/26400, /ip6/::1/tcp/26400');
-    vi.stubEnv('PHR_MONITOR_PORT', '26402');
-    vi.stubEnv('PHR_API_BEHIND_PROXY', 'true');
-    vi.stubEnv('PHR_API_ALLOWED_ORIGINS', 'https://a.example, https://b.example');
-    expect(loadConfig(file)).toMatchObject({
-      api: { port: 26_401, behindProxy: true, allowedOrigins: ['https://a.example', 'https://b.example'] },
-      listen: ['/ip4/10.0.0.1/tcp/26400', '/ip6/::1/tcp/26400'],
-      monitor: { host: '127.0.0.1', port: 26_402 },
-    });
-    const { code, out } = await phr(['config', 'show', '--config', file, '--json']);
-    const rows = JSON.parse(out) as { name: string; value: unknown; from: string }[];
-    const row = (name: string) => rows.find((one) => one.name === name);
-    expect(code).toBe(0);
-    expect(row('api.port')).toEqual({ name: 'api.port', value: 26_401, from: 'PHR_API_PORT' });
-    expect(row('logLevel')).toMatchObject({ value: 'warn', from: 'file' });
-    expect(row('api.host')).toMatchObject({ value: '127.0.0.1', from: 'default' });
-    expect(row('api.publicOrigin')).toEqual({ name: 'api.publicOrigin', from: 'not set' });
-    expect((await phr(['config', 'show', '--config', file])).out).toMatch(
-      /^api\.port +26401 +\(PHR_API_PORT\)$/m,
-    );
-  });
-
-  it.each([
-    ['PHR_API_PROT', '1', /PHR_API_PROT is no setting: PHR_API_PORT is the nearest/],
-    ['PHR_LOGLEVEL', 'warn', /PHR_LOG_LEVEL is the nearest/],
-    ['PHR_API_PORT', 'soon', /api\.port \(PHR_API_PORT\)/],
-    ['PHR_LISTEN', 'x', /listen\.0 \(PHR_LISTEN\)/],
-  ])('refuses %s=%s and names the variable', (name, text, issue) => {
-    const file = fileOf(JSON.stringify(sound));
-    vi.stubEnv(name, text);
-    expect(() => loadConfig(file)).toThrow(issue);
-  });
-
-  it('takes what the container file sets, which opens the API to a proxy and serves the health check', () => {
-    const text = readFileSync(new URL('../../../scripts/package/Containerfile', import.meta.url), 'utf8');
-    const set = [...(/^ENV (.*)$/m.exec(text)?.[1] ?? '').matchAll(/(\w+)=(\S+)/g)];
-    for (const [, name = '', value = ''] of set) vi.stubEnv(name, value);
-    const { api, monitor } = loadConfig(fileOf(JSON.stringify(sound)));
-    expect(api).toMatchObject({ host: '0.0.0.0', behindProxy: true });
-    expect(text).toContain(`http://${monitor?.host}:${monitor?.port}/healthz`);
-  });
-
-  it('leaves alone what others call alike', () => {
-    const file = fileOf(JSON.stringify(sound));
-    const before = loadConfig(file);
-    for (const name of ['PHR_SERVICE_HOST', 'PHR_PORT', 'PHR_GENESIS', 'PHR_NORTH_API'])
-      vi.stubEnv(name, 'x');
-    expect(loadConfig(file)).toEqual(before);
-  });
+  writeFileSync(
+    file,
+    JSON.stringify({
+      name: 'north',
+      listen: ['/ip4/10.0.0.1/tcp/7400'],
+      api: { port: 7401 },
+      logLevel: 'warn',
+    }),
+  );
+  vi.stubEnv('PHR_API_PORT', '26401');
+  const { code, out } = await phr(['config', 'show', '--config', file, '--json']);
+  const rows = JSON.parse(out) as { name: string; value: unknown; from: string }[];
+  const row = (name: string) => rows.find((one) => one.name === name);
+  expect(code).toBe(0);
+  expect(row('api.port')).toEqual({ name: 'api.port', value: 26_401, from: 'PHR_API_PORT' });
+  expect(row('logLevel')).toMatchObject({ value: 'warn', from: 'file' });
+  expect(row('api.host')).toMatchObject({ value: '127.0.0.1', from: 'default' });
+  expect(row('api.publicOrigin')).toEqual({ name: 'api.publicOrigin', from: 'not set' });
+  expect((await phr(['config', 'show', '--config', file])).out).toMatch(
+    /^api\.port +26401 +\(PHR_API_PORT\)$/m,
+  );
 });

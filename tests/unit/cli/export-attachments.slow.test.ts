@@ -8,7 +8,8 @@ import { bundleOf, documentReference, encodeResource, INLINE_BYTES_MAX } from '#
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import { downloadAll } from '../../../dashboard/app/worker/patient/download.ts';
 import { writeBundleWithAttachments } from '../../../cli/commands/export/attachments.ts';
-import { writeFileAtomically, type ExportFormat, type ExportRun } from '../../../cli/commands/export/run.ts';
+import type { ExportFormat, ExportRun } from '../../../cli/commands/export/run.ts';
+import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
 import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { runExportIn } from './run-export.ts';
 import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts';

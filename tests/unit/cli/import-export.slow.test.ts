@@ -6,12 +6,8 @@ import { importBundle, monthsBetween, parseBundle } from '#client/clinical';
 import { toHex } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import {
-  writeFileAtomically,
-  type ExportFormat,
-  type ExportReport,
-  type ExportRun,
-} from '../../../cli/commands/export/run.ts';
+import type { ExportFormat, ExportReport, ExportRun } from '../../../cli/commands/export/run.ts';
+import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
 import {
   emptyImportReport,
   readImportCheckpoint,

@@ -1,0 +1,13 @@
+/** Paths that hold in the sources and in the package, as long as this file and the bundle are one folder deep. */
+import { extname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** The development network, a program of its own. */
+export const devnetProgram: string = fileURLToPath(
+  new URL(`../scripts/devnet/main${extname(import.meta.url)}`, import.meta.url),
+);
+
+/** The list of the pages that were built with this version. */
+export const pagesManifest: string = fileURLToPath(
+  new URL('../dashboard/dist/manifest.json', import.meta.url),
+);
