@@ -203,7 +203,9 @@ function proposalJson(proposal: Proposal) {
 }
 
 function statusText({ status, effectiveHeight, voices }: Ballot): string {
-  return status === 'decided' ? `decided, from height ${effectiveHeight}` : `open, ${voices.length} voices`;
+  return status === 'decided'
+    ? `decided, from height ${effectiveHeight}`
+    : `open, ${voices.length} ${voices.length === 1 ? 'vote' : 'votes'}`;
 }
 
 function viewText(view: ConsortiumView, proposals: readonly Proposal[]): string {

@@ -58,14 +58,14 @@ If the command is interrupted, run it again with the same options to resume it.`
     const keystore = textOption(values, 'out');
     if (name === undefined && keystore === undefined)
       throw new UsageError('--new-account or --out is needed');
-    const passphrase = await obtainPassphrase(
-      { values, io },
-      { label: 'New passphrase', option: 'new-passphrase-file', isNew: true },
-    );
     const isResumed = existsSync(codeFile);
     const client = isResumed
       ? await reconnect({ values, io }, codeFile)
       : await connectPerson({ values, io });
+    const passphrase = await obtainPassphrase(
+      { values, io },
+      { label: 'New passphrase', option: 'new-passphrase-file', isNew: true },
+    );
     const recoveryCode = isResumed ? codeIn(codeFile) : newRecoveryCode(client.backend);
     if (isResumed) io.err('Resuming the replacement whose recovery code is in --code-out.\n');
     else writeNewPrivateFile(codeFile, `${recoveryCode}\n`);

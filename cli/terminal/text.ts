@@ -16,9 +16,9 @@ export const stripControlCharacters = (text: string): string =>
     ? `${CLEAR_LINE}${stripControlCharacters(text.slice(CLEAR_LINE.length))}`
     : text.replaceAll(CONTROL, '');
 
-/** Width to which text is folded; 80 when it goes to no terminal. */
+/** The width to wrap at. Some pseudo-terminals report a width of 0. */
 export const wrapWidth = (columns: number | undefined): number =>
-  Math.min(COLUMNS_MAX, columns ?? COLUMNS_DEFAULT);
+  columns === undefined || columns === 0 ? COLUMNS_DEFAULT : Math.min(COLUMNS_MAX, columns);
 
 /** A sentence; what does not fit on its first line is indented. */
 export function wrapLine(line: string, columns: number): string {

@@ -30,6 +30,8 @@ if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
   // In `phr --help | head`, the reader may close the pipe early.
   process.stdout.on('error', function () {});
   process.stdout.write(hasColors() ? help : require('util').stripVTControlCharacters(help));
+} else if (process.argv.slice(2).join(' ') === '--version') {
+  process.stdout.write(require('../package.json').version + '\n');
 } else if (Number(process.versions.node.split('.')[0]) >= MAJOR_MIN) {
   void import(require('url').pathToFileURL(main).href);
 } else {

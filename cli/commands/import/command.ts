@@ -133,7 +133,11 @@ export async function importFilesAs(
       // One file that is wrong does not keep the others out.
       if (files.length === 1 || !(error instanceof RecordsError)) throw error;
       failed += 1;
-      io.err(`${wrapLine(`${file.name}: ${fileErrorAsSkipped(error).text}`, wrapWidth(io.columns))}\n`);
+      const message = `${file.name}: ${fileErrorAsSkipped(error).text}`;
+      const report = { code: error.code, message, exitCode: EXIT.error };
+      io.err(
+        `${flagOption(values, 'json') ? JSON.stringify({ error: report }) : wrapLine(message, wrapWidth(io.columns))}\n`,
+      );
     }
   }
   return failed === 0 ? EXIT.ok : EXIT.error;
