@@ -8,7 +8,7 @@ import type { Decision } from '../../worker/account/alert-calls.ts';
 import type { Alert } from '../../worker/account/alerts.ts';
 import { t } from '../../i18n/translate.ts';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 interface Props<Kind extends Alert['kind'] = Alert['kind']> {

@@ -20,7 +20,7 @@ import { RequestMessage } from '../sharing/request-details.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { defaultShare, withRecipient, type ShareValues } from '../sharing/share-values.ts';
 import { recipientText, shareSteps, toShareInput } from '../sharing/share-steps.tsx';
-import { patientNameText } from '../common/person-name.tsx';
+import { patientNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 
 interface Values extends ShareValues {

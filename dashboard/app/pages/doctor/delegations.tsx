@@ -15,7 +15,7 @@ import type { Delegation } from '../../worker/doctor/delegations.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';

@@ -22,7 +22,7 @@ import { t } from '../../i18n/translate.ts';
 import { useCredentials } from '../account/use-credentials.ts';
 import { Reauthenticate } from '../account/reauthenticate.tsx';
 import { PatientPicker } from './patient-picker.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;

@@ -28,7 +28,7 @@ import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { ResourceRow, ResourceTags } from '../record/resource-row.tsx';
 import { PrintButton, ReceiptsPanel } from '../record/receipts.tsx';
 import { ActionStatus } from '../common/action-status.tsx';

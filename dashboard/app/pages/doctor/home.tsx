@@ -18,7 +18,7 @@ import type { WorkListRow } from '../../worker/doctor/work-list.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { patientNameText } from '../common/person-name.tsx';
+import { patientNameText } from '../common/name-text.ts';
 
 /** What needs the doctor today. */
 export function Page() {

@@ -16,7 +16,7 @@ import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { PatientPicker } from './patient-picker.tsx';
 
 /** Asks a patient, or a doctor in charge of her, to share something. */

@@ -17,7 +17,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { patientNameText } from '../common/person-name.tsx';
+import { patientNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 /** Everybody this doctor is or was in charge of. */

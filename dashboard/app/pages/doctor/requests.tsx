@@ -17,7 +17,7 @@ import { t } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 

@@ -6,7 +6,7 @@ import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConsultPanel, useUnreadConsults } from '../messaging/consult.tsx';
-import { patientNameText } from '../common/person-name.tsx';
+import { patientNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { exactMonthsText } from '../sharing/share-period.ts';
 import { PatientChart } from '../record/patient-chart.tsx';

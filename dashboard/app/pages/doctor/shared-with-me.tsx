@@ -7,7 +7,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DelegationStatusTag } from './delegations.tsx';
-import { patientNameText, personNameText } from '../common/person-name.tsx';
+import { patientNameText, personNameText } from '../common/name-text.ts';
 import { UnreadTag, useUnreadConsults } from '../messaging/consult.tsx';
 
 /** What others share with this doctor, under which condition and until when. */

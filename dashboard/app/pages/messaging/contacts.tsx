@@ -4,7 +4,7 @@ import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 type Row = OutputOf<'contact.people'>[number];

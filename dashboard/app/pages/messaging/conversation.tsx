@@ -5,7 +5,7 @@ import { useCall, type CallState } from '../../state/use-call.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { MessageForm } from './message-form.tsx';

@@ -9,7 +9,7 @@ import { t } from '../../i18n/translate.ts';
 import { actorText, auditEntryText } from './audit-text.ts';
 import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 interface AuditEntryProof {
   row: AuditEntryView;

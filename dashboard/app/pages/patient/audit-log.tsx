@@ -23,7 +23,7 @@ import { t } from '../../i18n/translate.ts';
 import { auditEntryText, isViewingEntry } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 
 type Filter = 'seen' | 'others' | 'all';

@@ -1,7 +1,7 @@
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
 import type { patientHomeEn } from '../../i18n/en/patient-home.ts';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 type ActKey = Extract<keyof typeof patientHomeEn, `patient.act.${string}`>;
 

@@ -8,7 +8,7 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 interface Asked {
   act: 'accept' | 'end';

@@ -20,7 +20,7 @@ import { t } from '../../i18n/translate.ts';
 import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;

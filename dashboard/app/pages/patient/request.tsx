@@ -19,7 +19,7 @@ import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 type RequestView = OutputOf<'patient.request'>;
 

@@ -8,7 +8,7 @@ import { t } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText } from '../sharing/request-details.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 export function Page() {
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);

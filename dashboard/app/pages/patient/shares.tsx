@@ -20,7 +20,7 @@ import { sharePeriodText } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { studyRow } from '../sharing/request-details.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
 import { EmergencyAccessNotice } from './home.tsx';
 

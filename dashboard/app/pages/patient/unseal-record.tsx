@@ -16,7 +16,7 @@ import type { SealedView } from '../../worker/patient/unseal.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 

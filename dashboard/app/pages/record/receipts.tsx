@@ -4,7 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OpeningReceipts, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 
 /** Who gave a share: a doctor, or the patient, whose name stands in it. */
 export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant): string =>

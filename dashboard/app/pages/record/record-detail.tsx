@@ -27,7 +27,7 @@ import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
 import { ResourceTags, resourceTitleText } from './resource-row.tsx';
 import { RecordActions } from './record-actions.tsx';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { BackLink } from './back-link.tsx';
 import { chartLocation, type ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';

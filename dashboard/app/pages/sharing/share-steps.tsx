@@ -12,7 +12,7 @@ import { dateText, partialDateText } from '../../i18n/format.ts';
 import { categoryName, categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { personNameText } from '../common/person-name.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { sharePeriodText } from './share-period.ts';
 import {
   countShareCompartments,

@@ -1,0 +1,11 @@
+import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
+import { t } from '../../i18n/translate.ts';
+
+/** `FAMILY NAME, Given`; the first digits of the account when nobody said. */
+export const patientNameText = ({ name }: PatientIdentityView, id: string): string =>
+  personNameText(name, id);
+
+/** Somebody by name, or by the first digits of the account when the name is not known here. */
+export const personNameText = (name: string, id: string): string => (name === '' ? unnamed(id) : name);
+
+const unnamed = (id: string): string => t('clinical.unnamed', { id: id.slice(0, 8) });
