@@ -5,7 +5,7 @@ import type { Clock } from '../runtime/clock.ts';
 import type { SnapshotOffer, SnapshotSync } from './snapshot-sync.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
-import { SNAPSHOT_CHUNK_WEIGHT_MAX } from './snapshot-server.ts';
+import { SNAPSHOT_PIECE_WEIGHT_MAX } from './snapshot-server.ts';
 
 const WATCH_MS = 500;
 /** After a look that led to nothing; twice as long each time. */
@@ -14,7 +14,7 @@ const RETRY_MS_MAX = 3_600_000;
 /** Places among the missed blocks at which their size is looked at. */
 const SAMPLES = 3;
 /** Of the disk, for a piece: its rows and its pages. */
-const CHUNK_DISK_BYTES = 3 * SNAPSHOT_CHUNK_WEIGHT_MAX;
+const PIECE_DISK_BYTES = 3 * SNAPSHOT_PIECE_WEIGHT_MAX;
 
 /** What the two ways take on the reference machine (`tests/bench/ledger/snapshot-sync.ts`); it is their ratio that counts. */
 const COSTS = {
@@ -91,7 +91,7 @@ export class LagDetector {
     const { blocksMin, blockMsMax } = this.#costs;
     const behind = newest() - application.height;
     // A state hardly shrinks: so nobody has to outline his where even this node's own would take too long.
-    const ownPieces = (): number => (application.state.tree?.weight ?? 0) / SNAPSHOT_CHUNK_WEIGHT_MAX;
+    const ownPieces = (): number => (application.state.tree?.weight ?? 0) / SNAPSHOT_PIECE_WEIGHT_MAX;
     if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownPieces()) || !application.knowsRules()) {
       if (newest() > 0) this.#tidy();
       this.#retryMs = RETRY_MS;
@@ -136,7 +136,7 @@ export class LagDetector {
         bytes += sample.bytes / SAMPLES;
       }
       if (behind * (blockMs + bytes * blockByteMs) < this.#stateMs(offer.pieces.length)) return false;
-      await requireDisk(offer.pieces.length * CHUNK_DISK_BYTES);
+      await requireDisk(offer.pieces.length * PIECE_DISK_BYTES);
       return true;
     } catch (error) {
       logger.warn({ peer: toHex(offer.by), code: errorCode(error) }, 'state-not-taken');

@@ -7,8 +7,8 @@ import type { Clock } from '../runtime/clock.ts';
 export const SNAPSHOT_PROTOCOL = '/phr/state/1.0.0';
 export const SNAPSHOT_REQUEST_BYTES_MAX = 32;
 /** What a piece weighs at most, which is about its bytes: it is made and checked in some hundredths of a second. */
-export const SNAPSHOT_CHUNK_WEIGHT_MAX = 256 * 1024;
-export const SNAPSHOT_CHUNKS_MAX = 200_000;
+export const SNAPSHOT_PIECE_WEIGHT_MAX = 256 * 1024;
+export const SNAPSHOT_PIECES_MAX = 200_000;
 export const SNAPSHOT_RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 /** A younger and smaller ledger is had from its blocks within seconds. */
 const HEIGHT_MIN = 4_096;
@@ -44,7 +44,7 @@ export interface SnapshotServerInit {
   };
 }
 
-const LIMITS = { heightMin: HEIGHT_MIN, weightMin: WEIGHT_MIN, pieceWeightMax: SNAPSHOT_CHUNK_WEIGHT_MAX };
+const LIMITS = { heightMin: HEIGHT_MIN, weightMin: WEIGHT_MIN, pieceWeightMax: SNAPSHOT_PIECE_WEIGHT_MAX };
 
 /** Gives members that have no ledger, or an old one, the state after the newest block, piece by piece, while blocks go on. */
 export class SnapshotServer {

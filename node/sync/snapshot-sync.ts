@@ -29,7 +29,7 @@ import { errorCode, type Logger } from '../runtime/logger.ts';
 import { backfillStartRow } from './backfill.ts';
 import { readValidatorSetChanges } from '../ledger/validator-set-changes.ts';
 import { StateStore } from '../ledger/state-store.ts';
-import { SNAPSHOT_CHUNKS_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
+import { SNAPSHOT_PIECES_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
 import { parseSetChanges } from '#node/api';
 
 /** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
@@ -38,9 +38,9 @@ const POLL_STEP_MS = 50;
 /** Of asking all members. */
 const ROUNDS_MAX = 5;
 /** So the next pieces are on their way while one is checked. */
-const CHUNK_CONCURRENCY = 4;
+const PIECE_CONCURRENCY = 4;
 /** A member that gives its pieces more slowly than this, after the first minute, holds nobody up: a line of 1 Mbit/s is quicker. */
-const CHUNK_MS_MAX = 2_000;
+const PIECE_MS_MAX = 2_000;
 const GRACE_PERIOD_MS = 60_000;
 
 /** The state after a certified block, as a member offers it. */
@@ -215,12 +215,12 @@ export class SnapshotSync {
         signal.throwIfAborted();
         const brought = await this.#bring(by, [head.height, number], piece, pieces[number + 1]?.from);
         rows += brought;
-        if (clock.now() > beganMs + GRACE_PERIOD_MS + onPiece() * CHUNK_MS_MAX)
+        if (clock.now() > beganMs + GRACE_PERIOD_MS + onPiece() * PIECE_MS_MAX)
           throw new DOMException('pieces', 'TimeoutError');
         await yieldToEventLoop(clock);
       }
     };
-    const workers = Array.from({ length: CHUNK_CONCURRENCY }, worker);
+    const workers = Array.from({ length: PIECE_CONCURRENCY }, worker);
     await Promise.all(workers.map((one) => one.catch((error: unknown) => failed.abort(error))));
     signal.throwIfAborted();
     return rows;
@@ -286,7 +286,7 @@ function verifySnapshotOffer(known: Known, by: Uint8Array, bytes: Uint8Array): S
   for (const change of [...known.changes, ...parseSetChanges(third)]) history.follow(change);
   const { height, stateRoot: root } = history.verifyHead(encodeHeader(decoded.header), certificate);
   if (!bodyMatchesHeader(decoded)) throw new ConsensusError('malformed', 'body');
-  const pieces = piecesOf(nodes, root, SNAPSHOT_CHUNKS_MAX);
+  const pieces = piecesOf(nodes, root, SNAPSHOT_PIECES_MAX);
   // Else rows of an earlier attempt would stay before the first piece.
   if (!equalBytes(pieces[0]?.from ?? root, new Uint8Array(root.length)))
     throw new ConsensusError('malformed', 'first piece');

@@ -107,7 +107,7 @@ export class SourceChain extends TestChain {
 export async function restartsAfterEachCrashPoint(
   source: SourceChain,
   chain: TestChain,
-  run: (parts: ReturnType<SourceChain['joining']>) => Promise<unknown>,
+  run: (parts: ReturnType<SourceChain['syncInto']>) => Promise<unknown>,
 ): Promise<TestChain[]> {
   const disks: string[] = [];
   const onPause = (): void => void disks.push(chain.copy());
