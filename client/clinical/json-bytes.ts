@@ -1,3 +1,4 @@
+/** Locates and compacts JSON values in their original bytes, so that numbers keep their written form. */
 import { RecordsError } from './records-error.ts';
 
 /** Nesting that is followed; FHIR resources stay below 20. */

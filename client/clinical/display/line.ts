@@ -1,6 +1,20 @@
+/** Builds the one-line description of a resource from its head, value and time. */
 import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
 import type { DisplayTime, ResourceDisplay, ResultFlag } from './types.ts';
 import type { DisplayMessages } from './english.ts';
+
+/**
+ * A resource in one line: about whom, standing, statement, qualifiers, value, time. `Planned: Total hip replacement
+ * (Left hip), 30-Dec-2026`; `Fetus: Heart rate: 158 beats/minute, 10-Dec-2026 08:00 UTC`.
+ */
+export function renderDisplayLine(display: ResourceDisplay, words: DisplayMessages): string {
+  const value = valuePhrase(display);
+  const head = headPhrase(display);
+  return renderPhraseInline(
+    joinPhrases([isEmptyPhrase(value) ? head : [head, ': ', value], timePhrase(display.time)]),
+    words,
+  );
+}
 
 /** `critical, high`: the worst first. */
 export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
@@ -43,17 +57,4 @@ export function headPhrase({ about, labels, statement, qualifiers, isSafe }: Res
     statement,
     isEmptyPhrase(aside) ? '' : [' (', aside, ')'],
   ];
-}
-
-/**
- * A resource in one line: about whom, standing, statement, qualifiers, value, time. `Planned: Total hip replacement
- * (Left hip), 30-Dec-2026`; `Fetus: Heart rate: 158 beats/minute, 10-Dec-2026 08:00 UTC`.
- */
-export function renderDisplayLine(display: ResourceDisplay, words: DisplayMessages): string {
-  const found = valuePhrase(display);
-  const head = headPhrase(display);
-  return renderPhraseInline(
-    joinPhrases([isEmptyPhrase(found) ? head : [head, ': ', found], timePhrase(display.time)]),
-    words,
-  );
 }

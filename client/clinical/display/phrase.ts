@@ -35,6 +35,28 @@ export function uniquePhrases(phrases: readonly Phrase[]): Phrase[] {
   return [...new Map(phrases.map((phrase) => [JSON.stringify(phrase), phrase])).values()];
 }
 
+/** A phrase in the language of these words. */
+export function renderPhrase(phrase: Phrase, words: DisplayMessages): string {
+  // The record's own words keep their direction inside a sentence from right to left (Unicode FSI, PDI).
+  if (typeof phrase === 'string')
+    return words.language === 'ar' && /\p{L}|\d/u.test(phrase) ? `\u2068${phrase}\u2069` : phrase;
+  if ('date' in phrase) return dateText(phrase.date, messageText(words.months, 1, words), phrase.after);
+  if (!('word' in phrase)) return phrase.map((part) => renderPhrase(part, words)).join('');
+  const { facts = {} } = phrase;
+  const count = facts['count'];
+  return messageText(words[phrase.word], typeof count === 'number' ? count : 0, words).replaceAll(
+    /\{(\w+)\}/g,
+    (whole, name: string) => {
+      const fact = facts[name];
+      return fact === undefined ? whole : typeof fact === 'number' ? String(fact) : renderPhrase(fact, words);
+    },
+  );
+}
+
+/** A phrase without line breaks, for lists. */
+export const renderPhraseInline = (phrase: Phrase, words: DisplayMessages): string =>
+  renderPhrase(phrase, words).replaceAll(/\s*\n\s*/g, ' ');
+
 const WRITTEN =
   /^(\d{4})(?:-(\d{2})(?:-(\d{2})(?:[T ](\d{2}:\d{2})(?::\d{2}(?:\.\d+)?)?\s*(Z|[+-]\d{2}:?\d{2})?)?)?)?$/;
 
@@ -54,28 +76,6 @@ function dateText(written: string, months: string, after = ''): string {
   return [isSameDay ? undefined : date, clock, isUtc ? 'UTC' : zone]
     .filter((part) => part !== undefined)
     .join(' ');
-}
-
-/** The same without a break, for lists. */
-export const renderPhraseInline = (phrase: Phrase, words: DisplayMessages): string =>
-  renderPhrase(phrase, words).replaceAll(/\s*\n\s*/g, ' ');
-
-/** A phrase in the language of these words. */
-export function renderPhrase(phrase: Phrase, words: DisplayMessages): string {
-  // The record's own words keep their direction inside a sentence from right to left (Unicode FSI, PDI).
-  if (typeof phrase === 'string')
-    return words.language === 'ar' && /\p{L}|\d/u.test(phrase) ? `\u2068${phrase}\u2069` : phrase;
-  if ('date' in phrase) return dateText(phrase.date, messageText(words.months, 1, words), phrase.after);
-  if (!('word' in phrase)) return phrase.map((part) => renderPhrase(part, words)).join('');
-  const { facts = {} } = phrase;
-  const count = facts['count'];
-  return messageText(words[phrase.word], typeof count === 'number' ? count : 0, words).replaceAll(
-    /\{(\w+)\}/g,
-    (whole, name: string) => {
-      const fact = facts[name];
-      return fact === undefined ? whole : typeof fact === 'number' ? String(fact) : renderPhrase(fact, words);
-    },
-  );
 }
 
 function messageText(message: DisplayMessage, count: number, { language }: DisplayMessages): string {

@@ -1,3 +1,4 @@
+/** Interprets the status and the modifier extensions of a resource, which can change its meaning. */
 import { isObject, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { firstConceptCode } from './datatypes/codeable-concept.ts';
 import type { DisplayMessageKey } from './english.ts';

@@ -1,3 +1,4 @@
+/** The views of a record (list, latest values, trends and summaries) as lines of plain text. */
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessageKey, DisplayMessages } from './english.ts';
 import { buildKeyInformation, keyInformationPhrases } from './summary/key-information.ts';

@@ -1,3 +1,4 @@
+/** Finds the patients whom a file is about, so that the user can choose whose records to import. */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ImportItem } from './import-item.ts';
 import { matchPatients } from './patient-match.ts';

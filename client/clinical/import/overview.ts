@@ -1,3 +1,4 @@
+/** Summarises what a file contains, for review before it is imported. */
 import { RecordsError, type RecordsErrorCode } from '../records-error.ts';
 import type { ImportFormat, ImportItem, RejectCode, RejectDetails } from './import-item.ts';
 import type { OpenedFile } from './open-records.ts';

@@ -1,3 +1,4 @@
+/** Handles entries of a file that delete an earlier record or mark it as entered in error. */
 import { isEnteredInError } from '../display/record-context.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { bundleEntryKey } from './fhir/bundle-entries.ts';

@@ -1,3 +1,4 @@
+/** Builds FHIR Observations from measured values. */
 import { RecordsError } from '../records-error.ts';
 import { convertUnit, ucumOf } from './units.ts';
 import {

@@ -1,3 +1,4 @@
+/** Validates a resource against the R4 definition of its type. */
 import {
   elementsOf,
   isObject,

@@ -1,3 +1,4 @@
+/** Parses and validates the resource in a write request before it is stored. */
 import { sha256, toHex, utf8 } from '#crypto';
 import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { valuesAtPath } from '../search/element-values.ts';

@@ -1,3 +1,4 @@
+/** The stored form of the entries in the gateway's queue. */
 import {
   CryptoError,
   expectBytes,

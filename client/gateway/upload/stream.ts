@@ -1,3 +1,4 @@
+/** Groups device readings into streams, and builds the Observation and the record for a part of a stream. */
 import { recordIdOf, toHex, type CID } from '#crypto';
 import {
   BLOOD_PRESSURE_PANEL,

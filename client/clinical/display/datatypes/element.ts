@@ -1,3 +1,4 @@
+/** Finds the elements at a path in a resource and turns them into phrases. */
 import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, conceptName, nonEmptyText } from './codeable-concept.ts';
 import { currentNameOf } from './person.ts';

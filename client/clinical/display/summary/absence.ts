@@ -1,3 +1,4 @@
+/** Recognises entries that state an absence, such as "no known allergies". */
 import { codingsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
 import { conceptName, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';

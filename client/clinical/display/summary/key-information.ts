@@ -89,7 +89,37 @@ export const KEY_INFORMATION_CODES: readonly string[] = [
   ...RED_CELL_ANTIBODIES,
   ...DIRECTIVES.filter((code) => /^\d/.test(code)),
 ];
-/** Many write it without a code. */
+
+const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
+
+/**
+ * Keywords that find the records with key information: types, and codes or words where a type would match half of the
+ * record. Extra matches do no harm: `buildKeyInformation` decides.
+ */
+export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
+  ...typesOf('Patient AllergyIntolerance Condition MedicationStatement MedicationRequest Medication List'),
+  ...typesOf(
+    'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
+  ),
+  ...KEY_INFORMATION_CODES.map((code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`),
+  ...'resuscitation resuscitate reanimation réanimation réanimer lata dnr dnacpr directive directives patientenverfügung'.split(
+    ' ',
+  ),
+  // A newer code status takes a directive back. `status` alone would be every answer on smoking.
+  ...'code cpr reanimatie reanimationsstatus'.split(' '),
+  ...'group groupage abo blutgruppe bloedgroep sanguin sanguineo sanguíneo'.split(' '),
+  ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
+    ' ',
+  ),
+  ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
+];
+
+/** Copies of what is shared lie in `administrative`. */
+export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
+  (category) => !['administrative', 'emergency'].includes(category),
+);
+
+/** Pregnancy is often written without a code. */
 const PREGNANT =
   /pregnan|gravid|schwanger|grossesse|enceinte|embaraz|zwanger|gravidanza|[ée]tat gestationnel/i;
 /** A pregnancy ends; what was said of one longer ago holds no more. */
@@ -338,32 +368,3 @@ export function keyInformationPhrases(group: KeyInformationGroup): Phrase[] {
     unread === 0 ? absencePhrase(group) : keyedPhrase('unread', { count: unread }),
   ].filter((phrase) => !isEmptyPhrase(phrase));
 }
-
-const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
-
-/**
- * What to open for it: by type, and by codes and words where a type would be half of the record. What is found too much
- * does no harm: `buildKeyInformation` decides.
- */
-export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
-  ...typesOf('Patient AllergyIntolerance Condition MedicationStatement MedicationRequest Medication List'),
-  ...typesOf(
-    'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
-  ),
-  ...KEY_INFORMATION_CODES.map((code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`),
-  ...'resuscitation resuscitate reanimation réanimation réanimer lata dnr dnacpr directive directives patientenverfügung'.split(
-    ' ',
-  ),
-  // A newer code status takes a directive back. `status` alone would be every answer on smoking.
-  ...'code cpr reanimatie reanimationsstatus'.split(' '),
-  ...'group groupage abo blutgruppe bloedgroep sanguin sanguineo sanguíneo'.split(' '),
-  ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
-    ' ',
-  ),
-  ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
-];
-
-/** Copies of what is shared lie in `administrative`. */
-export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
-  (category) => !['administrative', 'emergency'].includes(category),
-);

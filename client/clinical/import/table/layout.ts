@@ -1,3 +1,4 @@
+/** Infers the meaning and format of a table's columns from its header and first rows. */
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
 import {
   inferDecimalMark,

@@ -52,7 +52,18 @@ export interface CellQuantity {
   readonly unit?: string;
 }
 
-/** A quantity in a unit and its part, as one in the part. */
+/** Units that people write in two parts, `11 st 3 lb`: the smaller one, and how many of it make the larger. */
+const MINOR_UNITS: Readonly<Record<string, readonly [string, number]>> = {
+  '[stone_av]': ['[lb_av]', 14],
+  '[lb_av]': ['[oz_av]', 16],
+  '[ft_i]': ['[in_i]', 12],
+};
+
+/** The unit in which people write what is left of a whole number of this one; undefined when they do not. */
+export const minorUnit = (ucum: string): readonly [string, number] | undefined =>
+  Object.hasOwn(MINOR_UNITS, ucum) ? MINOR_UNITS[ucum] : undefined;
+
+/** A quantity written in two units, converted to the smaller one. */
 function inParts(cell: string): CellQuantity | undefined {
   const [, whole = '', unit = '', rest = '', restUnit = ''] =
     IN_PARTS.exec(cell.replaceAll('’', "'").replaceAll(/''|”/g, '"')) ?? [];
@@ -119,14 +130,3 @@ export function inferUnit(
   );
   return possible.length > 0 && fitting.length === 1 ? fitting[0] : undefined;
 }
-
-/** Units that people write in two parts, `11 st 3 lb`: the smaller one, and how many of it make the larger. */
-const PARTS: Readonly<Record<string, readonly [string, number]>> = {
-  '[stone_av]': ['[lb_av]', 14],
-  '[lb_av]': ['[oz_av]', 16],
-  '[ft_i]': ['[in_i]', 12],
-};
-
-/** The unit in which people write what is left of a whole number of this one; undefined when they do not. */
-export const minorUnit = (ucum: string): readonly [string, number] | undefined =>
-  Object.hasOwn(PARTS, ucum) ? PARTS[ucum] : undefined;
