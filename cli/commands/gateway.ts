@@ -86,11 +86,11 @@ async function run(args: CommandArgs): Promise<ExitCode> {
   const port = numberOption(values, 'port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
   const place = { ...(await gatewayStore(args)), members: textOption(values, 'members') };
   const backend = await loadNativeBackend();
-  const { homes, leftOut } = await openEnrolments({ ...place, backend });
+  const { enrolments, leftOut } = await openEnrolments({ ...place, backend });
   const say = (event: string, facts: object): void => io.err(`${JSON.stringify({ event, ...facts })}\n`);
   for (const { name, error } of leftOut) say('left-out', { enrolment: name, ...failureLogFields(error) });
   const gateway = new Gateway({
-    homes,
+    enrolments,
     leftOut: leftOut.map(({ name }) => name),
     backend,
     port,
@@ -103,8 +103,8 @@ async function run(args: CommandArgs): Promise<ExitCode> {
     onFailure: (error, enrolment) => say('failure', { enrolment, ...failureLogFields(error) }),
   });
   const opened = await gateway.start();
-  const enrolments = homes.map(({ name }) => name);
-  io.out(`${JSON.stringify({ event: 'started', port: opened, enrolments })}\n`);
+  const names = enrolments.map(({ name }) => name);
+  io.out(`${JSON.stringify({ event: 'started', port: opened, enrolments: names })}\n`);
   try {
     await whenAborted(io.signal);
     return gateway.leftOut.length === 0 ? EXIT.ok : EXIT.degraded;

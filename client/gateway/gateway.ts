@@ -42,7 +42,7 @@ const RETRY_MS_MAX = 60_000;
 
 export interface GatewayInit {
   /** Of one network; the first one's directory of the gateway holds the queue. */
-  readonly homes: readonly GatewayEnrolment[];
+  readonly enrolments: readonly GatewayEnrolment[];
   /** Enrolments that are there and did not open: what the queue has of them is kept. */
   readonly leftOut?: readonly string[];
   readonly backend: Backend;
@@ -115,8 +115,8 @@ export class Gateway {
 
   /** @throws GatewayError `not-enrolled`, `already-running`, `queue-failed`, `transport-insecure` */
   constructor(init: GatewayInit) {
-    const { homes, port, mqttUrl, leftOut = [] } = init;
-    const [first] = homes;
+    const { enrolments, port, mqttUrl, leftOut = [] } = init;
+    const [first] = enrolments;
     if (first === undefined) throw new GatewayError('not-enrolled');
     this.#directory = first.gatewayDirectory;
     this.#file = new QueueDatabase(join(this.#directory, QUEUE_FILE));
@@ -137,7 +137,7 @@ export class Gateway {
       ...(onAnchored === undefined ? {} : { onAnchored }),
     };
     this.#laneOf = (enrolment) => new GatewayLane({ enrolment, ...shared });
-    this.#lanes = new Map(homes.map((enrolment) => [enrolment.name, this.#laneOf(enrolment)]));
+    this.#lanes = new Map(enrolments.map((enrolment) => [enrolment.name, this.#laneOf(enrolment)]));
     this.#dropKeyless(leftOut);
     this.#watch = this.#watchOf(init, first.genesis);
     this.#intake = new Intake({ file: this.#file, now: () => this.#clock.now() });

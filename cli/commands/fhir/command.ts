@@ -133,19 +133,19 @@ async function enrolledAccount({ values, io }: CommandArgs) {
   const passphrase = await obtainPassphrase({ values, io }, { label: 'Passphrase of the gateway' });
   const backend = await loadNativeBackend();
   const members = textOption(values, 'members');
-  const { homes, leftOut } = await openEnrolments({ backend, directory, passphrase, members });
+  const { enrolments, leftOut } = await openEnrolments({ backend, directory, passphrase, members });
   const ended = listEnrolments(directory).flatMap(({ name, isWithdrawn }) => (isWithdrawn ? name : []));
   for (const { name, error } of leftOut)
     io.err(`${JSON.stringify({ event: 'left-out', enrolment: name, code: loggableErrorCode(error) })}\n`);
-  const enrolments = homes
+  const patients = enrolments
     .filter(({ name }) => !ended.includes(name))
-    .map((home) => ({
-      number: home.name,
-      patient: home.patient,
-      client: createGatewayClient(home, backend),
+    .map((enrolment) => ({
+      number: enrolment.name,
+      patient: enrolment.patient,
+      client: createGatewayClient(enrolment, backend),
     }));
   return {
-    account: new EnrolledAccount(enrolments, textOption(values, 'number-system')),
+    account: new EnrolledAccount(patients, textOption(values, 'number-system')),
     scopes: ENROLLED_SCOPES,
   };
 }

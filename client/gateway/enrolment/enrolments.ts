@@ -43,25 +43,25 @@ export async function openEnrolments(init: {
   readonly directory: string;
   readonly passphrase: string;
   readonly members?: string | undefined;
-}): Promise<{ homes: GatewayEnrolment[]; leftOut: { name: string; error: Error }[] }> {
-  const homes: GatewayEnrolment[] = [];
+}): Promise<{ enrolments: GatewayEnrolment[]; leftOut: { name: string; error: Error }[] }> {
+  const enrolments: GatewayEnrolment[] = [];
   const leftOut: { name: string; error: Error }[] = [];
   for (const name of enrolmentNames(init.directory)) {
     try {
-      if (homes.length >= ENROLMENTS_MAX)
+      if (enrolments.length >= ENROLMENTS_MAX)
         throw new GatewayError('sources-full', { enrolmentsMax: ENROLMENTS_MAX });
       const enrolment = await openGatewayEnrolment({ ...init, name });
       // Times of blocks set the clock for all lanes: they come from one network.
-      if (homes[0] !== undefined && !equalBytes(homes[0].genesis, enrolment.genesis))
+      if (enrolments[0] !== undefined && !equalBytes(enrolments[0].genesis, enrolment.genesis))
         throw new GatewayError('other-network', { enrolment: name });
-      homes.push(enrolment);
+      enrolments.push(enrolment);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       leftOut.push({ name, error });
     }
   }
-  if (homes.length === 0) throw leftOut[0]?.error ?? new GatewayError('not-enrolled');
-  return { homes, leftOut };
+  if (enrolments.length === 0) throw leftOut[0]?.error ?? new GatewayError('not-enrolled');
+  return { enrolments, leftOut };
 }
 
 /** What a withdrawal came to. */

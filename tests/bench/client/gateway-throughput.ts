@@ -89,14 +89,14 @@ const devnet = await GatewayDevnet.open('bench-gateway', 27_000);
 try {
   await devnet.enrolGateway();
   const init = { backend: devnet.backend, directory: devnet.home, passphrase: DEVNET_GATEWAY_PASSPHRASE };
-  const home = await openGatewayEnrolment(init);
-  const secrets = new SourceSecrets(home.keys.root);
+  const enrolment = await openGatewayEnrolment(init);
+  const secrets = new SourceSecrets(enrolment.keys.root);
   const screen = new Screen(await devnet.admitDoctor(), devnet.maria.keys.id);
   const watched = new Set<string>();
   let delays: number[] = [];
   let objects = 0;
   const gateway = new Gateway({
-    homes: [home],
+    enrolments: [enrolment],
     backend: devnet.backend,
     port: devnet.gatewayPort,
     segmentMs: segmentSeconds * 1000,

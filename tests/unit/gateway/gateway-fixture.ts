@@ -80,7 +80,7 @@ export class GatewayFixture {
     const send = this.network.fetchOf();
     const { backend } = this.network;
     const gateway = new Gateway({
-      homes: [this.enrolment, ...[...this.others.values()].map(({ enrolment }) => enrolment)],
+      enrolments: [this.enrolment, ...[...this.others.values()].map(({ enrolment }) => enrolment)],
       open: (name) =>
         openGatewayEnrolment({
           backend,

@@ -42,12 +42,12 @@ const connect = (): void => {
 };
 /** As at the start of "phr gateway run". */
 const restarted = async (): Promise<{ gateway: Gateway; url: string }> => {
-  const { homes, leftOut } = await openEnrolments({
+  const { enrolments, leftOut } = await openEnrolments({
     backend: fixture.network.backend,
     directory: fixture.directory,
     passphrase: GATEWAY_FIXTURE_PASSPHRASE,
   });
-  return await fixture.gateway({ homes, leftOut: leftOut.map(({ name }) => name) });
+  return await fixture.gateway({ enrolments, leftOut: leftOut.map(({ name }) => name) });
 };
 
 describe('an enrolment that is new', () => {

@@ -128,16 +128,16 @@ describe('a gateway of several patients', () => {
       directory: fixture.directory,
       passphrase: GATEWAY_FIXTURE_PASSPHRASE,
     };
-    const { homes, leftOut } = await openEnrolments(init);
-    expect(homes.map(({ name }) => name)).toEqual(['default', 'bed-2', 'bed-3']);
+    const { enrolments, leftOut } = await openEnrolments(init);
+    expect(enrolments.map(({ name }) => name)).toEqual(['default', 'bed-2', 'bed-3']);
     expect(leftOut).toEqual([]);
-    expect(new Set(homes.map(({ keys }) => toHex(keys.id))).size).toBe(3);
+    expect(new Set(enrolments.map(({ keys }) => toHex(keys.id))).size).toBe(3);
     const file = join(fixture.directory, 'enrolments', 'bed-2', 'gateway.json');
     const sound = readFileSync(file);
     expect(sound.includes(Buffer.from(other('bed-2').enrolment.keys.root))).toBe(false);
     writeFileSync(file, '{}');
     const after = await openEnrolments(init);
-    expect(after.homes.map(({ name }) => name)).toEqual(['default', 'bed-3']);
+    expect(after.enrolments.map(({ name }) => name)).toEqual(['default', 'bed-3']);
     expect(after.leftOut).toMatchObject([{ name: 'bed-2', error: { code: 'disk-damaged' } }]);
     writeFileSync(file, sound);
     await expect(openEnrolments({ ...init, passphrase: 'not this one' })).rejects.toMatchObject({

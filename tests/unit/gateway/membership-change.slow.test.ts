@@ -21,8 +21,8 @@ it('a gateway takes the fingerprint of changed members once, and remembers them 
   /** Starts the gateway from its files, gives it a reading, and waits for the expected status. */
   const run = async (source: string, members: string | undefined, status: object): Promise<void> => {
     const place = { backend: network.backend, directory, passphrase: GATEWAY_FIXTURE_PASSPHRASE };
-    const { homes } = await openEnrolments({ ...place, members });
-    const { gateway, url } = await fixture.gateway({ homes });
+    const { enrolments } = await openEnrolments({ ...place, members });
+    const { gateway, url } = await fixture.gateway({ enrolments });
     expect((await fixture.post(url, source, pulseReadings(1, 1, network.timeMs - 60_000))).status).toBe(200);
     gateway.segment();
     await until(() => expect(gateway.status()).toMatchObject(status));
