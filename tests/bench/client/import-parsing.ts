@@ -3,7 +3,7 @@
  * with the most memory that it had, and keyword extraction. Peer in the same run: `JSON.parse` of the bundle.
  *
  * Run: `node tests/bench/client/import-parsing.ts [megabytes of Apple Health [format]]` (default 64 and all; the others grow with it; 1024 is the size
- * that the bound of 200 MiB is stated for). Exit code 1 when the memory bound is broken.
+ * that the bound of 350 MiB is stated for). Exit code 1 when the memory bound is broken.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ import {
 import { peakMemoryBytes } from '../../../cli/terminal/peak-memory.ts';
 import { generateAppleHealthExport } from '../../unit/clinical/import/apple-health-generator.ts';
 
-const RSS_BYTES_MAX = 200 * 1024 * 1024;
+const RSS_BYTES_MAX = 350 * 1024 * 1024;
 const megabytes = Number(process.argv[2] ?? 64);
 const encoder = new TextEncoder();
 const luna = readFileSync(

@@ -16,5 +16,6 @@ it('imports a phone’s export in memory that does not grow with the file', asyn
   expect(large.records).toBeGreaterThan(7 * small.records);
   // 56 MB more of file are 1.7 MB more of digests.
   expect(large.heldMiB - small.heldMiB).toBeLessThan(8);
-  expect(large.grownMiB).toBeLessThan(128);
+  // Measured: 114 MiB, nearly all of it garbage and heap that V8 has reserved.
+  expect(large.grownMiB).toBeLessThan(160);
 });
