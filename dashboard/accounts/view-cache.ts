@@ -1,6 +1,7 @@
-import { mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
+import type { DatabaseSync } from 'node:sqlite';
+import { inTransaction, openDatabase } from '../sqlite.ts';
 
 /** Of one person: the oldest go first. */
 const PERSON_BYTES_MAX = 4 * 1024 * 1024;
@@ -30,7 +31,6 @@ export class EncryptedViewCache {
   /** @param accountsFile beside which they lie, in a file of their own; in memory when there is none */
   constructor(accountsFile: string | undefined) {
     const file = accountsFile === undefined ? ':memory:' : join(dirname(accountsFile), 'views.sqlite');
-    if (accountsFile !== undefined) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
     try {
       this.#database = open(file);
     } catch {
@@ -48,8 +48,7 @@ export class EncryptedViewCache {
   }
 
   keep(person: Uint8Array, view: Uint8Array, box: Uint8Array, nowMs: number): void {
-    this.#database.exec('BEGIN IMMEDIATE');
-    try {
+    inTransaction(this.#database, () => {
       this.#run('DELETE FROM views WHERE kept < ?', nowMs - KEPT_MS);
       this.#run('INSERT OR REPLACE INTO views VALUES (?, ?, ?, ?)', person, view, nowMs, box);
       this.#run(
@@ -64,11 +63,7 @@ export class EncryptedViewCache {
       );
       while (this.#bytes() > ALL_BYTES_MAX)
         this.#run('DELETE FROM views WHERE rowid IN (SELECT rowid FROM views ORDER BY kept LIMIT 64)');
-      this.#database.exec('COMMIT');
-    } catch (error) {
-      this.#database.exec('ROLLBACK');
-      throw error;
-    }
+    });
   }
 
   close(): void {
@@ -87,8 +82,7 @@ export class EncryptedViewCache {
 }
 
 function open(file: string): DatabaseSync {
-  const database = new DatabaseSync(file, { timeout: 5_000 });
-  database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON');
+  const database = openDatabase(file, 'NORMAL');
   database.exec(SCHEMA);
   return database;
 }

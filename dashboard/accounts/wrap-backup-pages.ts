@@ -1,4 +1,4 @@
-import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite';
+import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import {
   decode,
   encode,
@@ -11,6 +11,7 @@ import {
 } from '#crypto';
 import { HARDENED_WRAPS_MAX } from '#node/api';
 import type { PeerBackupSource } from '#node/services';
+import { blob, inTransaction } from '../sqlite.ts';
 
 /** Beside the tables of the first release: when the wraps on each page were changed last. */
 const REVISIONS =
@@ -80,8 +81,7 @@ export class WrapBackupPages implements PeerBackupSource {
   merge(page: number, revision: number, bytes: Uint8Array): void {
     const rows = expectList(decode(bytes, PAGE_BYTES_MAX), 0, ROWS_MAX, 'page').map(wrapOf);
     const database = this.#database;
-    database.exec('BEGIN IMMEDIATE');
-    try {
+    inTransaction(database, () => {
       // What the page lacks was removed, unless it is younger than the page.
       const old = database.prepare(`SELECT lookup FROM wraps WHERE ${ON_PAGE} AND created <= ?`);
       for (const row of old.all(...boundsOf(page), revision)) {
@@ -100,11 +100,7 @@ export class WrapBackupPages implements PeerBackupSource {
       database.prepare('INSERT OR REPLACE INTO pages VALUES (?, ?)').run(page, revision);
       // The others have to have that as well.
       if (isYounger !== undefined) this.changed(Uint8Array.of(page));
-      database.exec('COMMIT');
-    } catch (error) {
-      if (database.isTransaction) database.exec('ROLLBACK');
-      throw error;
-    }
+    });
   }
 
   /** Pages that nobody keeps yet begin here: those of an earlier release, and what was changed meanwhile. */
@@ -146,8 +142,4 @@ function wrapOf(value: unknown) {
       return { lookup: expectBytes(lookup, 32, 'door'), box: expectBytesUpTo(box, FIELD_BYTES_MAX, 'door') };
     }),
   };
-}
-
-function blob(value: SQLOutputValue | undefined): Uint8Array {
-  return value instanceof Uint8Array ? value : new Uint8Array();
 }

@@ -1,9 +1,8 @@
-import { mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { DatabaseSync, type SQLOutputValue } from 'node:sqlite';
+import type { DatabaseSync, SQLOutputValue } from 'node:sqlite';
 import { DOMAIN, encode, kdf, utf8 } from '#crypto';
 import type { WrapKind } from '#node/api';
 import { DashboardError } from '../options.ts';
+import { blob, inTransaction, openDatabase, truncateLog } from '../sqlite.ts';
 import { WrapBackupPages } from './wrap-backup-pages.ts';
 
 /** A passphrase, a recovery code, and a passkey for each of a person's devices. */
@@ -12,7 +11,6 @@ export const WRAPS_PER_PERSON_MAX = 16;
 export const WRAPS_MAX = 1_000_000;
 
 const SCHEMA_VERSION = 1;
-const BUSY_TIMEOUT_MS = 5_000;
 /** What a box of 64 sealed bytes looks like: nonce, commitment, ciphertext with its tag. */
 const DECOY = { nonce: 24, commitment: 32, box: 80 } as const;
 
@@ -82,15 +80,13 @@ export class WrapStore {
    */
   constructor(file: string, random: Uint8Array, now: () => number = Date.now) {
     try {
-      if (file !== ':memory:') mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-      this.#database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
-      this.#database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON');
+      this.#database = openDatabase(file, 'FULL');
       this.#database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
       this.#decoyKey = this.#prepare(random);
       this.#database.exec(HARDENED_WRAPS);
       this.pages = new WrapBackupPages(this.#database, now);
       // What was removed while a backup was reading is still in the log.
-      this.#scrub();
+      truncateLog(this.#database);
     } catch (cause) {
       if (cause instanceof DashboardError) throw cause;
       throw new DashboardError('accounts-failed', 'The store of accounts can not be opened.', { cause });
@@ -107,7 +103,7 @@ export class WrapStore {
     nowMs: number,
     hardened: readonly StoredHardenedWrap[] = [],
   ): 'kept' | 'taken' | 'full' {
-    const outcome = this.#transaction(() => {
+    const outcome = inTransaction(this.#database, () => {
       const known = [wrap.lookup, ...hardened.map(({ lookup }) => this.#wrapOf(lookup))];
       const owners = known
         .map((id) => this.#get('SELECT person FROM wraps WHERE lookup = ?', id))
@@ -124,7 +120,7 @@ export class WrapStore {
       this.#putHardenedWraps(wrap.lookup, hardened);
       return 'kept';
     });
-    if (outcome === 'kept') this.#scrub();
+    if (outcome === 'kept') truncateLog(this.#database);
     return outcome;
   }
 
@@ -142,7 +138,7 @@ export class WrapStore {
 
   /** Sets the hardened wraps of an existing wrap. */
   addHardenedWraps(wrap: Uint8Array, hardened: readonly StoredHardenedWrap[]): void {
-    this.#transaction(() => {
+    inTransaction(this.#database, () => {
       if (this.#get('SELECT 1 FROM wraps WHERE lookup = ?', wrap) !== undefined)
         this.#putHardenedWraps(wrap, hardened);
     });
@@ -178,13 +174,14 @@ export class WrapStore {
 
   /** Removes a wrap of this person; another's, or none, stays as it is. @returns whether there was one */
   remove(person: Uint8Array, lookup: Uint8Array): boolean {
-    const isGone = this.#transaction(() => {
+    const isGone = inTransaction(this.#database, () => {
       const gone = this.#database.prepare('DELETE FROM wraps WHERE lookup = ? AND person = ?');
       const isHers = Number(gone.run(lookup, person).changes) > 0;
       if (isHers) this.#putHardenedWraps(lookup, []);
       return isHers;
     });
-    if (isGone) this.#scrub();
+    // A removed box still opens for whoever guesses its passphrase.
+    if (isGone) truncateLog(this.#database);
     return isGone;
   }
 
@@ -218,15 +215,6 @@ export class WrapStore {
     this.#database.close();
   }
 
-  /**
-   * A removed box opens for who guesses its passphrase: it leaves the file by `secure_delete`, and the log by this, unless a
-   * backup reads at this moment; then with the next removal or start.
-   */
-  #scrub(): void {
-    this.#database.exec('PRAGMA busy_timeout = 0; PRAGMA wal_checkpoint(TRUNCATE)');
-    this.#database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
-  }
-
   #isFull(person: Uint8Array): boolean {
     const count = (row: Record<string, SQLOutputValue> | undefined): number => Number(row?.['n'] ?? 0);
     if (
@@ -241,7 +229,7 @@ export class WrapStore {
   #prepare(random: Uint8Array): Uint8Array {
     const version = Number(this.#get('PRAGMA user_version')?.['user_version'] ?? 0);
     if (version === 0) {
-      this.#transaction(() => {
+      inTransaction(this.#database, () => {
         this.#database.exec(`${SCHEMA} PRAGMA user_version = ${SCHEMA_VERSION}`);
         this.#database.prepare('INSERT INTO meta VALUES (?, ?)').run('decoy', random);
       });
@@ -254,20 +242,4 @@ export class WrapStore {
   #get(sql: string, ...values: Uint8Array[]): Record<string, SQLOutputValue> | undefined {
     return this.#database.prepare(sql).get(...values);
   }
-
-  #transaction<T>(work: () => T): T {
-    this.#database.exec('BEGIN IMMEDIATE');
-    try {
-      const result = work();
-      this.#database.exec('COMMIT');
-      return result;
-    } catch (error) {
-      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
-      throw error;
-    }
-  }
-}
-
-function blob(value: SQLOutputValue | undefined): Uint8Array {
-  return value instanceof Uint8Array ? value : new Uint8Array();
 }

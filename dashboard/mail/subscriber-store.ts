@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
-import { DatabaseSync, type SQLOutputValue } from 'node:sqlite';
+import type { DatabaseSync } from 'node:sqlite';
 import { concatBytes, decode, encode, expectList, expectText, utf8 } from '#crypto';
 import { MAIL_LANGUAGES, MAIL_TOPICS, type MailLanguage, type MailTopic } from '#node/api';
 import type { NodeServices } from '#node/services';
+import { blob, inTransaction, openDatabase, truncateLog } from '../sqlite.ts';
 
-const BUSY_TIMEOUT_MS = 5_000;
 const ENTRY_BYTES_MAX = 1024;
 const CONTEXT = utf8('mail');
 
@@ -48,7 +48,7 @@ export class SubscriberStore {
 
   /** @param file of the accounts, or `:memory:` */
   constructor(file: string, boxes: NodeServices['selfSealer']) {
-    this.#database = open(file);
+    this.#database = openDatabase(file, 'FULL');
     this.#database.exec(SCHEMA);
     this.#boxes = boxes;
   }
@@ -56,10 +56,10 @@ export class SubscriberStore {
   /** Without a mail server an address is of no use, and nobody would see to it that it goes with its account. */
   static forgetAll(file: string): void {
     if (!existsSync(file)) return;
-    const database = open(file);
+    const database = openDatabase(file, 'FULL');
     const isThere = database.prepare(`SELECT 1 FROM sqlite_schema WHERE name = 'mail'`).get() !== undefined;
     if (isThere) database.exec('DROP TABLE mail; DROP TABLE IF EXISTS mail_height');
-    if (isThere) scrub(database);
+    if (isThere) truncateLog(database);
     database.close();
   }
 
@@ -91,12 +91,12 @@ export class SubscriberStore {
          ON CONFLICT (person) DO UPDATE SET box = excluded.box, topics = excluded.topics`,
       )
       .run(person, box, Number(isOffice), bitsOf(topics));
-    scrub(this.#database);
+    truncateLog(this.#database);
   }
 
   forget(person: Uint8Array): void {
     const gone = this.#database.prepare('DELETE FROM mail WHERE person = ?').run(person);
-    if (Number(gone.changes) > 0) scrub(this.#database);
+    if (Number(gone.changes) > 0) truncateLog(this.#database);
   }
 
   people(): Uint8Array[] {
@@ -121,17 +121,17 @@ export class SubscriberStore {
     height: number,
     found: readonly { topic: MailTopic | 'alert'; people: readonly Uint8Array[]; isForOffice: boolean }[],
   ): void {
-    this.#database.exec('BEGIN IMMEDIATE');
-    for (const { topic, people, isForOffice } of found) {
-      const column = topic === 'emergency' || topic === 'alert' ? 'urgent' : 'news';
-      // Silence counts as consent, so an alert goes to every address, whatever topics were chosen.
-      const isWanted = topic === 'alert' ? 'TRUE' : `topics & ${bitsOf([topic])} != 0`;
-      const one = `UPDATE mail SET ${column} = ${column} + 1 WHERE ${isWanted}`;
-      for (const person of people) this.#database.prepare(`${one} AND person = ?`).run(person);
-      if (isForOffice) this.#database.prepare(`${one} AND office = 1`).run();
-    }
-    this.#database.prepare('INSERT OR REPLACE INTO mail_height VALUES (1, ?)').run(height);
-    this.#database.exec('COMMIT');
+    inTransaction(this.#database, () => {
+      for (const { topic, people, isForOffice } of found) {
+        const column = topic === 'emergency' || topic === 'alert' ? 'urgent' : 'news';
+        // Silence counts as consent, so an alert goes to every address, whatever topics were chosen.
+        const isWanted = topic === 'alert' ? 'TRUE' : `topics & ${bitsOf([topic])} != 0`;
+        const one = `UPDATE mail SET ${column} = ${column} + 1 WHERE ${isWanted}`;
+        for (const person of people) this.#database.prepare(`${one} AND person = ?`).run(person);
+        if (isForOffice) this.#database.prepare(`${one} AND office = 1`).run();
+      }
+      this.#database.prepare('INSERT OR REPLACE INTO mail_height VALUES (1, ?)').run(height);
+    });
   }
 
   /** Whom to tell now: of what is urgent, and of the rest who was told nothing since `sinceMs`. */
@@ -166,18 +166,3 @@ export class SubscriberStore {
     this.#database.close();
   }
 }
-
-function open(file: string): DatabaseSync {
-  const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
-  database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON');
-  return database;
-}
-
-/** What was removed is still in the log, unless that is emptied; when a backup reads just now, with the next removal. */
-function scrub(database: DatabaseSync): void {
-  database.exec('PRAGMA busy_timeout = 0; PRAGMA wal_checkpoint(TRUNCATE)');
-  database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
-}
-
-const blob = (value: SQLOutputValue | undefined): Uint8Array =>
-  value instanceof Uint8Array ? value : new Uint8Array();
