@@ -17,6 +17,11 @@ import { blob, inTransaction } from '../sqlite.ts';
 const REVISIONS =
   'CREATE TABLE IF NOT EXISTS pages (page INTEGER PRIMARY KEY, revision INTEGER NOT NULL) STRICT';
 const PAGE_BYTES_MAX = 7 * 1024 * 1024;
+/** A page of this size takes nothing more. The rest is room for the largest wrap that the API accepts, and for sealing. */
+const PAGE_FULL_BYTES = PAGE_BYTES_MAX - 512 * 1024;
+/** Upper bounds of what a wrap and a hardened wrap take on a page, besides their boxes and the label. */
+const WRAP_OVERHEAD_BYTES = 160;
+const HARDENED_OVERHEAD_BYTES = 50;
 const FIELD_BYTES_MAX = 4096;
 const ROWS_MAX = 100_000;
 /** The first byte of its id says on which page a wrap is. */
@@ -52,6 +57,16 @@ export class WrapBackupPages implements PeerBackupSource {
     if (this.#early === undefined) this.#raise(page);
     else this.#early.add(page);
     this.#onChange();
+  }
+
+  /** Whether the page of this wrap may grow. Accounts choose their ids, and a page that is too large cannot be backed up. */
+  hasRoomFor(lookup: Uint8Array): boolean {
+    const size = this.#database.prepare(
+      `SELECT total(length(box) + length(label) + ${WRAP_OVERHEAD_BYTES} + (
+         SELECT total(length(box) + ${HARDENED_OVERHEAD_BYTES}) FROM doors WHERE wrap = wraps.lookup
+       )) AS bytes FROM wraps WHERE ${ON_PAGE}`,
+    );
+    return Number(size.get(...boundsOf(lookup[0] ?? 0))?.['bytes']) < PAGE_FULL_BYTES;
   }
 
   revisionOf(page: number): number {

@@ -109,11 +109,13 @@ export class WrapStore {
         .map((id) => this.#get('SELECT person FROM wraps WHERE lookup = ?', id))
         .filter((row) => row !== undefined);
       if (owners.some((owner) => !Buffer.from(person).equals(blob(owner['person'])))) return 'taken';
-      for (const id of known) {
-        const legacy = this.#database.prepare(`DELETE FROM wraps WHERE lookup = ? AND ${IS_LEGACY}`);
-        if (Number(legacy.run(id).changes) > 0) this.pages.changed(id);
+      const replaced = known.filter((id) => (id === wrap.lookup ? this.#has(id) : this.#has(id, IS_LEGACY)));
+      if (replaced.length === 0 && this.#isFull(person)) return 'full';
+      if (!this.pages.hasRoomFor(wrap.lookup)) return 'full';
+      for (const id of replaced) {
+        this.#database.prepare('DELETE FROM wraps WHERE lookup = ?').run(id);
+        this.pages.changed(id);
       }
-      if (owners.length === 0 && this.#isFull(person)) return 'full';
       this.#database
         .prepare('INSERT OR REPLACE INTO wraps VALUES (?, ?, ?, ?, ?, ?)')
         .run(wrap.lookup, person, wrap.kind, wrap.box, wrap.label, nowMs);
@@ -130,18 +132,29 @@ export class WrapStore {
     return this.#hasLegacy;
   }
 
-  /** Up to `limit` legacy wraps that have not been hardened yet. */
+  /** Up to `limit` legacy wraps that have not been hardened yet, except those whose backup page is full. */
   listLegacy(limit: number): StoredHardenedWrap[] {
-    const rows = this.#database.prepare(`SELECT lookup, box FROM wraps WHERE ${IS_UNHARDENED} LIMIT ?`);
-    return rows.all(limit).map((row) => ({ lookup: blob(row['lookup']), box: blob(row['box']) }));
+    const rows = this.#database.prepare(`SELECT lookup, box FROM wraps WHERE ${IS_UNHARDENED}`);
+    const hasRoom = new Map<number | undefined, boolean>();
+    const found: StoredHardenedWrap[] = [];
+    for (const row of rows.iterate()) {
+      const lookup = blob(row['lookup']);
+      if (!hasRoom.has(lookup[0])) hasRoom.set(lookup[0], this.pages.hasRoomFor(lookup));
+      if (hasRoom.get(lookup[0]) === true) found.push({ lookup, box: blob(row['box']) });
+      if (found.length === limit) break;
+    }
+    return found;
   }
 
-  /** Sets the hardened wraps of an existing wrap. */
+  /** Sets the hardened wraps of an existing wrap, unless its backup page is full. */
   addHardenedWraps(wrap: Uint8Array, hardened: readonly StoredHardenedWrap[]): void {
     inTransaction(this.#database, () => {
-      if (this.#get('SELECT 1 FROM wraps WHERE lookup = ?', wrap) !== undefined)
-        this.#putHardenedWraps(wrap, hardened);
+      if (this.#has(wrap) && this.pages.hasRoomFor(wrap)) this.#putHardenedWraps(wrap, hardened);
     });
+  }
+
+  #has(lookup: Uint8Array, condition = 'TRUE'): boolean {
+    return this.#get(`SELECT 1 FROM wraps WHERE lookup = ? AND ${condition}`, lookup) !== undefined;
   }
 
   #putHardenedWraps(wrap: Uint8Array, hardened: readonly StoredHardenedWrap[]): void {

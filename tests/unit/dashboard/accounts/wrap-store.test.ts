@@ -127,3 +127,46 @@ it('restores a backup page with as many hardened wraps as a request may have', (
   restored.pages.merge(page, store.pages.revisionOf(page), store.pages.read(page));
   expect(restored.find(hardened.at(-1).lookup)).toEqual({ box, isKnown: true });
 });
+
+describe('the limits of the store', () => {
+  const onPage = (page: number, name: string) => Uint8Array.of(page, ...idOf(name).subarray(1));
+  const largestBox = new Uint8Array(ACCOUNT_BOX_BYTES_MAX);
+  const mostHardened = (name: string) =>
+    Array.from({ length: HARDENED_WRAPS_MAX }, (_, i) => ({ lookup: idOf(`${name} ${i}`), box: largestBox }));
+
+  it('lets no backup page grow beyond what can be restored', () => {
+    const store = open();
+    const legacy = { ...wrapOf('legacy'), lookup: onPage(7, 'legacy') };
+    store.put(idOf('maria'), legacy, 1);
+    const outcomes = Array.from({ length: 2 * WRAPS_PER_PERSON_MAX }, (_, i) => {
+      const wrap = {
+        ...wrapOf('large'),
+        lookup: onPage(7, `large ${i}`),
+        box: largestBox,
+        label: largestBox,
+      };
+      return store.put(idOf(`account ${i % 2}`), wrap, 2, mostHardened(`large ${i}`));
+    });
+    store.addHardenedWraps(legacy.lookup, mostHardened('legacy'));
+
+    const restored = open();
+    restored.pages.merge(7, 3, store.pages.read(7));
+    expect(restored.find(legacy.lookup)).toEqual({ box: legacy.box, isKnown: true });
+    expect(new Set(outcomes)).toEqual(new Set(['kept', 'full']));
+    expect(store.find(idOf('legacy 0')).isKnown).toBe(false);
+
+    const elsewhere = { ...wrapOf('elsewhere'), lookup: onPage(8, 'elsewhere') };
+    expect(store.put(idOf('carlos'), elsewhere, 4)).toBe('kept');
+    expect(store.listLegacy(1)).toEqual([{ lookup: elsewhere.lookup, box: elsewhere.box }]);
+  });
+
+  it('counts a new wrap that reuses a hardened id of another wrap of the same person', () => {
+    const store = open();
+    const hardened = [{ lookup: idOf('shared'), box: utf8('box') }];
+    const outcomes = Array.from({ length: WRAPS_PER_PERSON_MAX + 1 }, (_, i) =>
+      store.put(idOf('maria'), { ...wrapOf(`key ${i}`), kind: 'passkey' }, 1, hardened),
+    );
+    expect(outcomes.at(-1)).toBe('full');
+    expect(store.list(idOf('maria'))).toHaveLength(WRAPS_PER_PERSON_MAX);
+  });
+});
