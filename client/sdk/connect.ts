@@ -47,9 +47,9 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
     'no-session',
   );
   const shared = { baseUrl, backend, fetch: fetchFunction, vault, members, isNodeIdClaimed: true };
-  const place = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
-  const opened = init.keys ?? (await unlockAccount(place, init.unlock, options));
-  const keys = await withFormerKeys(place, opened, options);
+  const accountNode = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
+  const opened = init.keys ?? (await unlockAccount(accountNode, init.unlock, options));
+  const keys = await withFormerKeys(accountNode, opened, options);
   const client = createClient({ ...shared, genesis, nodeId, keys, reportStore: init.reportStore });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
   if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))

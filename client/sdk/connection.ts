@@ -46,7 +46,7 @@ export interface ConnectionInit {
   readonly reportStore?: ReportStore | undefined;
 }
 
-/** One person's (or device's) verified way to the network through one node. The nouns of the client share it. */
+/** The verified connection of one person or device to one node, which all parts of a client share. */
 export class Connection {
   /** Remembers which of the signatures were found good. */
   readonly backend: Backend;

@@ -54,7 +54,7 @@ export interface CredentialInfo {
   readonly createdAtMs: number;
 }
 
-/** The signed-in person's ways into her account, and her sessions, as her node keeps them. */
+/** The signed-in person's credentials and sessions, which her node stores. */
 export class Account {
   readonly #connection: Connection;
 
@@ -100,8 +100,8 @@ export class Account {
   async keepFormerRoots(options: CallOptions = {}): Promise<void> {
     const { root, former = [] } = this.#connection.keys;
     const contents = concatBytes(...former.map((keys) => keys.root));
-    const way = { secrets: secretsOfFormerRoots(root), label: '', labelKey: this.#labelKey, contents };
-    await addCredential(this.#connection, { kind: 'recovery-code', ...way }, options);
+    const wrap = { secrets: secretsOfFormerRoots(root), label: '', labelKey: this.#labelKey, contents };
+    await addCredential(this.#connection, { kind: 'recovery-code', ...wrap }, options);
     wipe(contents);
   }
 
@@ -205,10 +205,10 @@ export class Account {
    * institution takes part in it. To be called after a sign-in; does nothing otherwise.
    */
   async strengthenPassphrase(options: CallOptions = {}): Promise<void> {
-    const way = legacyPassphrases.get(this.#connection.keys);
-    if (way === undefined) return;
+    const legacy = legacyPassphrases.get(this.#connection.keys);
+    if (legacy === undefined) return;
     legacyPassphrases.delete(this.#connection.keys);
-    await this.#addSecrets('passphrase', way.secrets, way.name, options);
+    await this.#addSecrets('passphrase', legacy.secrets, legacy.name, options);
   }
 
   get #place(): AccountPlace {

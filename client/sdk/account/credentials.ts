@@ -32,7 +32,7 @@ export interface NewCredential {
 }
 
 /**
- * Keeps the root at the node under one more way into the account; the secrets are wiped.
+ * Stores the root at the node, wrapped under one more credential, and wipes the secrets.
  * @throws ClientError `unreachable` for a passphrase while no other institution answers
  */
 export async function addCredential(
@@ -44,19 +44,19 @@ export async function addCredential(
   const inner = contents
     ? sealAccountBox(secrets, contents)
     : wrapAccount(secrets, { root: keys.root, person: keys.id });
-  const doors = kind === 'passphrase' ? await createHardenedWraps(connection, inner, secrets, options) : [];
+  const wraps = kind === 'passphrase' ? await createHardenedWraps(connection, inner, secrets, options) : [];
   wipe(secrets.key);
-  // Only passkeys and recovery codes have no doors: they cannot be guessed.
-  const { lookup, box } = doors[0] ?? { lookup: secrets.lookup, box: inner };
+  // Passkeys and recovery codes cannot be guessed, so they need no hardening.
+  const { lookup, box } = wraps[0] ?? { lookup: secrets.lookup, box: inner };
   const labelled = { lookup, key: labelKey };
   const json = {
     lookup: toHex(lookup),
     kind,
     box: toBase64Url(box),
     label: toBase64Url(sealAccountBox(labelled, utf8(label))),
-    ...(doors.length === 0
+    ...(wraps.length === 0
       ? {}
-      : { doors: doors.map((one) => ({ lookup: toHex(one.lookup), box: toBase64Url(one.box) })) }),
+      : { doors: wraps.map((one) => ({ lookup: toHex(one.lookup), box: toBase64Url(one.box) })) }),
   };
   await changeCredential(connection, '/wraps', json, options);
   return { lookup: json.lookup };
@@ -70,9 +70,9 @@ async function createHardenedWraps(
   options: CallOptions,
 ): Promise<{ lookup: Uint8Array; box: Uint8Array }[]> {
   const { api, backend } = connection;
-  const way = { api, backend, connect: () => connection };
-  const { doors } = await hardenPassphrase(way, secrets, { isNew: true }, options);
-  return doors.map((door) => ({ lookup: door.lookup, box: sealAccountBox(door, inner) }));
+  const context = { api, backend, connect: () => connection };
+  const { hardened } = await hardenPassphrase(context, secrets, { isNew: true }, options);
+  return hardened.map((one) => ({ lookup: one.lookup, box: sealAccountBox(one, inner) }));
 }
 
 /** Adds or removes a credential at the node, signed with the account's key. @throws ClientError */

@@ -18,10 +18,10 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
 import { readRoster, type RosterEntry } from '../consortium/roster.ts';
 
-/** What other institutions made of a passphrase: the secrets of one door to the account for each. */
+/** The secrets of a passphrase's hardened wraps, one for each other institution that evaluated it. */
 export interface HardenedSecrets {
-  readonly doors: readonly [AccountSecrets, ...AccountSecrets[]];
-  /** The node says that it has passphrases without doors. This may choose an error message and nothing else. */
+  readonly hardened: readonly [AccountSecrets, ...AccountSecrets[]];
+  /** The node says that it has passphrases without hardened wraps. This may choose an error message and nothing else. */
   readonly hasFormer: boolean;
 }
 
@@ -60,7 +60,7 @@ export async function hardenPassphrase(
   const roster = await readRoster(connection, options);
   verifyNodeId(connection, roster, answer.hostSignature);
   const members = roster.filter(({ id, isMember }) => isMember && toHex(id) !== nodeId);
-  const doors = answer.answers.flatMap((one) => {
+  const hardened = answer.answers.flatMap((one) => {
     const institution = members.find(({ id }) => toHex(id) === one.node);
     const publicKey = fromHex(one.publicKey);
     const said = concatBytes(chainId, fromHex(one.node), publicKey);
@@ -77,11 +77,11 @@ export async function hardenPassphrase(
       throw error;
     }
   });
-  const [first, ...rest] = doors.filter(
-    (door, i) => doors.findIndex((one) => equalBytes(one.lookup, door.lookup)) === i,
+  const [first, ...rest] = hardened.filter(
+    (candidate, i) => hardened.findIndex((one) => equalBytes(one.lookup, candidate.lookup)) === i,
   );
   if (first === undefined) throw noOtherInstitution();
-  return { doors: [first, ...rest], hasFormer: answer.hasFormer };
+  return { hardened: [first, ...rest], hasFormer: answer.hasFormer };
 }
 
 const noOtherInstitution = (): ClientError => new ClientError('unreachable', { what: 'other-institutions' });

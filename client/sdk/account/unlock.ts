@@ -42,7 +42,7 @@ export interface AccountNode
   readonly genesisBytes?: Uint8Array;
 }
 
-/** A passphrase that opened an account in a way that is to be made anew, until that is done or the keys are forgotten. */
+/** A passphrase of an earlier release, remembered after the unlock so that `strengthenPassphrase` can harden it. */
 interface LegacyPassphrase {
   readonly name: string;
   readonly secrets: AccountSecrets;
@@ -128,7 +128,7 @@ async function unlockWithoutHardening(
 }
 
 /**
- * Opens the account through the door of any institution that takes part in the passphrase.
+ * Opens the account with the hardened wrap of any institution that evaluated the passphrase.
  * @throws ClientError `unreachable` with `other-institutions` when none of them answers, and with `passphrase-upgrade` when
  * nothing opens while the node is still upgrading passphrases of an earlier release
  */
@@ -138,12 +138,12 @@ async function unlockWithHardening(
   secrets: AccountSecrets,
   options: CallOptions,
 ): Promise<UnlockedRoot> {
-  const way = { api, backend: node.backend, connect: () => connectionTo(node, api, options) };
-  const { doors, hasFormer } = await hardenPassphrase(way, secrets, { isNew: false }, options);
-  for (const door of doors) {
+  const context = { api, backend: node.backend, connect: () => connectionTo(node, api, options) };
+  const { hardened, hasFormer } = await hardenPassphrase(context, secrets, { isNew: false }, options);
+  for (const wrapSecrets of hardened) {
     try {
-      const { box, isFormer } = await fetchWrappedRoot(api, door, options);
-      return { ...unwrapAccount(secrets, openAccountBox(door, box)), isFormer };
+      const { box, isFormer } = await fetchWrappedRoot(api, wrapSecrets, options);
+      return { ...unwrapAccount(secrets, openAccountBox(wrapSecrets, box)), isFormer };
     } catch (error) {
       if (!(error instanceof CryptoError)) throw error;
     }

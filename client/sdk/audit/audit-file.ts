@@ -33,7 +33,7 @@ import {
   type StateEvidence,
 } from '#node/api';
 
-/** Proof of one stretch of a patient's audit list, under one certified head. */
+/** Proof of one segment of a patient's audit list, under one certified head. */
 export interface AuditSegment extends StateEvidence {
   /** Lines `first` to `first + count - 1`; the first segment also proves the length of the whole list. */
   readonly first: number;
@@ -110,9 +110,9 @@ export const encodeAuditSegment = ({ header, certificate, proof, first, count }:
 export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Uint8Array): VerifiedAudit {
   if (file.length > AUDIT_FILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'audit file' });
   const source = { size: file.length, read: (at: number, length: number) => file.subarray(at, at + length) };
-  const stretches = verifyAuditSegments(backend, genesisBytes, source);
+  const segments = verifyAuditSegments(backend, genesisBytes, source);
   const [lines, grants]: [AuditLine[], Grant[]] = [[], []];
-  for (let step = stretches.next(); ; step = stretches.next()) {
+  for (let step = segments.next(); ; step = segments.next()) {
     if (step.done === true) {
       const { total: _, ...facts } = step.value;
       return { ...facts, lines, grants };

@@ -18,7 +18,7 @@ const GRANTS_MAX = 65_536;
 /** Two keys for each grant, and the count. */
 export const GRANT_SEGMENT_MAX = 200;
 
-/** Proof of one stretch of the grants over a patient's records: the list's items and what they point to. */
+/** Proof of one segment of the grants over a patient's records: the list's items and what they point to. */
 export interface GrantSegment extends StateEvidence {
   readonly first: number;
   readonly ids: readonly Uint8Array[];

@@ -54,7 +54,7 @@ export function resolveHeightRange(
   return { from, to };
 }
 
-/** Those of a stretch that are of these blocks. */
+/** The lines of a segment that lie in these blocks. */
 export function auditLinesInRange(
   { first, lines }: Pick<AuditFileSegment, 'first' | 'lines'>,
   { from, to }: HeightRange,

@@ -58,9 +58,9 @@ export class Audit {
   async whoHasSeen(patient: Uint8Array, options: CallOptions = {}): Promise<AuditList> {
     const lines: NumberedAuditLine[] = [];
     let height = 0;
-    for await (const stretch of readAuditPages(this.#connection, patient, options)) {
-      lines.push(...stretch.lines);
-      ({ height } = stretch);
+    for await (const page of readAuditPages(this.#connection, patient, options)) {
+      lines.push(...page.lines);
+      ({ height } = page);
     }
     return { patient, height, lines };
   }

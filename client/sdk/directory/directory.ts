@@ -125,8 +125,7 @@ async function readNewestEntries<T extends Dated>(
   );
   const lines = await Promise.all(
     first.map(
-      async (stretch, i) =>
-        await readBackwards(source, lists[i] ?? new Uint8Array(), stretch, limit, options),
+      async (page, i) => await readBackwards(source, lists[i] ?? new Uint8Array(), page, limit, options),
     ),
   );
   const newestFirst = lines
@@ -147,16 +146,16 @@ const decodeProven =
     }
   };
 
-/** The lines of a stretch and of those before it, newest first, until there are enough. */
+/** The lines of a page and of those before it, newest first, until there are enough. */
 async function readBackwards(
   source: DirectoryListSource,
   list: Uint8Array,
-  stretch: ListPage,
+  page: ListPage,
   limit: number,
   options: CallOptions,
 ): Promise<Uint8Array[]> {
-  const found = stretch.lines.toReversed();
-  for (let from: ListHead = stretch.from; from.count > 0 && found.length < limit;) {
+  const found = page.lines.toReversed();
+  for (let from: ListHead = page.from; from.count > 0 && found.length < limit;) {
     const [next] = await source.read(
       [{ list, before: from }],
       Math.min(limit - found.length, Number.MAX_SAFE_INTEGER),

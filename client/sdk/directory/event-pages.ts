@@ -7,13 +7,13 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { NonEmptyBlock } from '#node/api';
 import { summarizeEvents, type LedgerEventSummary } from './ledger-events.ts';
 
-/** A stretch ends with the block that brings it to so many events or blocks. */
+/** A page ends with the block that brings it to this many events or blocks. */
 const PAGE_EVENTS = 1_000;
 const PAGE_BLOCKS = 256;
 const BLOCKS_AT_ONCE = 32;
 
 export interface EventRange {
-  /** Blocks below this height alone: `next` of the stretch before. */
+  /** Blocks below this height alone: `next` of the previous page. */
   readonly before?: number;
   /** From this time on, and before that one. */
   readonly fromMs?: number;
@@ -90,7 +90,7 @@ async function* scanBlocks(
   }
 }
 
-/** The newest lines of a patient's audit in blocks up to `top`: enough for a stretch, if each has a block of its own. */
+/** The newest lines of a patient's audit in blocks up to `top`: enough for a page, if each has a block of its own. */
 async function auditedUpTo(
   { state }: Connection,
   patient: Uint8Array,

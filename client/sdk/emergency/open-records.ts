@@ -231,5 +231,5 @@ async function releaseOnce(
 const releaseOf = ({ release: one }: CollectedReleases['honest'][number]): typeof one => one;
 
 const distinct = (liars: readonly FalseRelease[]): FalseRelease[] => [
-  ...new Map(liars.map((liar) => [toHex(liar.node), liar])).values(),
+  ...new Map(liars.map((faulty) => [toHex(faulty.node), faulty])).values(),
 ];

@@ -89,9 +89,9 @@ export class Files {
     options: CallOptions = {},
   ): Promise<StoredFile> {
     const { grant, category, month } = init;
-    const place = { grant, categories: [category], months: [month] };
+    const scope = { grant, categories: [category], months: [month] };
     return await this.#open(fromHex(init.file), {
-      search: async (keywords) => (await this.#sharing.search({ ...place, keywords }, options)).hits,
+      search: async (keywords) => (await this.#sharing.search({ ...scope, keywords }, options)).hits,
       openEach: (hits) => this.#sharing.openSharedEach({ grant, hits }, options),
     });
   }
@@ -126,9 +126,9 @@ export class Files {
 
   #readerOf(init: FileLocation & { patient: Uint8Array }, options: CallOptions): FileAccess {
     const { patient, category, month } = init;
-    const place = { patient, categories: [category], months: [month] };
+    const scope = { patient, categories: [category], months: [month] };
     return {
-      search: async (keywords) => (await this.#records.search({ ...place, keywords }, options)).hits,
+      search: async (keywords) => (await this.#records.search({ ...scope, keywords }, options)).hits,
       openEach: (hits) => this.#records.openEach(hits, options),
     };
   }

@@ -77,10 +77,10 @@ export const REFERENCE_INDEX = 0xffff_fffe;
 export function partNonceOf(
   { ix }: Pick<Compartment, 'ix'>,
   file: Uint8Array,
-  place: number,
+  partNumber: number,
   attempt: number,
 ): Uint8Array {
-  return prf(DOMAIN.filePart, ix, file, uint32(place), uint32(attempt));
+  return prf(DOMAIN.filePart, ix, file, uint32(partNumber), uint32(attempt));
 }
 
 const URL_PREFIX = 'urn:phr-mesh:file:';

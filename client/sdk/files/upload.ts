@@ -125,22 +125,25 @@ export class FileUploadTask {
     this.#file = toHex(file);
     const shown = this.#init.describe({ url: fileUrlOf(file), size });
     const numbers = [...digests.keys(), MANIFEST_INDEX, REFERENCE_INDEX];
-    const places = await this.#places(file, shown, numbers);
-    const [manifest, record] = [places.get(MANIFEST_INDEX), places.get(REFERENCE_INDEX)];
+    const locations = await this.#locateParts(file, shown, numbers);
+    const [manifest, record] = [locations.get(MANIFEST_INDEX), locations.get(REFERENCE_INDEX)];
     if (manifest === undefined || record === undefined) throw new ClientError('contended', { what: 'file' });
-    const parts = digests.map((digest, i) => ({ digest, place: places.get(i) }));
-    const known = this.#countKnown(parts.map(({ place }) => place?.height !== undefined));
+    const parts = digests.map((digest, i) => ({ digest, location: locations.get(i) }));
+    const known = this.#countKnown(parts.map(({ location }) => location?.height !== undefined));
     this.#phase = 'storing';
     this.#tell();
     const outcome = { file: toHex(file), recordId: record.recordId, institutions: this.#institutions, known };
     if (record.height !== undefined && manifest.height !== undefined && known === size)
       return { ...outcome, height: record.height, holders: null };
-    await this.#sendParts(file, shown, digests, places);
+    await this.#sendParts(file, shown, digests, locations);
     const contents = encodeManifest({
       mediaType: this.#init.mediaType,
       size,
       partBytes: FILE_PART_BYTES,
-      parts: parts.map(({ digest, place }) => ({ record: place?.recordId ?? new Uint8Array(), digest })),
+      parts: parts.map(({ digest, location }) => ({
+        record: location?.recordId ?? new Uint8Array(),
+        digest,
+      })),
     });
     const last: QueuedRecord[] = [
       {
@@ -184,7 +187,7 @@ export class FileUploadTask {
   }
 
   /** Finds by proof of the ledger what this writer has committed, and a nonce for what is to come. */
-  async #places(
+  async #locateParts(
     file: Uint8Array,
     { category, month }: UploadRecord,
     numbers: readonly number[],
@@ -195,10 +198,10 @@ export class FileUploadTask {
     if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, [category]);
     const compartments = this.#keyrings.compartments(patient, [category], [month]);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
-    const places = new Map<number, PartLocation>();
-    for (let attempt = 0; attempt < ATTEMPTS_MAX && places.size < numbers.length; attempt += 1) {
+    const locations = new Map<number, PartLocation>();
+    for (let attempt = 0; attempt < ATTEMPTS_MAX && locations.size < numbers.length; attempt += 1) {
       const asked = numbers
-        .filter((number) => !places.has(number))
+        .filter((number) => !locations.has(number))
         .map((number) => ({
           number,
           named: compartments.map((compartment) => {
@@ -216,11 +219,12 @@ export class FileUploadTask {
         const found = named.map((one) => ({ ...one, entry: readRecord(get, one.recordId) }));
         const alive = found.find(({ entry }) => entry?.erasedHeight === null);
         const [newest] = found;
-        if (alive) places.set(number, { ...alive, height: alive.entry?.height });
-        else if (newest && newest.entry === undefined) places.set(number, { ...newest, height: undefined });
+        if (alive) locations.set(number, { ...alive, height: alive.entry?.height });
+        else if (newest && newest.entry === undefined)
+          locations.set(number, { ...newest, height: undefined });
       }
     }
-    return places;
+    return locations;
   }
 
   #countKnown(isKnown: readonly boolean[]): number {
@@ -235,18 +239,18 @@ export class FileUploadTask {
     file: Uint8Array,
     shown: UploadRecord,
     digests: readonly Uint8Array[],
-    places: ReadonlyMap<number, PartLocation>,
+    locations: ReadonlyMap<number, PartLocation>,
   ): Promise<void> {
     const missing = digests.flatMap((digest, i): { i: number; record: QueuedRecord }[] => {
-      const place = places.get(i);
-      if (place === undefined) throw new ClientError('contended', { what: 'file' });
-      if (place.height !== undefined) return [];
+      const location = locations.get(i);
+      if (location === undefined) throw new ClientError('contended', { what: 'file' });
+      if (location.height !== undefined) return [];
       return [
         {
           i,
           record: {
             ...this.#beside(shown, FILE_PART_TYPE, partKeyword(file)),
-            nonce: place.nonce,
+            nonce: location.nonce,
             resource: { length: this.#lengthOf(i), read: () => this.#readAgain(i, digest) },
             onStored: (bytes) => this.#onStored(i, bytes),
           },
@@ -258,7 +262,9 @@ export class FileUploadTask {
       await this.#send(
         group.map(({ record }) => record),
         (uploaded) => {
-          const part = group.find(({ i }) => equalBytes(places.get(i)?.recordId ?? file, uploaded.recordId));
+          const part = group.find(({ i }) =>
+            equalBytes(locations.get(i)?.recordId ?? file, uploaded.recordId),
+          );
           if (part === undefined) return;
           this.#stored[part.i] = this.#lengthOf(part.i);
           this.#committed += this.#lengthOf(part.i);

@@ -59,7 +59,7 @@ export class CertifiedBlocks {
   }
 
   /** Blocks from `first` on, as many as the node gives at once, none above `last`. @throws ClientError as `block` */
-  async #stretch(first: number, last: number, options: CallOptions): Promise<CertifiedBlock[]> {
+  async #fetchPage(first: number, last: number, options: CallOptions): Promise<CertifiedBlock[]> {
     const request = { method: 'GET', path: `/chain/${first}` } as const;
     const { blocks } = await this.#connection.api.json(request, ledgerBlocksSchema, options);
     const wanted = blocks.slice(0, last - first + 1).map((answer, i) => ({ answer, height: first + i }));
@@ -104,8 +104,8 @@ export class CertifiedBlocks {
     const total = Math.max(0, last - range.from + 1);
     let parent = range.from === 1 ? this.#connection.chainId : range.parent;
     for (let first = range.from; first <= last;) {
-      const stretch = await this.#stretch(first, last, options);
-      for (const block of stretch) {
+      const page = await this.#fetchPage(first, last, options);
+      for (const block of page) {
         throwIfAborted(options);
         if (parent !== undefined && !equalBytes(parent, block.header.parentHash))
           throw new ClientError('proof-invalid', { what: 'parent', height: block.header.height });
@@ -113,7 +113,7 @@ export class CertifiedBlocks {
         yield block;
         options.onProgress?.({ what: 'read', done: block.header.height - range.from + 1, total });
       }
-      first += stretch.length;
+      first += page.length;
     }
   }
 

@@ -20,7 +20,7 @@ export class Chain extends CertifiedBlocks {
     return await this.#directory.events(options);
   }
 
-  /** Events of any time, a stretch at a time, see `Directory.eventsIn`. */
+  /** Events of any time, a page at a time, see `Directory.eventsIn`. */
   async eventsIn(range: EventRange, options: CallOptions = {}): Promise<LedgerEventPage> {
     return await this.#directory.eventsIn(range, options);
   }

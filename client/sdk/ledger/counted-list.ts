@@ -70,18 +70,18 @@ export async function readNewest(
     options,
   );
   let older = 0;
-  const places = lists.flatMap(({ list, owner }) => {
+  const slots = lists.flatMap(({ list, owner }) => {
     const count = readCount(counts.get, list, owner);
     const first = Math.max(0, count - limit);
     older += first;
     return Array.from({ length: count - first }, (_, i) => ({ list, owner, position: count - 1 - i }));
   });
-  if (places.length === 0) return { entries: [], older };
+  if (slots.length === 0) return { entries: [], older };
   const proven = await state.read(
-    places.map(({ list, owner, position }) => listItemKey(list, owner, position)),
+    slots.map(({ list, owner, position }) => listItemKey(list, owner, position)),
     options,
   );
-  const items = places.flatMap(
+  const items = slots.flatMap(
     ({ list, owner, position }) => readItem(proven.get, list, owner, position) ?? [],
   );
   return { entries: [...new Map(items.map((id) => [toHex(id), id])).values()], older };

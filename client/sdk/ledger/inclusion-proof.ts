@@ -14,13 +14,7 @@ import {
   type DecodedTransaction,
   type ValidatorHistory,
 } from '#consensus/ledger';
-import {
-  assertProof,
-  ClientError,
-  ledgerBlockSchema,
-  minimalLeafCount,
-  type CommittedTransaction,
-} from '#node/api';
+import { assertProof, ClientError, ledgerBlockSchema, type CommittedTransaction } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
@@ -83,4 +77,19 @@ export function isSignedBy(
   signKey: Uint8Array,
 ): boolean {
   return verifyTagged(backend, DOMAIN.transactionSignature, signedBytes, signature, signKey);
+}
+
+/** The smallest number of transactions for which `index` has the same path as for `count`. */
+function minimalLeafCount(index: number, count: number): number {
+  let base = 0;
+  let width = count;
+  // Going right fixes the width of what lies left; going left leaves only "more than that" of what lies right.
+  for (;;) {
+    if (width === 1) return base + 1;
+    let split = 1;
+    while (split * 2 < width) split *= 2;
+    if (index - base < split) return base + split + 1;
+    base += split;
+    width -= split;
+  }
 }

@@ -170,8 +170,8 @@ interface TagLookup {
 
 /** The own institution's tags, each with those that come next after it in the order of ids. */
 function witnessedTags(tagged: readonly InstitutionTags[], own: InstitutionTags): Uint8Array[] {
-  const place = tagged.indexOf(own);
-  const others = [...tagged.slice(place + 1), ...tagged.slice(0, place)].slice(0, WITNESSES);
+  const position = tagged.indexOf(own);
+  const others = [...tagged.slice(position + 1), ...tagged.slice(0, position)].slice(0, WITNESSES);
   return own.tags.flatMap((tag, i) =>
     others.map(({ tags }) => witnessedTag(tag, tags[i] ?? new Uint8Array())),
   );

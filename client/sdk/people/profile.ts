@@ -25,7 +25,7 @@ import { tryEachKey } from '../key-rotation/former-keys.ts';
 export const PROFILE_RECIPIENTS_MAX = 12;
 
 /** Earlier releases count UTF-16 units and zod counts code points. Both limits apply, so that they can read every profile. */
-const line = (max: number, min = 0): z.ZodMiniString<string> =>
+const trimmedText = (max: number, min = 0): z.ZodMiniString<string> =>
   z.string().check(
     z.trim(),
     z.minLength(min),
@@ -59,19 +59,19 @@ function isDay(day: string): boolean {
 
 /** Who somebody says she is when she applies. Empty texts where nothing was said. */
 export const profileSchema = z.strictObject({
-  family: line(80, 1),
-  given: line(80, 1),
+  family: trimmedText(80, 1),
+  given: trimmedText(80, 1),
   /** `YYYY-MM-DD`. */
   birthDate: optionalDate,
   /** FHIR administrative gender. */
   sex: z.enum(['', 'female', 'male', 'other', 'unknown']),
   /** Number that the institution knows her by: a record number, or a licence to practise. */
-  number: line(60),
-  speciality: line(120),
+  number: trimmedText(60),
+  speciality: trimmedText(120),
   /** Telephone or e-mail, for the institution's office. */
-  contact: line(120),
+  contact: trimmedText(120),
   /** For the administrators who decide. */
-  message: line(1000),
+  message: trimmedText(1000),
 });
 /** The details that a person registers with. A field that was not given is an empty string. */
 export type Profile = z.infer<typeof profileSchema>;

@@ -65,7 +65,7 @@ export async function findUnanchored(
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     return {
       record,
-      places: compartments.map((one) => ({
+      slots: compartments.map((one) => ({
         compartment: one,
         nonce: contentNonceOf(one, record.resource, attempt),
       })),
@@ -79,13 +79,13 @@ export async function findUnanchored(
   const writers = [own, ...listed.filter((id) => !equalBytes(id, own))];
   const idsOf = ({ nonce }: NonceSlot): Uint8Array[] =>
     writers.map((writer) => recordIdOf(patient, writer, nonce));
-  const keys = named.flatMap(({ places }) => places.flatMap(idsOf).map(stateKeys.record));
+  const keys = named.flatMap(({ slots }) => slots.flatMap(idsOf).map(stateKeys.record));
   const { get } = await connection.state.read(keys, options);
   const opened: Hit[] = [];
   const erased: UploadRecord[] = [];
-  const left = await mapConcurrently(named, async ({ record, places }) => {
-    const [first] = places;
-    const others = findForeignAnchors(places, idsOf, get, own);
+  const left = await mapConcurrently(named, async ({ record, slots }) => {
+    const [first] = slots;
+    const others = findForeignAnchors(slots, idsOf, get, own);
     if (others === 'erased') erased.push(record);
     if (first === undefined || others === 'anchored' || others === 'erased') return undefined;
     for (const hit of others) {
@@ -123,18 +123,18 @@ type KeyedHit = Hit & { readonly key: Compartment };
 
 /** What other writers anchored with these nonces, or that this writer did, or the patient has erased it. */
 function findForeignAnchors(
-  places: readonly NonceSlot[],
-  idsOf: (place: NonceSlot) => readonly Uint8Array[],
+  slots: readonly NonceSlot[],
+  idsOf: (slot: NonceSlot) => readonly Uint8Array[],
   get: Get,
   writer: Uint8Array,
 ): 'anchored' | 'erased' | readonly KeyedHit[] {
   const found: KeyedHit[] = [];
-  for (const place of places) {
-    for (const entry of idsOf(place).map((id) => readRecord(get, id))) {
+  for (const slot of slots) {
+    for (const entry of idsOf(slot).map((id) => readRecord(get, id))) {
       if (entry === undefined) continue;
       if (entry.erasedHeight !== null) return 'erased';
       if (equalBytes(entry.writer, writer)) return 'anchored';
-      found.push({ ...toSearchHit(entry, place.compartment.name), key: place.compartment });
+      found.push({ ...toSearchHit(entry, slot.compartment.name), key: slot.compartment });
     }
   }
   return found;

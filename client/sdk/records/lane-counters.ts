@@ -37,7 +37,7 @@ export interface CounterRequest {
   readonly keywords: readonly string[];
 }
 
-/** The next free places, counted on from what is anchored over all batches that are on their way. */
+/** The next free positions of a lane, after the anchored records and all batches in flight. */
 export interface LanePositions {
   readonly isProvisional: boolean;
   /** What the next anchor takes the place of. */
@@ -227,7 +227,7 @@ export async function nextLanePositions(
   };
 }
 
-/** From which place of a device's lane on its records stand until it replaces them; null when none do. Browsers need none of it. */
+/** The position in a device's lane from which its records are provisional, or null if none are. */
 export async function provisionalFrom(
   client: Pick<PhrClient, 'read'>,
   { patient, writer }: { readonly patient: Uint8Array; readonly writer: Uint8Array },

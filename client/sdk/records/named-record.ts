@@ -40,8 +40,8 @@ export async function findNamedRecord(
   options: CallOptions,
 ): Promise<NamedRecord> {
   const { backend, state } = connection;
-  const places = searchCompartmentsFor(seeds, [PERIOD_ALL]);
-  const first = places.at(-1);
+  const compartments = searchCompartmentsFor(seeds, [PERIOD_ALL]);
+  const first = compartments.at(-1);
   if (first === undefined) return { nonce: backend.random(32) };
   const nonces = Array.from({ length: NONCES_TRIED }, (_, i) => contentNonceOf(first, utf8(name), i));
   const ids = nonces.map((nonce) => recordIdOf(patient, patient, nonce));
@@ -55,8 +55,8 @@ export async function findNamedRecord(
   const record = await newestOf(connection, written[last], options);
   if (record === undefined) return { nonce };
   const header = decodeRecordHeader(await connection.blocks.get(record.header, options));
-  const place = places.find((one) => slotFor(header, one) >= 0);
-  return place === undefined ? { nonce } : { nonce, hit: toSearchHit(record, place.name) };
+  const compartment = compartments.find((one) => slotFor(header, one) >= 0);
+  return compartment === undefined ? { nonce } : { nonce, hit: toSearchHit(record, compartment.name) };
 }
 
 /** Undefined when it was erased, or has more versions than anybody makes of one. */

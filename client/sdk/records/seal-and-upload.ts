@@ -1,3 +1,4 @@
+/** Seals records, stores their blocks at the node and anchors them on the ledger, in batches. */
 import {
   BODY_BLOCK_BYTES_MAX,
   isLink,
@@ -210,19 +211,19 @@ export class Uploader {
   ): AsyncGenerator<UploadedRecord[]> {
     const wanted = batches.flat().flatMap(({ kits, keywords }) => kits.map((kit) => ({ kit, keywords })));
     const about = { patient, wanted, ...how };
-    const places = await nextLanePositions(this.#connection, this.#counters, about, options);
+    const positions = await nextLanePositions(this.#connection, this.#counters, about, options);
     const total = batches.reduce((sum, { length }) => sum + length, 0);
     const onSealed = (done: number): void => options.onProgress?.({ what: 'sealed', done, total });
     const inFlight: Promise<UploadedRecord[]>[] = [];
     let last: Promise<unknown> = Promise.resolve();
     try {
       for (const batch of batches) {
-        const sealed = await this.#seal(patient, batch, { places, onSealed }, options);
+        const sealed = await this.#seal(patient, batch, { positions, onSealed }, options);
         const stored = this.#store(patient, sealed, options);
         // Who fails first is heard when its turn comes; nobody is listening before that.
         stored.catch(() => undefined);
         const anchored = last.then(async () => {
-          const records = await this.#anchor(patient, sealed, { places, receipts: await stored }, options);
+          const records = await this.#anchor(patient, sealed, { positions, receipts: await stored }, options);
           for (const record of records) onUploaded?.(record);
           return records;
         });
@@ -240,15 +241,15 @@ export class Uploader {
   async #seal(
     patient: Uint8Array,
     batch: readonly PreparedRecord[],
-    { places, onSealed }: { places: LanePositions; onSealed(done: number): void },
+    { positions, onSealed }: { positions: LanePositions; onSealed(done: number): void },
     options: CallOptions,
   ): Promise<SealedUpload[]> {
     const sealed: SealedUpload[] = [];
     for (const one of batch) {
       throwIfAborted(options);
-      sealed.push(await this.#sealOne(patient, one, places, options));
-      places.sealed += 1;
-      onSealed(places.sealed);
+      sealed.push(await this.#sealOne(patient, one, positions, options));
+      positions.sealed += 1;
+      onSealed(positions.sealed);
     }
     return sealed;
   }
@@ -256,7 +257,7 @@ export class Uploader {
   async #sealOne(
     patient: Uint8Array,
     { record, kits, keywords }: PreparedRecord,
-    places: LanePositions,
+    positions: LanePositions,
     options: CallOptions,
   ): Promise<SealedUpload> {
     const { backend, chainId, keys } = this.#connection;
@@ -264,8 +265,8 @@ export class Uploader {
       keywords.map((keyword) => {
         const key = keywordKey(kit.ixLane, keyword);
         const name = toHex(key);
-        const n = places.next.get(name) ?? this.#counters.peek(kit, keyword);
-        places.next.set(name, n + 1);
+        const n = positions.next.get(name) ?? this.#counters.peek(kit, keyword);
+        positions.next.set(name, n + 1);
         return { kit, keyword, n, tag: searchTag(key, n) };
       }),
     );
@@ -275,8 +276,8 @@ export class Uploader {
       resource: resource instanceof Uint8Array ? resource : await resource.read(),
       keywords: taken.slice(0, keywords.length).map(({ keyword, n }) => ({ keyword, n })),
     });
-    const { sequence } = places;
-    places.sequence += 1;
+    const { sequence } = positions;
+    positions.sequence += 1;
     const nonce = record.nonce ?? backend.random(RECORD_NONCE_BYTES);
     const recordId = recordIdOf(patient, keys.id, nonce);
     const blocks: StoredBlock[] = [];
@@ -297,7 +298,7 @@ export class Uploader {
       put,
       reuse: isLarge,
     });
-    const tags = padAndSortTags(taken, places.isIndexed, (length) => backend.random(length));
+    const tags = padAndSortTags(taken, positions.isIndexed, (length) => backend.random(length));
     return {
       recordId,
       anchored: {
@@ -337,12 +338,12 @@ export class Uploader {
   async #anchor(
     patient: Uint8Array,
     sealed: readonly SealedUpload[],
-    { places, receipts }: { places: LanePositions; receipts: readonly Receipt[] },
+    { positions, receipts }: { positions: LanePositions; receipts: readonly Receipt[] },
     options: CallOptions,
   ): Promise<UploadedRecord[]> {
     const records = sealed.map(({ anchored }) => anchored);
     const kitSerial = this.#keyrings.kitSerial(patient);
-    const { isProvisional, replaces } = places;
+    const { isProvisional, replaces } = positions;
     const body: AnchorBody = {
       patient,
       records,
@@ -352,7 +353,7 @@ export class Uploader {
       ...(replaces.length > 0 ? { replaces } : {}),
     };
     const { height } = await this.#connection.submission.submit('record.anchor', body, options);
-    places.replaces = [];
+    positions.replaces = [];
     for (const { taken } of sealed)
       for (const { kit, keyword, n } of taken) this.#counters.take(kit, keyword, n);
     const holders = new Set(receipts.map(({ node }) => node.join())).size;

@@ -77,8 +77,8 @@ async function fetchSomeAnchors(
   options: CallOptions,
 ): Promise<readonly CommittedTransaction[]> {
   try {
-    const stretches = toRanges(records).slice(0, LOG_STRETCHES_MAX);
-    return await fetchAnchors(connection, patient, stretches, options);
+    const ranges = toRanges(records).slice(0, LOG_STRETCHES_MAX);
+    return await fetchAnchors(connection, patient, ranges, options);
   } catch (error) {
     const [first] = records;
     if (first === undefined || !isLogUnavailable(error)) throw error;
@@ -96,12 +96,12 @@ async function fetchSomeAnchors(
 function toRanges(records: readonly RecordEntry[]): LaneRange[] {
   const lanes = Map.groupBy(records, ({ writer }) => toHex(writer));
   return [...lanes.values()].flatMap((lane) => {
-    const stretches: { writer: Uint8Array; from: number; to: number }[] = [];
+    const ranges: { writer: Uint8Array; from: number; to: number }[] = [];
     for (const { writer, sequence } of lane.toSorted((a, b) => a.sequence - b.sequence)) {
-      const last = stretches.at(-1);
+      const last = ranges.at(-1);
       if (last?.to === sequence) last.to += 1;
-      else stretches.push({ writer, from: sequence, to: sequence + 1 });
+      else ranges.push({ writer, from: sequence, to: sequence + 1 });
     }
-    return stretches;
+    return ranges;
   });
 }

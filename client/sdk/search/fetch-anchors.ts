@@ -18,10 +18,10 @@ import type { CallOptions } from '../transport/call-options.ts';
 export async function fetchAnchors(
   { api, state }: Connection,
   patient: Uint8Array,
-  stretches: readonly LaneRange[],
+  ranges: readonly LaneRange[],
   options: CallOptions,
 ): Promise<CommittedTransaction[]> {
-  const lanes = stretches.map(({ writer, from, to }) => ({ writer: toHex(writer), from, to }));
+  const lanes = ranges.map(({ writer, from, to }) => ({ writer: toHex(writer), from, to }));
   const request = { method: 'POST', path: '/log', json: { patient: toHex(patient), lanes } } as const;
   const answer = await api.bytes(request, LOG_ANSWER_BYTES_MAX, options);
   const anchors = withProofErrors(() =>

@@ -146,14 +146,14 @@ export class LaneLog {
   take(records: readonly LogRecord[], tags: readonly (readonly Uint8Array[])[], replaced = 0): void {
     const [start, last] = [records[0]?.sequence ?? 0, records.at(-1)?.sequence ?? 0];
     const first = start - replaced;
-    const stretch = this.#missing.find(({ from, to }) => to === last + 1 && from <= first);
-    assertProof(stretch !== undefined && last - start === records.length - 1, 'lane not whole');
+    const range = this.#missing.find(({ from, to }) => to === last + 1 && from <= first);
+    assertProof(range !== undefined && last - start === records.length - 1, 'lane not whole');
     if (replaced > 0) this.#passedOver.push({ from: first, to: start });
     for (const [i, record] of records.entries()) {
       this.records[record.sequence] = record;
       for (const tag of tags[i] ?? []) this.tags.add(wordsOf(tag), 0, record.sequence);
     }
-    stretch.to = first;
-    if (stretch.from === first) this.#missing = this.#missing.filter((one) => one !== stretch);
+    range.to = first;
+    if (range.from === first) this.#missing = this.#missing.filter((one) => one !== range);
   }
 }

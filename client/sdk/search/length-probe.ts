@@ -15,15 +15,15 @@ export function nextProbePositions(row: LengthProbe, count: number): number[] {
     const probes = Math.min(count, width);
     return Array.from({ length: probes }, (_, i) => row.low + Math.floor(((i + 1) * width) / (probes + 1)));
   }
-  const places: number[] = [];
+  const positions: number[] = [];
   for (let i = 0; i < count; i += 1) {
-    places.push(row.low + row.stride - 1);
+    positions.push(row.low + row.stride - 1);
     row.stride *= 2;
   }
-  return places;
+  return positions;
 }
 
-export function recordProbeResults(row: LengthProbe, place: number, isTaken: boolean): void {
-  if (isTaken) row.low = Math.max(row.low, place + 1);
-  else row.high = Math.min(row.high, place);
+export function recordProbeResults(row: LengthProbe, position: number, isTaken: boolean): void {
+  if (isTaken) row.low = Math.max(row.low, position + 1);
+  else row.high = Math.min(row.high, position);
 }

@@ -1,3 +1,4 @@
+/** Finds, from the record log on the device, the compartments in which each writer has written. */
 import type { CompartmentName } from '#crypto';
 import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
 import { CATEGORIES } from '#client/clinical';
@@ -70,7 +71,7 @@ interface LaneCompartments {
 interface RecentCompartments extends SearchLanes {
   readonly first: number;
   readonly through: number;
-  readonly places: number;
+  readonly positions: number;
   readonly isWhole: boolean;
 }
 
@@ -152,11 +153,11 @@ export class WrittenCompartments {
     const isKnown = known !== undefined && known.first === first && known.through === lane.records.length;
     const recent = isKnown ? known : this.#recentLanes(lane, first);
     this.#recent.set(lane.tags, recent);
-    const { places, isWhole } = recent;
-    if (places === 0) return { matches: [], isWhole };
+    const { positions, isWhole } = recent;
+    if (positions === 0) return { matches: [], isWhole };
     // No word of a record has more before it in its lane than the record itself.
     const look = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
-      lookUpTagRowsUpTo(keywordKeys, tags, places);
+      lookUpTagRowsUpTo(keywordKeys, tags, positions);
     const matches = findLaneMatches(recent, lane.tags, terms, look).filter(
       ({ sequence }) => sequence >= first,
     );
@@ -167,16 +168,16 @@ export class WrittenCompartments {
     const through = records.length;
     const open = new Set(records.flatMap((_, sequence) => (sequence < first ? [] : [sequence])));
     if (open.size === 0)
-      return { first, through, names: [], keys: new Int32Array(0), places: 0, isWhole: true };
+      return { first, through, names: [], keys: new Int32Array(0), positions: 0, isWhole: true };
     const newest = records.slice(first);
     const seeds = this.#seedsOf(new Set(newest.map(({ kitSerial }) => kitSerial)));
     const { names, keys: indexKeys } = this.#periods.of(seeds, monthsAround(newest));
     const keys = laneIndexKeysOf(indexKeys, writer);
     const listed = keywordKeysOf(keys, LISTING_KEYWORD);
     const lanes = new Set<number>();
-    let places = 0;
-    for (; places < Math.min(PARTIAL_LOG_PROBES, records.length) && open.size > 0; places++) {
-      const next = searchTagsOf(listed, places);
+    let positions = 0;
+    for (; positions < Math.min(PARTIAL_LOG_PROBES, records.length) && open.size > 0; positions++) {
+      const next = searchTagsOf(listed, positions);
       for (const lane of names.keys())
         if (open.delete(tags.find(next, lane * LANE_KEY_WORDS))) lanes.add(lane);
     }
@@ -185,7 +186,7 @@ export class WrittenCompartments {
       through,
       names: [...lanes].flatMap((lane) => names[lane] ?? []),
       keys: selectLaneKeys(keys, [...lanes]),
-      places,
+      positions,
       isWhole: open.size === 0,
     };
   }

@@ -1,3 +1,4 @@
+/** Searches on the device, by comparing tags with the patient's record log. */
 import { concatBytes, toHex, type CompartmentName } from '#crypto';
 import { laneIndexKeysOf, wordsOf } from '#crypto/words';
 import { ClientError } from '#node/api';
@@ -173,9 +174,9 @@ async function searchPartialLog(search: SearchContext, options: CallOptions): Pr
 function sortHits(hits: readonly Hit[], compartments: SearchTask['compartments']): Hit[] {
   if (compartments === undefined)
     return hits.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence);
-  const places = new Map(compartments.map(({ name }, i) => [compartmentKey(name), i]));
-  const placeIn = ({ compartment }: Hit): number => places.get(compartmentKey(compartment)) ?? 0;
-  return hits.toSorted((a, b) => placeIn(a) - placeIn(b));
+  const ranks = new Map(compartments.map(({ name }, i) => [compartmentKey(name), i]));
+  const rankOf = ({ compartment }: Hit): number => ranks.get(compartmentKey(compartment)) ?? 0;
+  return hits.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 const compartmentKey = ({ category, generation, period }: CompartmentName): string =>
@@ -184,9 +185,9 @@ const compartmentKey = ({ category, generation, period }: CompartmentName): stri
 /** Of a whole life: in the order of the seeds, as questions would find them. */
 function inOrderOf(seeds: readonly SearchSeed[] | undefined, hits: readonly Hit[]): readonly Hit[] {
   if (seeds === undefined) return hits;
-  const places = new Map(seeds.map((seed, i) => [nameOf(seed), i]));
-  const placeIn = ({ compartment }: Hit): number => places.get(nameOf(compartment)) ?? 0;
-  return hits.toSorted((a, b) => placeIn(a) - placeIn(b));
+  const ranks = new Map(seeds.map((seed, i) => [nameOf(seed), i]));
+  const rankOf = ({ compartment }: Hit): number => ranks.get(nameOf(compartment)) ?? 0;
+  return hits.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** One record can be found in several compartments; the first of them names it. */
@@ -212,8 +213,8 @@ function lanesFor({
   const wanted = new Set(seeds.map(nameOf));
   return (lane) => {
     const { names, keys } = written.of(lane);
-    const places = names.flatMap((name, i) => (wanted.has(nameOf(name)) ? [i] : []));
-    return { names: places.flatMap((i) => names[i] ?? []), keys: selectLaneKeys(keys, places) };
+    const indexes = names.flatMap((name, i) => (wanted.has(nameOf(name)) ? [i] : []));
+    return { names: indexes.flatMap((i) => names[i] ?? []), keys: selectLaneKeys(keys, indexes) };
   };
 }
 
@@ -222,11 +223,11 @@ function writtenFor(
   connection: Connection,
   { patient, seeds = [], held = seeds }: SearchTask,
 ): WrittenCompartments {
-  const places = compartmentCaches.get(connection) ?? new Map<string, WrittenCompartments>();
-  compartmentCaches.set(connection, places);
+  const cache = compartmentCaches.get(connection) ?? new Map<string, WrittenCompartments>();
+  compartmentCaches.set(connection, cache);
   const name = `${toHex(patient)}/${held.map((seed) => `${nameOf(seed)}.${seed.serial}`).join('/')}`;
-  const written = places.get(name) ?? new WrittenCompartments(held);
-  places.set(name, written);
+  const written = cache.get(name) ?? new WrittenCompartments(held);
+  cache.set(name, written);
   return written;
 }
 

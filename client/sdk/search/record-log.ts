@@ -208,8 +208,8 @@ export class PatientLogCache {
       .flatMap((lane) => lane.missing(reach))
       .toSorted((a, b) => lengthOf(a) - lengthOf(b));
     const erasures = log.erasures.missing();
-    const stretches = [...erasures, ...missing].slice(0, LOG_STRETCHES_MAX);
-    const anchors = await fetchAnchors(this.#connection, log.patient, stretches, options).catch(
+    const ranges = [...erasures, ...missing].slice(0, LOG_STRETCHES_MAX);
+    const anchors = await fetchAnchors(this.#connection, log.patient, ranges, options).catch(
       (error: unknown) => {
         // Nothing was erased, or the node does not say.
         if (missing.length === 0 && isLogUnavailable(error)) return [];
@@ -340,11 +340,11 @@ class ErasureTracker {
     return this.#from < this.#to ? [{ writer: ERASURE_LANE, from: this.#from, to: this.#to }] : [];
   }
 
-  /** The places of an answer, which come from the end; none: there is no other. */
-  take(places: readonly number[]): void {
-    if (places.length === 0) this.#from = this.#end;
+  /** Takes the positions in an answer, which start from the end. An empty answer means that there are no more. */
+  take(positions: readonly number[]): void {
+    if (positions.length === 0) this.#from = this.#end;
     else {
-      const first = Math.min(...places);
+      const first = Math.min(...positions);
       assertProof(first >= this.#from && first < this.#to, 'lane not whole');
       this.#to = first;
     }

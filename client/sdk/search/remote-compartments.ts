@@ -1,3 +1,4 @@
+/** Finds, by asking the node, the compartments in which each writer has written. */
 import {
   concatBytes,
   fromBase64Url,
@@ -55,7 +56,7 @@ interface LaneQuery {
 }
 
 /** What was found for some patient and seeds, and how long her lanes were then. */
-type CachedLanes = Map<string, { readonly lengths: string; readonly places: WrittenLanesResult }>;
+type CachedLanes = Map<string, { readonly lengths: string; readonly result: WrittenLanesResult }>;
 const laneCaches = new WeakMap<Connection, CachedLanes>();
 
 /**
@@ -83,10 +84,10 @@ export async function queryWrittenLanes(
     ...seeds.map(({ category, generation }) => `${category}.${generation}`),
   ].join();
   const before = mine.get(name);
-  if (before?.lengths === lengths.join()) return before.places;
-  const places = await discoverLanes(connection, wanted, standing, options);
-  mine.set(name, { lengths: lengths.join(), places });
-  return places;
+  if (before?.lengths === lengths.join()) return before.result;
+  const result = await discoverLanes(connection, wanted, standing, options);
+  mine.set(name, { lengths: lengths.join(), result });
+  return result;
 }
 
 async function discoverLanes(
@@ -108,7 +109,7 @@ async function discoverLanes(
     const listed = await nonEmptyLanes(
       connection,
       patient,
-      { open, places: searchCompartmentsFor(seeds, periods) },
+      { open, compartments: searchCompartmentsFor(seeds, periods) },
       options,
     );
     asked += periods.length * seeds.length * open.length;
@@ -128,13 +129,16 @@ const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
 async function nonEmptyLanes(
   connection: Connection,
   patient: Uint8Array,
-  { open, places }: { readonly open: readonly Uint8Array[]; readonly places: readonly SearchCompartment[] },
+  {
+    open,
+    compartments,
+  }: { readonly open: readonly Uint8Array[]; readonly compartments: readonly SearchCompartment[] },
   options: CallOptions,
 ): Promise<ProbedLane[]> {
-  const indexKeys = wordsOf(concatBytes(...places.map(({ ix }) => ix)));
+  const indexKeys = wordsOf(concatBytes(...compartments.map(({ ix }) => ix)));
   const lanes = open.flatMap((writer) => {
     const first = searchTagsOf(keywordKeysOf(laneIndexKeysOf(indexKeys, writer), LISTING_KEYWORD), 0);
-    return places.map((compartment, i) => {
+    return compartments.map((compartment, i) => {
       const tag = first.subarray(i * LANE_KEY_WORDS, (i + 1) * LANE_KEY_WORDS);
       return { compartment, writer, tag: bytesOfWords(tag).subarray(0, SEARCH_TAG_BYTES) };
     });
@@ -161,10 +165,13 @@ async function count(
   options: CallOptions,
 ): Promise<void> {
   for (let open = lanes; open.length > 0; open = open.filter(({ low, high }) => low < high)) {
-    const probes = open.flatMap((lane) => nextProbePositions(lane, PROBES).map((place) => ({ lane, place })));
-    const tags = probes.map(({ lane, place }) => searchTag(lane.key, place));
+    const probes = open.flatMap((lane) =>
+      nextProbePositions(lane, PROBES).map((position) => ({ lane, position })),
+    );
+    const tags = probes.map(({ lane, position }) => searchTag(lane.key, position));
     const isThere = await queryTagPresence(connection, patient, tags, options);
-    for (const [i, { lane, place }] of probes.entries()) recordProbeResults(lane, place, isThere[i] === true);
+    for (const [i, { lane, position }] of probes.entries())
+      recordProbeResults(lane, position, isThere[i] === true);
   }
 }
 

@@ -1,3 +1,4 @@
+/** Searches through the node's tag index, for lanes whose log the device does not hold. */
 import {
   equalBytes,
   keywordKey,

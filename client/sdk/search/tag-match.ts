@@ -81,10 +81,10 @@ export function lookUpTagRows(keywordKeys: Int32Array, tags: TagTable): Map<numb
 export function lookUpTagRowsUpTo(
   keywordKeys: Int32Array,
   tags: TagTable,
-  places: number,
+  positions: number,
 ): Map<number, number[]> {
   const rows = new Map<number, number[]>();
-  for (let n = 0; n < places; n++) {
+  for (let n = 0; n < positions; n++) {
     const next = searchTagsOf(keywordKeys, n);
     for (let lane = 0; lane * LANE_KEY_WORDS < next.length; lane++) {
       const sequence = tags.find(next, lane * LANE_KEY_WORDS);
@@ -100,9 +100,9 @@ export const PARTIAL_LOG_PROBES = 64;
 export const lookUpPartialTagRows = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
   lookUpTagRowsUpTo(keywordKeys, tags, PARTIAL_LOG_PROBES);
 
-export function selectLaneKeys(keys: Int32Array, places: readonly number[]): Int32Array {
-  const some = new Int32Array(places.length * LANE_KEY_WORDS);
-  for (const [i, place] of places.entries())
-    some.set(keys.subarray(place * LANE_KEY_WORDS, (place + 1) * LANE_KEY_WORDS), i * LANE_KEY_WORDS);
+export function selectLaneKeys(keys: Int32Array, indexes: readonly number[]): Int32Array {
+  const some = new Int32Array(indexes.length * LANE_KEY_WORDS);
+  for (const [i, index] of indexes.entries())
+    some.set(keys.subarray(index * LANE_KEY_WORDS, (index + 1) * LANE_KEY_WORDS), i * LANE_KEY_WORDS);
   return some;
 }

@@ -130,15 +130,15 @@ export class Consults {
     return hash(DOMAIN.message, this.#connection.chainId, from.id, to, grant, id);
   }
 
-  #open(place: NoteAddress, box: string): ConsultNote['said'] {
+  #open(address: NoteAddress, box: string): ConsultNote['said'] {
     const { backend, keys } = this.#connection;
     const sealed = {
-      senderId: place.from.id,
+      senderId: address.from.id,
       recipient: keys.seal,
-      context: this.#contextOf(place, keys.id),
+      context: this.#contextOf(address, keys.id),
     };
     try {
-      const plaintext = tryEachKey(place.from.signKeys, (senderPublicKey) =>
+      const plaintext = tryEachKey(address.from.signKeys, (senderPublicKey) =>
         openBox(backend, { ...sealed, senderPublicKey, box: fromBase64Url(box) }),
       );
       const fields = ['version', 'text', 'timeMs', 'padding'] as const;

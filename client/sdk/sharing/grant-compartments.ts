@@ -44,7 +44,7 @@ function matchingCompartments(
   { patient, condition }: CompartmentQuery,
   isWanted: (seed: SearchSeed) => boolean,
 ): SearchCompartment[] {
-  const places = condition.flatMap(({ categories, months }) => {
+  const compartments = condition.flatMap(({ categories, months }) => {
     const seeds = searchSeedsFor(
       keyrings.remembered(patient),
       categories,
@@ -56,7 +56,9 @@ function matchingCompartments(
       months,
     );
   });
-  return [...new Map(places.map((place) => [compartmentText(place.name), place])).values()];
+  return [
+    ...new Map(compartments.map((compartment) => [compartmentText(compartment.name), compartment])).values(),
+  ];
 }
 
 /** The compartments of the one generation that began with `wanted.serial`. */
@@ -74,20 +76,22 @@ export async function compartmentsUpTo(
   options: CallOptions,
 ): Promise<{ names: CompartmentName[]; emptyAtHeight?: number }> {
   const { patient } = wanted;
-  const places = matchingCompartments(keyrings, wanted, ({ serial = 0 }) => serial <= wanted.serial);
+  const compartments = matchingCompartments(keyrings, wanted, ({ serial = 0 }) => serial <= wanted.serial);
   const newest = new Set(compartmentsOfGeneration(keyrings, wanted).map(compartmentText));
-  const former = places.filter(({ name }) => !newest.has(compartmentText(name)));
-  if (places.length <= GRANT_REKEYS_MAX || former.length === 0)
-    return { names: places.map(({ name }) => name) };
+  const former = compartments.filter(({ name }) => !newest.has(compartmentText(name)));
+  if (compartments.length <= GRANT_REKEYS_MAX || former.length === 0)
+    return { names: compartments.map(({ name }) => name) };
   const first = await state.read([stateKeys.writers(patient)], options);
   const writers = readWriters(first.get, patient);
   const firstRecordsIn = ({ ix }: SearchCompartment): Uint8Array[] =>
     writers.map((writer) =>
       stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), LISTING_KEYWORD), 0)),
     );
-  const keys = new Map(former.map((place) => [place, firstRecordsIn(place)]));
+  const keys = new Map(former.map((compartment) => [compartment, firstRecordsIn(compartment)]));
   const { get } = await state.read([...keys.values()].flat(), options);
-  const needed = places.filter((place) => keys.get(place)?.some((key) => get(key) !== undefined) ?? true);
+  const needed = compartments.filter(
+    (compartment) => keys.get(compartment)?.some((key) => get(key) !== undefined) ?? true,
+  );
   return { names: needed.map(({ name }) => name), emptyAtHeight: first.height };
 }
 

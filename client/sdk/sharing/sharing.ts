@@ -115,18 +115,18 @@ export class Sharing {
     return await this.#allRequests('sent', options);
   }
 
-  async #allRequests(way: 'received' | 'sent', options: CallOptions): Promise<GrantRequest[]> {
+  async #allRequests(direction: 'received' | 'sent', options: CallOptions): Promise<GrantRequest[]> {
     return (
-      await this.newestRequests(way, { ...options, limit: Number.POSITIVE_INFINITY })
+      await this.newestRequests(direction, { ...options, limit: Number.POSITIVE_INFINITY })
     ).entries.toReversed();
   }
 
   /** The newest requests that this person got or sent, answered ones too. */
   async newestRequests(
-    way: RequestDirection,
+    direction: RequestDirection,
     options: NewestOptions = {},
   ): Promise<NewestItems<GrantRequest>> {
-    return await newestRequests(this.#connection, way, options);
+    return await newestRequests(this.#connection, direction, options);
   }
 
   /** Why a request of this person was refused; undefined when no reason was given. */
@@ -334,8 +334,8 @@ export class Sharing {
       { batches, purpose, ...(access ? { access } : {}) },
       options,
     );
-    const places = new Map(hits.map((hit, i) => [hit, i]));
-    const records = opening.records.toSorted((a, b) => (places.get(a.hit) ?? 0) - (places.get(b.hit) ?? 0));
+    const ranks = new Map(hits.map((hit, i) => [hit, i]));
+    const records = opening.records.toSorted((a, b) => (ranks.get(a.hit) ?? 0) - (ranks.get(b.hit) ?? 0));
     return { ...opening, records };
   }
 
@@ -371,7 +371,7 @@ function isAllShared(
 
 /** The part that opens each hit; the grant itself where none does, which then refuses it. */
 function partFinder({ parts, grant, terms }: ReceivedGrant): (hit: Hit) => GrantPart {
-  const places = new Map(
+  const byCompartment = new Map(
     parts
       .toReversed()
       .flatMap((part) =>
@@ -379,7 +379,7 @@ function partFinder({ parts, grant, terms }: ReceivedGrant): (hit: Hit) => Grant
       ),
   );
   const root = parts[0] ?? { grant, terms };
-  return ({ compartment }) => places.get(compartmentText(compartment)) ?? root;
+  return ({ compartment }) => byCompartment.get(compartmentText(compartment)) ?? root;
 }
 
 /** One batch for each part, so that there are as few access requests as possible. */
@@ -401,10 +401,10 @@ function inOrder(received: ReceivedGrant, hits: readonly Hit[]): SharedHits[] {
 /** See `Sharing.newestRequests`. */
 async function newestRequests(
   connection: Connection,
-  way: RequestDirection,
+  direction: RequestDirection,
   options: NewestOptions,
 ): Promise<NewestItems<GrantRequest>> {
-  const list = LISTS[way];
+  const list = LISTS[direction];
   const { entries: ids, older } = await readNewest(
     connection,
     [{ list, owner: connection.keys.id }],

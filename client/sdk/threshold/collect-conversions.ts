@@ -1,3 +1,4 @@
+/** Collects the proxies' conversions for an access under a grant. */
 import { toHex } from '#crypto';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -19,7 +20,7 @@ export async function collectProxyAnswers(
   options: CallOptions,
 ): Promise<ProxyAnswers> {
   const { backend } = connection;
-  const question = {
+  const query = {
     path: '/conversions',
     json: { access: toHex(access.id) },
     shared: access.grant,
@@ -33,5 +34,5 @@ export async function collectProxyAnswers(
         : { node, lie: { ...answer, lie: verdict.item } };
     },
   } as const;
-  return await collectShares(connection, question, options);
+  return await collectShares(connection, query, options);
 }

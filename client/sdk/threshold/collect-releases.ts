@@ -1,3 +1,4 @@
+/** Collects and verifies the institutions' shares of an emergency or recovery deposit. */
 import {
   CryptoError,
   equalBytes,
@@ -55,7 +56,7 @@ export async function collectVerifiedReleases(
   options: CallOptions,
 ): Promise<CollectedReleases> {
   const { ground, id, items } = init.request;
-  const question = {
+  const query = {
     path: '/releases',
     json: {
       ground,
@@ -73,7 +74,7 @@ export async function collectVerifiedReleases(
         : { node, index, honest: { release, answer } };
     },
   } as const;
-  const releases = await collectShares(connection, question, options);
+  const releases = await collectShares(connection, query, options);
   assertThresholdMet(init.sharing, releases);
   return releases;
 }

@@ -1,3 +1,4 @@
+/** Asks the holders of a shared secret until a threshold of them has answered correctly. */
 import { fromBase64Url, toHex } from '#crypto';
 import { stateKeys } from '#consensus/ledger';
 import { ClientError, conversionsSchema } from '#node/api';
@@ -49,7 +50,7 @@ export interface CollectedShares<Honest, Lie> {
 }
 
 /**
- * Asks all who hold shares of a grant or deposit, at once, until as many as it demands have answered honestly: a liar is
+ * Asks all who hold shares of a grant or deposit, at once, until as many as it demands have answered honestly: a faulty holder is
  * left out from then on, and whoever was late or behind is asked again in its place.
  */
 export async function collectShares<Honest, Lie>(

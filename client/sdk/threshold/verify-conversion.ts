@@ -1,3 +1,4 @@
+/** Checks the signature and the proofs in one proxy's answer. */
 import { CryptoError, equalBytes, verifyConversion, type Backend, type ConversionContext } from '#crypto';
 import {
   nodesOf,

@@ -35,7 +35,7 @@ export class BlockClient {
   readonly #api: NodeHttpClient;
   readonly #sha256: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
   #ahead: BlockPrefetcher | undefined;
-  #onTheirWay = 0;
+  #inFlight = 0;
 
   constructor(api: NodeHttpClient, backend: Backend) {
     this.#api = api;
@@ -70,16 +70,16 @@ export class BlockClient {
 
   /** One block. @throws ClientError `proof-invalid` when the bytes are not those of the link. */
   async get(cid: CID, options: CallOptions = {}): Promise<Uint8Array> {
-    this.#onTheirWay += 1;
+    this.#inFlight += 1;
     try {
       return await this.#get(cid, options);
     } finally {
-      this.#onTheirWay -= 1;
+      this.#inFlight -= 1;
     }
   }
 
   async #get(cid: CID, options: CallOptions): Promise<Uint8Array> {
-    const ahead = this.#onTheirWay > BATCH_READ_MIN ? this.#together() : this.#ahead;
+    const ahead = this.#inFlight > BATCH_READ_MIN ? this.#together() : this.#ahead;
     const bytes =
       (await ahead?.take(cid, options)) ??
       (await this.#api.bytes(

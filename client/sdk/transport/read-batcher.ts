@@ -1,6 +1,6 @@
 import type { CallOptions } from './call-options.ts';
 
-/** Questions on their way at a time: what is asked meanwhile goes out together, when one of them is answered. */
+/** The most requests in flight. Reads that arrive meanwhile are sent together when one of them is answered. */
 const BATCHES_IN_FLIGHT_MAX = 4;
 
 interface PendingBatch<T> {
@@ -16,7 +16,7 @@ interface PendingBatch<T> {
 export class ReadBatcher<T> {
   readonly #ask: (names: ReadonlySet<string>, options: CallOptions) => Promise<T>;
   #open: PendingBatch<T>[] = [];
-  #onTheirWay = 0;
+  #inFlight = 0;
   readonly #waiting: (() => void)[] = [];
 
   constructor(ask: (names: ReadonlySet<string>, options: CallOptions) => Promise<T>) {
@@ -37,14 +37,14 @@ export class ReadBatcher<T> {
   async #send(names: Set<string>, options: CallOptions): Promise<T> {
     // Until everybody who goes on in this moment has asked.
     await new Promise((resolve) => setTimeout(resolve));
-    while (this.#onTheirWay >= BATCHES_IN_FLIGHT_MAX)
+    while (this.#inFlight >= BATCHES_IN_FLIGHT_MAX)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#open = this.#open.filter((one) => one.names !== names);
-    this.#onTheirWay += 1;
+    this.#inFlight += 1;
     try {
       return await this.#ask(names, options);
     } finally {
-      this.#onTheirWay -= 1;
+      this.#inFlight -= 1;
       this.#waiting.shift()?.();
     }
   }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { encode } from '#crypto';
 import { decodeContent, encodeContent, encodeContentPieces } from '../../../../client/sdk/records/content.ts';
 
 /** Bytes that differ from their neighbours. */
@@ -7,7 +8,6 @@ const bytesOf = (seed: number, size: number): Uint8Array =>
 
 describe('the content of a record', () => {
   it('has the bytes that the codec of the network gives, whatever the length of the resource', async () => {
-    const { encode } = await import('#crypto');
     for (const length of [0, 1, 23, 24, 255, 256, 65_535, 65_536, 1_100_000]) {
       const content = {
         mediaType: 'text/plain',
