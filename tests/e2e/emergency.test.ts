@@ -1,13 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decodeRecordHeader, fromBase64Url, nobleBackend, toBase64Url, toHex } from '#crypto';
 import { nodesOf, readEmergency, readRecord, readSharing, stateKeys } from '#consensus/ledger';
-import {
-  ClientError,
-  conversionsSchema,
-  decodeReleaseAnswer,
-  verifyEmergencyReceipt,
-  type PhrClient,
-} from '#client/sdk';
+import { ClientError, conversionsSchema, verifyEmergencyReceipt, type PhrClient } from '#client/sdk';
+import { decodeReleaseAnswer } from '#node/api';
 import { falseRelease } from '../unit/sdk/support/false-release.ts';
 import { FourNodes, pollUntilDefined } from './support/four-nodes.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { createAccount } from '#client/sdk';
+import { createAccount } from '#node/client';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { DashboardFixture } from './dashboard/support/dashboard-fixture.ts';
 import { runExample } from './support/run-example.ts';

@@ -19,12 +19,12 @@ import {
 import {
   deviceAnswer,
   purposeCommitment,
-  STATE_KEYS_MAX,
   verifyReceipt,
   type Hit,
   type SearchResult,
   type UploadRecord,
 } from '#client/sdk';
+import { STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../../../client/sdk/connection.ts';
 import { searchRemotely } from '../../../client/sdk/search/remote-search.ts';
 import type { SearchTask } from '../../../client/sdk/search/search.ts';

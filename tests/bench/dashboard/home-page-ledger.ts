@@ -1,4 +1,4 @@
-import { CHAIN_BLOCKS_MAX } from '#client/sdk';
+import { CHAIN_BLOCKS_MAX } from '#node/api';
 import { openClinic, registerAndApprove } from '../../unit/sdk/support/clinic.ts';
 import { HOME_PAGE_CALLS } from './home-page-calls.ts';
 import { benchWorkerContext, browserLikeClient } from './worker-context.ts';

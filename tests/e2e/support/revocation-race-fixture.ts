@@ -16,11 +16,11 @@ import {
   createClient,
   errorSchema,
   purposeCommitment,
-  submittedSchema,
   type Hit,
   type PhrClient,
   type Submitted,
 } from '#client/sdk';
+import { submittedSchema } from '#node/api';
 import {
   CATEGORIES,
   categoryOf,

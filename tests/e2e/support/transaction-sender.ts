@@ -10,7 +10,7 @@ import {
 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { signTransaction, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
-import { submittedSchema } from '#client/sdk';
+import { submittedSchema } from '#node/api';
 import { Connection } from '../../../client/sdk/connection.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';

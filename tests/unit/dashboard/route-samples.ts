@@ -1,5 +1,6 @@
 import { encode, linkOf, utf8 } from '#crypto';
-import { API_PREFIX, ROUTES, STORE_CONTENT_TYPE } from '#client/sdk';
+import { API_PREFIX, ROUTES } from '#client/sdk';
+import { STORE_CONTENT_TYPE } from '#node/api';
 import { hexOf, type FakeServices } from './fake-services.ts';
 import { transactionOf, type TestRequest } from './harness.ts';
 

@@ -1,6 +1,7 @@
 import { request, type IncomingMessage } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
-import { blockEventSchema, statusSchema } from '#client/sdk';
+import { blockEventSchema } from '#node/api';
+import { statusSchema } from '#client/sdk';
 import { RECENT_BLOCKS_MAX, SSE_HEARTBEAT_MS } from '../../../dashboard/server-sent-events.ts';
 import { idOf, personOf } from './fake-services.ts';
 import { eventually, startTestDashboard, type TestDashboard } from './harness.ts';

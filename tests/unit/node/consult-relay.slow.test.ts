@@ -4,13 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode, equalBytes, fromBase64Url, sha256, toHex, utf8 } from '#crypto';
 import { readAuditCount } from '#consensus/ledger';
-import {
-  ADVICE_BOX_BYTES_MAX,
-  ADVICE_LENGTH_MAX,
-  ADVICE_NOTES_MAX,
-  API_PREFIX,
-  type PhrClient,
-} from '#client/sdk';
+import { ADVICE_BOX_BYTES_MAX, ADVICE_LENGTH_MAX, ADVICE_NOTES_MAX } from '#node/api';
+import { API_PREFIX, type PhrClient } from '#client/sdk';
 import { ConsultRelay, ServiceError } from '#node/services';
 import { openLedgerStore, type LedgerStore } from '#storage';
 import { consultHandlers } from '../../../dashboard/api/consult-handlers.ts';

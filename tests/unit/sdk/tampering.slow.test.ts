@@ -16,14 +16,12 @@ import { nodesOf, readIndex, readRecord, stateKeys } from '#consensus/ledger';
 import {
   ClientError,
   decodeProxyAnswer,
-  encodeProxyAnswer,
-  encodeTwoCertificates,
   verifyAudit,
   verifyFalseConversion,
   verifyTwoCertificates,
   type Hit,
-  type ProxyAnswerItem,
 } from '#client/sdk';
+import { encodeProxyAnswer, encodeTwoCertificates, type ProxyAnswerItem } from '#node/api';
 import {
   failureCode,
   NOVEMBER,

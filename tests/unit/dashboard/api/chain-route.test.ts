@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX } from '#client/sdk';
+import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX } from '#node/api';
 import { FakeServices, personOf } from '../fake-services.ts';
 import { startTestDashboard, type TestDashboard } from '../harness.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { fromBase64Url, sha256, toBase64Url, toHex } from '#crypto';
-import { SESSION_COOKIE } from '#client/sdk';
+import { SESSION_COOKIE } from '#node/api';
 import { CHALLENGE_LIFETIME_MS, Challenges } from '../../../../dashboard/security/challenges.ts';
 import {
   readSessionToken,

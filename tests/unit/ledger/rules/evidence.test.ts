@@ -3,7 +3,7 @@ import { DOMAIN, encode, signTagged, toHex } from '#crypto';
 import { voteBytes, type VoteKind } from '#consensus';
 import { encodeEvidence, type SignedVote } from '#consensus/pbft';
 import { readCount, readItem, validatorsOf } from '#consensus/ledger';
-import type { UnverifiedProxyAnswer } from '#client/sdk';
+import type { UnverifiedProxyAnswer } from '#node/api';
 import { ProxyFixture } from '../../node/proxy/proxy-fixture.ts';
 import {
   backend,

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import { ServiceError } from '#node/services';
-import type { ReleaseRequest } from '#client/sdk';
+import type { ReleaseRequest } from '#node/api';
 import {
   collectConversions,
   collectReleases,

@@ -1,12 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createSharing, emergencySecret, equalBytes } from '#crypto';
 import { hashTransaction, nodesOf } from '#consensus/ledger';
-import {
-  decodeReleaseAnswer,
-  encodeReleaseRequest,
-  verifyReleaseAnswer,
-  type ReleaseItem,
-} from '#client/sdk';
+import { decodeReleaseAnswer, encodeReleaseRequest, verifyReleaseAnswer, type ReleaseItem } from '#node/api';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { backend, INSTITUTIONS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';

@@ -29,7 +29,7 @@ import {
   RESHARE_WINDOW_MS,
   type EmergencySharing,
 } from '#consensus/ledger';
-import { decodeReleaseAnswer } from '#client/sdk';
+import { decodeReleaseAnswer } from '#node/api';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { backend, DAY_MS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ResharingFixture } from './resharing-fixture.ts';

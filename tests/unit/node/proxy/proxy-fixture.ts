@@ -15,7 +15,8 @@ import {
   type SealedRecord,
 } from '#crypto';
 import { hashTransaction, nodesOf, readNextSequence, type Bodies } from '#consensus/ledger';
-import { decodeProxyAnswer, type UnverifiedProxyAnswer } from '#client/sdk';
+import { decodeProxyAnswer } from '#client/sdk';
+import type { UnverifiedProxyAnswer } from '#node/api';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import {
   backend,

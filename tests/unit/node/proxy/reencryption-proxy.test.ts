@@ -12,7 +12,7 @@ import {
   type CID,
 } from '#crypto';
 import { readAccess, readGrant, readRecord } from '#consensus/ledger';
-import { verifyProxyAnswer } from '#client/sdk';
+import { verifyProxyAnswer } from '#node/api';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
 import { VerifiedHeaderCache } from '../../../../node/proxy/anchored-header.ts';
 import { backend, DAY_MS, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';

@@ -8,7 +8,7 @@ import {
   readResharing,
   RESHARE_WINDOW_MS,
 } from '#consensus/ledger';
-import type { UnverifiedProxyAnswer } from '#client/sdk';
+import type { UnverifiedProxyAnswer } from '#node/api';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { ResharingFixture } from './resharing-fixture.ts';
 

@@ -1,7 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
 import { MOVE_WINDOW_MS } from '#consensus/ledger';
-import { emptyProfile, identityInputs, type Identity, type PhrClient } from '#client/sdk';
+import { emptyProfile, type PhrClient } from '#client/sdk';
+import { identityInputs, type Identity } from '../../../../client/sdk/people/identity-input.ts';
 import { toHex } from '#crypto';
 import { runMoveList, runMoveReceive, runMoveRequest } from '../../../../cli/commands/move.ts';
 import { failureCode } from '../support/clinic.ts';

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAccount, newRecoveryCode } from '#client/sdk';
+import { createAccount } from '#node/client';
+import { newRecoveryCode } from '#client/sdk';
 import { FakeAccountNode, recoveryCodeUnlock } from '../support/account-node.ts';
 import { openClinic, type Clinic } from '../support/clinic.ts';
 

@@ -15,14 +15,13 @@ import { readCount } from '#consensus/ledger';
 import {
   ClientError,
   decodeProxyAnswer,
-  encodeProxyAnswer,
   verifyFalseConversion,
   verifyReceipt,
   verifyTwoCertificates,
   type Hit,
-  type ProxyAnswerItem,
   type SharedOpening,
 } from '#client/sdk';
+import { encodeProxyAnswer, type ProxyAnswerItem } from '#node/api';
 import {
   failureCode,
   NOVEMBER,

@@ -5,7 +5,6 @@ import { validatorsOf, type MembershipAdmitBody } from '#consensus/ledger';
 import {
   ClientError,
   emptyProfile,
-  MEMBERS_TRUST_MS,
   openVault,
   readProofFile,
   sealVault,
@@ -13,6 +12,7 @@ import {
   verifyReceipt,
   type PhrClient,
 } from '#client/sdk';
+import { MEMBERS_TRUST_MS } from '../../../../client/sdk/ledger/member-history.ts';
 import { failureCode, NOVEMBER, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import {
   administratorOf,

@@ -12,10 +12,10 @@ import {
   keysUnderId,
   verifyEmergencyReceipt,
   verifyReceipt,
-  type EmergencyOpening,
   type PhrClient,
   type SharedOpening,
 } from '#client/sdk';
+import type { EmergencyOpening } from '../../../../client/sdk/emergency/open-records.ts';
 import { admitFifthNode, FakeResharing, fifthNode, removeFirstNode } from '../support/membership-changes.ts';
 import {
   failureCode,

@@ -4,14 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { decode, fromHex, toBase64Url, toHex } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
-import {
-  connect,
-  emptyVault,
-  MEMBERS_TRUST_MS,
-  TRUST_NODE,
-  type ConnectInit,
-  type PhrClient,
-} from '#client/sdk';
+import { connect, emptyVault, TRUST_NODE, type PhrClient } from '#client/sdk';
+import { MEMBERS_TRUST_MS } from '../../../../client/sdk/ledger/member-history.ts';
+import type { ConnectInit } from '../../../../client/sdk/connect.ts';
 import { PassphraseHardener, signHostStatement, type HardeningAnswer } from '#node/services';
 import { phr } from '../../cli/run-phr.ts';
 import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';

@@ -14,13 +14,9 @@ import {
   type ReleaseCapsule,
 } from '#crypto';
 import { nodesOf, readEmergency, readRecord, readSharing } from '#consensus/ledger';
-import {
-  ClientError,
-  decodeReleaseAnswer,
-  verifyEmergencyReceipt,
-  type EmergencyOpening,
-  type PhrClient,
-} from '#client/sdk';
+import { ClientError, verifyEmergencyReceipt, type PhrClient } from '#client/sdk';
+import { decodeReleaseAnswer } from '#node/api';
+import type { EmergencyOpening } from '../../../../client/sdk/emergency/open-records.ts';
 import {
   failureCode,
   openClinic,

@@ -1,7 +1,9 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeBlock, encodeBlock, encodeCertificate, txRootOf, type Block } from '#consensus';
-import { ChainReplay, ClientError, type CertifiedBlock, type ReplayReport } from '#client/sdk';
+import { ChainReplay, ClientError } from '#client/sdk';
+import type { CertifiedBlock } from '../../../../client/sdk/ledger/certified-blocks.ts';
+import type { ReplayReport } from '../../../../client/sdk/ledger/chain-replay.ts';
 import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
 /** Lets one block of the chain be another one. */

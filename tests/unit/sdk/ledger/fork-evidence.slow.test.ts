@@ -18,14 +18,8 @@ import {
   type Header,
 } from '#consensus';
 import { stateKeys, validatorsAt, validatorsOf } from '#consensus/ledger';
-import {
-  ClientError,
-  encodeTwoCertificates,
-  unnamedSigners,
-  verifyTwoCertificates,
-  type ForkHeads,
-  type StateEvidence,
-} from '#client/sdk';
+import { ClientError, verifyTwoCertificates } from '#client/sdk';
+import { encodeTwoCertificates, unnamedSigners, type ForkHeads, type StateEvidence } from '#node/api';
 import { readValidatorSetChanges } from '../../../../node/ledger/validator-set-changes.ts';
 import { EvidenceRelay } from '../../../../node/evidence/evidence-relay.ts';
 import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';

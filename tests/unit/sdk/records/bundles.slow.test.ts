@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeTransaction, readCount, stateKeys } from '#consensus/ledger';
-import { STATE_KEYS_MAX, STORE_REQUEST_BYTES_MAX, type Progress, type UploadRecord } from '#client/sdk';
+import { STATE_KEYS_MAX } from '#node/api';
+import { STORE_REQUEST_BYTES_MAX, type Progress, type UploadRecord } from '#client/sdk';
 import { CATEGORIES, categoryOf, clinicalMonthOf, keywordsOf, parseBundle } from '#client/clinical';
 import {
   failureCode,

@@ -2,16 +2,20 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { decodeRecordHeader, sha256, toHex } from '#crypto';
 import {
   blobSource,
-  CLIENT_ERROR_CODES,
-  FILE_PART_BYTES,
   fileInUrl,
   type FileProgress,
   type FileSource,
-  type FileUpload,
   type PhrClient,
   type StoredFile,
 } from '#client/sdk';
-import { decodeManifest, encodeManifest, fileIdOf } from '../../../../client/sdk/files/manifest.ts';
+import { CLIENT_ERROR_CODES } from '#node/api';
+import {
+  decodeManifest,
+  encodeManifest,
+  FILE_PART_BYTES,
+  fileIdOf,
+} from '../../../../client/sdk/files/manifest.ts';
+import type { FileUpload } from '../../../../client/sdk/files/upload.ts';
 import { failureCode, NOVEMBER, openClinic, selectAllRecords, type Clinic } from '../support/clinic.ts';
 import { memoryFileSource, patternedBytes, TEST_FILE_BYTES } from '../support/file-bytes.ts';
 

@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { sha256, toHex } from '#crypto';
 import { CONSORTIUM, RULES_KNOWN, stateKeys } from '#consensus/ledger';
-import { STATE_KEYS_MAX, type CallOptions, type KnownValue, type PhrClient } from '#client/sdk';
+import { STATE_KEYS_MAX } from '#node/api';
+import type { CallOptions, KnownValue, PhrClient } from '#client/sdk';
 import { openClinic, type Clinic } from '../support/clinic.ts';
 import { growAudit, growList, LONG_LIST_LENGTH } from './long-lists.ts';
 

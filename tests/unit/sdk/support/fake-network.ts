@@ -49,11 +49,11 @@ import {
 import {
   API_PREFIX,
   createClient,
-  STATE_KEYS_MAX,
   STORE_REQUEST_BYTES_MAX,
   type NodeStatus,
   type PhrClient,
 } from '#client/sdk';
+import { STATE_KEYS_MAX } from '#node/api';
 import { readValidatorSetChanges } from '../../../../node/ledger/validator-set-changes.ts';
 import { TagIndex } from '../../../../node/indexes/tag-index.ts';
 import { FakeDirectory } from './fake-directory.ts';

@@ -1,6 +1,6 @@
 import { encode, fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
-import { LOG_BYTES_MAX } from '#client/sdk';
+import { LOG_BYTES_MAX } from '#node/api';
 import { RecordLog } from '../../../../node/indexes/record-log.ts';
 import { systemClock } from '../../../../node/runtime/clock.ts';
 import type { LedgerStore, PrivateRow } from '#storage';

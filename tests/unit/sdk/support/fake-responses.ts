@@ -19,7 +19,8 @@ import {
   type StoredRecord,
 } from '#consensus/ledger';
 import type { FakeNetwork } from './fake-network.ts';
-import { rosterKeys, type NodeStatus, type ReportStore, type Vault } from '#client/sdk';
+import { rosterKeys } from '#node/api';
+import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
 import { listInstitutionIds, type DirectoryResult } from '#node/services';
 
 /** Keys that a name gives, the same in every run. */

@@ -9,7 +9,7 @@ import {
   type ReleaseCapsule,
 } from '#crypto';
 import type { Emergency, EmergencySharing } from '#consensus/ledger';
-import { decodeReleaseAnswer, encodeReleaseAnswer } from '#client/sdk';
+import { decodeReleaseAnswer, encodeReleaseAnswer } from '#node/api';
 
 /**
  * The answer that a node would send which wants to mislead the doctor: signed, sealed and shaped like its honest one,

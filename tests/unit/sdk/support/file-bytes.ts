@@ -1,4 +1,5 @@
-import { FILE_PART_BYTES, type FileSource } from '#client/sdk';
+import { FILE_PART_BYTES } from '../../../../client/sdk/files/manifest.ts';
+import type { FileSource } from '#client/sdk';
 
 /** Two parts and a bit. */
 export const TEST_FILE_BYTES = 2 * FILE_PART_BYTES + 1_000_000;
