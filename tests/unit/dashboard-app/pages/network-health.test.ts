@@ -1,0 +1,106 @@
+import { describe, expect, it } from 'vitest';
+import {
+  healthWhenDisconnected,
+  institutionStatus,
+  networkHealth,
+  phaseText,
+  shortHash,
+} from '../../../../dashboard/app/pages/network/health.ts';
+import { clockText, relativeTimeText, timeText } from '../../../../dashboard/app/i18n/format.ts';
+import { FakeServices } from '../../dashboard/fake-services.ts';
+
+const services = new FakeServices();
+
+describe('the condition in words', () => {
+  it.each([
+    [4, '4 of 4 institutions agree: working', 'Work goes on even if one more is out of reach.'],
+    [
+      3,
+      '3 of 4 institutions agree: working',
+      'Just enough to agree. If one more is out of reach, work stops until it is back.',
+    ],
+    [2, '2 of 4: stopped', 'Nothing is lost; work continues when one more is back.'],
+    [1, '1 of 4: stopped', 'Nothing is lost; work continues when two more are back.'],
+  ])('with %i of 4', (reachable, headline, detail) => {
+    expect(networkHealth(services.statusWith(reachable))).toMatchObject({ headline, detail });
+  });
+
+  it('of a node that catches up names its height', () => {
+    const syncing = networkHealth(services.statusWith(4, { condition: 'syncing', height: 12 }));
+    expect(syncing).toMatchObject({ tone: 'syncing', headline: 'This node is catching up' });
+    expect(syncing.detail).toContain('block 12');
+    expect(networkHealth(services.statusWith(4, { condition: 'syncing', height: 0 })).detail).toContain(
+      'no block yet',
+    );
+  });
+
+  it('of a new member says how much of the ledger it has', () => {
+    const detailOf = (part: 'state' | 'blocks'): string =>
+      networkHealth(services.statusWith(4, { condition: 'syncing', joining: { part, done: 3, all: 8 } }))
+        .detail;
+    expect(detailOf('state')).toContain('37 % is here');
+    expect(detailOf('blocks')).toContain('decides with the others already');
+  });
+
+  it('of a fork is an alarm, however many institutions are in reach', () => {
+    const fork = { height: 77, evidence: 'AA' };
+    const alarm = networkHealth(services.statusWith(4, { fork }));
+    expect(alarm).toMatchObject({
+      tone: 'stopped',
+      headline: 'Alarm: two different blocks 77 are certified',
+    });
+    expect(alarm.detail).toContain('Do not rely on this network');
+    expect(networkHealth(services.statusWith(4)).headline).not.toContain('Alarm');
+  });
+
+  it('of a silent node does not claim what it can not know', () => {
+    expect(healthWhenDisconnected(services.statusWith(4))).toMatchObject({
+      tone: 'waiting',
+      headline: 'No word from this node',
+    });
+    expect(healthWhenDisconnected(services.statusWith(4)).detail).toContain(
+      '4 of 4 institutions agree: working',
+    );
+    expect(healthWhenDisconnected(undefined).detail).not.toContain('working');
+  });
+
+  it('of an institution says where it stands', () => {
+    const one = { id: '', name: '', self: false, connected: true, height: 10 };
+    expect(institutionStatus({ ...one, self: true, height: null }, 12)).toBe('at block 12');
+    expect(institutionStatus(one, 10)).toBe('at block 10');
+    expect(institutionStatus(one, 12)).toBe('at block 10, 2 behind');
+    expect(institutionStatus({ ...one, height: 13 }, 12)).toBe('at block 13');
+    expect(institutionStatus({ ...one, connected: false }, 12)).toBe('last heard at block 10');
+    expect(institutionStatus({ ...one, connected: false, height: null }, 12)).toBe('not heard yet');
+    expect(institutionStatus({ ...one, height: null }, 12)).toBe('connected, no statement heard yet');
+  });
+});
+
+describe('times and numbers', () => {
+  it('are written with the month in letters, 24 hours and the zone', () => {
+    const timeMs = Date.UTC(2026, 8, 3, 23, 5, 7);
+    expect(timeText(timeMs, 'UTC')).toBe('03-Sep-2026 23:05:07 UTC');
+    expect(timeText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35:07 GMT+5:30');
+    expect(timeText(Date.UTC(2026, 0, 1), 'UTC')).toBe('01-Jan-2026 00:00:00 UTC');
+    expect(clockText(timeMs, 'UTC')).toBe('23:05:07');
+  });
+
+  it.each([
+    [-5_000, 'just now'],
+    [1_400, 'just now'],
+    [8_000, '8 s ago'],
+    [59_400, '59 s ago'],
+    [60_000, '1 min ago'],
+    [3_599_000, '59 min ago'],
+    [7_200_000, '2 h ago'],
+    [200_000_000, '2 d ago'],
+  ])('%i ms ago is %j', (elapsedMs, text) => {
+    expect(relativeTimeText(elapsedMs)).toBe(text);
+  });
+
+  it('of phases are words, and a phase without words is named', () => {
+    expect(phaseText('preparing')).toBe('the institutions check the proposal');
+    expect(phaseText('another')).toBe('another');
+    expect(shortHash('0123456789abcdef')).toBe('0123 4567 89ab');
+  });
+});
