@@ -6,7 +6,6 @@ import type { WorkerContext } from './rpc/context.ts';
 import { doctorCalls } from './doctor/calls.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
-import { mailCalls } from './account/mail-calls.ts';
 import { patientCalls } from './patient/calls.ts';
 import { recordCalls } from './record/calls.ts';
 import { researcherCalls } from './researcher/calls.ts';
@@ -16,7 +15,6 @@ const calls = {
   ...accountCalls,
   ...draftCalls,
   ...entryCalls,
-  ...mailCalls,
   ...messagingCalls,
   ...recordCalls,
   ...patientCalls,

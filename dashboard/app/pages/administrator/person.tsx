@@ -27,8 +27,7 @@ import '../common/link-cards.css';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
 type Detail = OutputOf<'administrator.person'>;
-
-type HistoryEntry = OutputOf<'administrator.person'>['history'][number];
+type HistoryEntry = Detail['history'][number];
 
 /** One person of the institution: who she is, who treats whom, what was decided, and what can be. */
 export function Page({ parameters }: PageProps) {

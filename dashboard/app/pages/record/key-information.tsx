@@ -26,7 +26,7 @@ interface KeyInformationProps {
 }
 
 /** The key information, whatever its date, under the name of its section. */
-export function KeyInformationSections({ sections, gap = null, ...sectionProps }: KeyInformationProps) {
+export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInformationProps) {
   // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
@@ -35,9 +35,7 @@ export function KeyInformationSections({ sections, gap = null, ...sectionProps }
     <div class="holds">
       {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}
       {sections.map((section) =>
-        unshared.includes(section) ? null : (
-          <Section key={section.section} view={section} {...sectionProps} />
-        ),
+        unshared.includes(section) ? null : <Section key={section.section} view={section} {...rest} />,
       )}
       {names === '' ? null : <p class="holds-gap">{t('record.unshared', { names })}</p>}
     </div>

@@ -1,4 +1,4 @@
-import { LABEL_LENGTH_MAX } from '#client/sdk';
+import { LABEL_LENGTH_MAX, type MailLanguage, type MailTopic } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { findUnsentDrafts } from '../browser-store/drafts.ts';
 import { activateAccount, unlockKeys, type UnlockInput } from './sign-in.ts';
@@ -152,4 +152,20 @@ export const accountCalls = {
   'account.request-recovery': requestRecovery,
 
   'account.verify-proof': checkUploadedProof,
+
+  'mail.find': async ({ signedIn, signal }: WorkerContext) => signedIn().client.mail.find({ signal }),
+
+  /** Gives whether it counts at once; else a code was mailed. */
+  'mail.choose': async (
+    { signedIn, signal }: WorkerContext,
+    input: { address: string; topics: readonly MailTopic[]; language: MailLanguage },
+  ): Promise<boolean> => signedIn().client.mail.choose(input, { signal }),
+
+  'mail.confirm': async ({ signedIn, signal }: WorkerContext, { code }: { code: string }): Promise<boolean> =>
+    signedIn().client.mail.confirm(code, { signal }),
+
+  'mail.stop': async ({ signedIn, signal }: WorkerContext): Promise<true> => {
+    await signedIn().client.mail.stop({ signal });
+    return true;
+  },
 };

@@ -1,5 +1,4 @@
 import { toHex } from '#crypto';
-import type { ProgressStep } from '../rpc/protocol.ts';
 import type { ShareReader } from '../sharing/share-reader.ts';
 import type { Assignment } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
@@ -10,10 +9,7 @@ import { callOptions, type WorkerContext } from '../rpc/context.ts';
 export interface ChartAccess {
   client: PhrClient;
   patient: Uint8Array;
-  options: Pick<CallOptions, 'reports' | 'known'> & {
-    signal: AbortSignal;
-    onProgress: (step: ProgressStep) => void;
-  };
+  options: Pick<CallOptions, 'reports' | 'known'> & ReturnType<typeof callOptions>;
   /** The share through which the chart is read, if the reader does not hold its keys. */
   share?: ShareReader;
 }

@@ -181,7 +181,7 @@ export async function recordRows(
 ): Promise<RecordListRow[]> {
   const writers = records.map(({ hit }) => toHex(hit.writer));
   const names = await lookUpNames(client, writers, options);
-  const rows = records.map((record) => recordRow(client, { record, displayContext, names }));
+  const rows = records.map((record) => recordRow(client, record, displayContext, names));
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
 }
@@ -211,11 +211,9 @@ export async function newestRecordRows(
 
 function recordRow(
   client: PhrClient,
-  {
-    record,
-    displayContext,
-    names,
-  }: { record: OpenedRecord; displayContext: RecordContext; names: Map<string, string> },
+  record: OpenedRecord,
+  displayContext: RecordContext,
+  names: Map<string, string>,
 ): RecordListRow {
   const { hit, mediaType } = record;
   const resource = parseRecordResource(record);

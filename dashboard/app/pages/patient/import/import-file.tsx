@@ -35,7 +35,7 @@ function useImport() {
   const [overview, setOverview] = useState<ImportOverview>();
   const [report, setReport] = useState<BrowserImportReport>();
   const [undoneAt, setUndoneAt] = useState<number>();
-  const previewFile = async (chosen: File, given: ImportAnswers): Promise<void> => {
+  const inspect = async (chosen: File, given: ImportAnswers): Promise<void> => {
     setAnswers(given);
     setOverview(undefined);
     setOverview(await preview.run({ file: chosen, answers: given }));
@@ -44,7 +44,7 @@ function useImport() {
     setFile(chosen);
     setReport(undefined);
     setUndoneAt(undefined);
-    if (chosen !== undefined) void previewFile(chosen, {});
+    if (chosen !== undefined) void inspect(chosen, {});
   };
   const store = async (chosen: File): Promise<void> => {
     const resume = report === undefined || report.isDone ? {} : { resume: report };
@@ -61,20 +61,7 @@ function useImport() {
     setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [] });
     if (done.left.length === 0) setUndoneAt(done.height);
   };
-  return {
-    preview,
-    take,
-    undo,
-    file,
-    answers,
-    overview,
-    report,
-    undoneAt,
-    previewFile,
-    choose,
-    store,
-    takeBack,
-  };
+  return { preview, take, undo, file, answers, overview, report, undoneAt, inspect, choose, store, takeBack };
 }
 
 /** A file from elsewhere: first what is in it and what it leaves open, then the storing, and the way back. */
@@ -152,7 +139,7 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
         <ImportQuestions
           overview={overview}
           answers={one.answers}
-          onAnswer={(given) => void one.previewFile(file, given)}
+          onAnswer={(given) => void one.inspect(file, given)}
         />
       ) : null}
       <FileKinds kinds={overview.kinds} />
