@@ -5,7 +5,6 @@ import { t } from '../i18n/translate.ts';
 import { Button } from './button.tsx';
 
 export interface DataTableColumn<R> {
-  id: string;
   label: string;
   cell: (row: R) => ComponentChildren;
   /** Makes the column sortable. */
@@ -16,7 +15,8 @@ export interface DataTableColumn<R> {
 }
 
 interface Sorting {
-  id: string;
+  /** Position of the column. */
+  at: number;
   isDown: boolean;
 }
 
@@ -41,22 +41,22 @@ export function Table<R>(props: {
         <caption class={props.isCaptionHidden === true ? 'hidden' : undefined}>{props.caption}</caption>
         <thead>
           <tr>
-            {columns.map((column) => (
-              <HeadCell key={column.id} column={column} sorting={sorting} onSort={setSorting} />
+            {columns.map((column, at) => (
+              <HeadCell key={at} at={at} column={column} sorting={sorting} onSort={setSorting} />
             ))}
           </tr>
         </thead>
         <tbody>
           {sorted.slice(0, shown).map((row) => (
             <tr key={keyOf(row)}>
-              {columns.map((column) => {
+              {columns.map((column, at) => {
                 const className = column.isNumber === true ? 'number' : undefined;
                 return column.isHead === true ? (
-                  <th key={column.id} scope="row" class={className} data-label={column.label}>
+                  <th key={at} scope="row" class={className} data-label={column.label}>
                     {column.cell(row)}
                   </th>
                 ) : (
-                  <td key={column.id} class={className} data-label={column.label}>
+                  <td key={at} class={className} data-label={column.label}>
                     {column.cell(row)}
                   </td>
                 );
@@ -75,11 +75,12 @@ export function Table<R>(props: {
 }
 
 function HeadCell<R>(props: {
+  at: number;
   column: DataTableColumn<R>;
   sorting: Sorting | undefined;
   onSort: (sorting: Sorting) => void;
 }) {
-  const { column, sorting, onSort } = props;
+  const { at, column, sorting, onSort } = props;
   const className = column.isNumber === true ? 'number' : undefined;
   if (column.sort === undefined) {
     return (
@@ -88,7 +89,7 @@ function HeadCell<R>(props: {
       </th>
     );
   }
-  const isThis = sorting?.id === column.id;
+  const isThis = sorting?.at === at;
   return (
     <th
       scope="col"
@@ -99,7 +100,7 @@ function HeadCell<R>(props: {
         type="button"
         class="sort"
         aria-label={t('design.table.sort', { column: column.label })}
-        onClick={() => onSort({ id: column.id, isDown: isThis && !sorting.isDown })}
+        onClick={() => onSort({ at, isDown: isThis && !sorting.isDown })}
       >
         {column.label}
       </button>
@@ -112,7 +113,7 @@ function sortRows<R>(
   columns: readonly DataTableColumn<R>[],
   sorting: Sorting | undefined,
 ): readonly R[] {
-  const value = columns.find(({ id }) => id === sorting?.id)?.sort;
+  const value = sorting && columns[sorting.at]?.sort;
   if (sorting === undefined || value === undefined) return rows;
   const sign = sorting.isDown ? -1 : 1;
   return rows.toSorted((a, b) => {

@@ -18,9 +18,12 @@ export interface PageRoute {
   navigation?: { label: TranslationKey; order: number };
 }
 
-/** Makes the routes of a role. `path` stands under its name; with an `order` the page is in the menu, by its title or a shorter name. */
+/**
+ * Makes the routes of a role. `path` stands under `base`, by default the role's name; with an `order` the page is in the menu,
+ * by its title or a shorter name.
+ */
 export const routeFactory =
-  (role: PersonRole) =>
+  (role: PageRoute['role'], base = `/${role}`) =>
   (
     path: string,
     title: TranslationKey,
@@ -28,7 +31,7 @@ export const routeFactory =
     order?: number,
     label = title,
   ): PageRoute => ({
-    path: `/${role}${path}`,
+    path: `${base}${path}`,
     role,
     title,
     page,

@@ -116,7 +116,6 @@ function PlotTable({ series }: { series: PlotSeries }) {
       keyOf={({ i }) => String(i)}
       columns={[
         {
-          id: 'time',
           label: t('record.plot.time'),
           isHead: true,
           cell: ({ atMs }) =>
@@ -127,8 +126,7 @@ function PlotTable({ series }: { series: PlotSeries }) {
             ),
           sort: ({ atMs }) => atMs,
         },
-        ...lines.map((line, column) => ({
-          id: `value-${column}`,
+        ...lines.map((line) => ({
           label: withUnit(lines.length === 1 ? t('record.plot.value') : line.label, unit),
           isNumber: true,
           cell: ({ i }: { i: number }) => <Value line={line} i={i} />,
@@ -138,7 +136,6 @@ function PlotTable({ series }: { series: PlotSeries }) {
           ? []
           : [
               {
-                id: 'origin',
                 label: t('record.plot.origin'),
                 cell: ({ i }: { i: number }) => t(isTyped(i) ? 'record.plot.entered' : 'record.plot.sensed'),
               },

@@ -81,18 +81,12 @@ function PasskeyTable({ passkeys, onRemove }: { passkeys: Wrap[]; onRemove: (wra
       keyOf={({ lookup }) => lookup}
       columns={[
         {
-          id: 'label',
           label: t('account.passkeys.label'),
           isHead: true,
           cell: (wrap) => <Literal>{labelOf(wrap)}</Literal>,
         },
+        { label: t('account.passkeys.since'), cell: ({ createdAtMs }) => <Time atMs={createdAtMs} /> },
         {
-          id: 'since',
-          label: t('account.passkeys.since'),
-          cell: ({ createdAtMs }) => <Time atMs={createdAtMs} />,
-        },
-        {
-          id: 'remove',
           label: t('account.passkeys.action'),
           cell: (wrap) => (
             <Button

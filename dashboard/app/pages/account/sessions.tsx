@@ -57,7 +57,6 @@ function SessionTable({ sessions, onEnd }: { sessions: Session[]; onEnd: (sessio
       keyOf={({ id }) => id}
       columns={[
         {
-          id: 'device',
           label: t('account.sessions.device'),
           isHead: true,
           cell: (session) => (
@@ -67,14 +66,9 @@ function SessionTable({ sessions, onEnd }: { sessions: Session[]; onEnd: (sessio
             </>
           ),
         },
+        { label: t('account.sessions.opened'), cell: ({ openedAtMs }) => <Time atMs={openedAtMs} /> },
+        { label: t('account.sessions.used'), cell: ({ usedAtMs }) => <Time atMs={usedAtMs} /> },
         {
-          id: 'opened',
-          label: t('account.sessions.opened'),
-          cell: ({ openedAtMs }) => <Time atMs={openedAtMs} />,
-        },
-        { id: 'used', label: t('account.sessions.used'), cell: ({ usedAtMs }) => <Time atMs={usedAtMs} /> },
-        {
-          id: 'end',
           label: t('account.sessions.action'),
           cell: (session) =>
             session.current ? null : (

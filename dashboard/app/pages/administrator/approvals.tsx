@@ -37,7 +37,6 @@ function Queue({ people }: { people: readonly Applicant[] }) {
       keyOf={({ id }) => id}
       columns={[
         {
-          id: 'name',
           label: t('administrator.column.name'),
           isHead: true,
           cell: (one) => (
@@ -46,20 +45,17 @@ function Queue({ people }: { people: readonly Applicant[] }) {
             </Link>
           ),
         },
-        { id: 'role', label: t('administrator.column.role'), cell: ({ role }) => roleText(role) },
+        { label: t('administrator.column.role'), cell: ({ role }) => roleText(role) },
         {
-          id: 'since',
           label: t('administrator.column.applied'),
           sort: ({ registeredAtMs }) => registeredAtMs,
           cell: ({ registeredAtMs }) => <Time atMs={registeredAtMs} />,
         },
         {
-          id: 'voices',
           label: t('administrator.column.voices'),
           cell: ({ approvals, needed }) => t('administrator.voices', { count: approvals, needed }),
         },
         {
-          id: 'mine',
           label: t('administrator.column.next'),
           cell: ({ isDecidedByMe }) =>
             isDecidedByMe ? (

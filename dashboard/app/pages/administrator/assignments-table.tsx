@@ -40,7 +40,7 @@ export function AssignmentsTable(props: {
         keyOf={(row) => row[other].id}
         columns={[
           ...columnsOf(other),
-          ...(canEnd ? [{ id: 'end', label: t('administrator.column.action'), cell: end }] : []),
+          ...(canEnd ? [{ label: t('administrator.column.action'), cell: end }] : []),
         ]}
       />
       {asked === undefined ? null : (
@@ -63,21 +63,8 @@ export function AssignmentsTable(props: {
 }
 
 const columnsOf = (other: 'patient' | 'doctor'): DataTableColumn<Row>[] => [
-  {
-    id: 'name',
-    label: t(`shell.role.${other}`),
-    isHead: true,
-    cell: (row) => <ActorName {...row[other]} />,
-  },
-  { id: 'state', label: t('administrator.column.state'), cell: ({ state }) => <StatusTag state={state} /> },
-  {
-    id: 'created',
-    label: t('administrator.care.assigned'),
-    cell: (row) => <BlockTime atMs={row.createdMs} />,
-  },
-  {
-    id: 'changed',
-    label: t('administrator.care.changed'),
-    cell: (row) => <BlockTime atMs={row.changedMs} />,
-  },
+  { label: t(`shell.role.${other}`), isHead: true, cell: (row) => <ActorName {...row[other]} /> },
+  { label: t('administrator.column.state'), cell: ({ state }) => <StatusTag state={state} /> },
+  { label: t('administrator.care.assigned'), cell: (row) => <BlockTime atMs={row.createdMs} /> },
+  { label: t('administrator.care.changed'), cell: (row) => <BlockTime atMs={row.changedMs} /> },
 ];

@@ -73,29 +73,22 @@ function Backups({ backups }: { backups: readonly Backup[] }) {
           keyOf={({ createdAtMs }) => String(createdAtMs)}
           columns={[
             {
-              id: 'made',
               label: t('administrator.backups.made'),
               isHead: true,
               cell: ({ createdAtMs }) => <Time atMs={createdAtMs} />,
               sort: ({ createdAtMs }) => createdAtMs,
             },
             {
-              id: 'height',
               label: t('administrator.node.height'),
               isNumber: true,
               cell: ({ height }) => <Literal>{numberText(height)}</Literal>,
             },
             {
-              id: 'bytes',
               label: t('administrator.backups.size'),
               isNumber: true,
               cell: ({ bytes }) => <Literal>{fileSizeText(bytes)}</Literal>,
             },
-            {
-              id: 'checked',
-              label: t('administrator.backups.verified'),
-              cell: (one) => <Verified one={one} />,
-            },
+            { label: t('administrator.backups.verified'), cell: (one) => <Verified one={one} /> },
           ]}
         />
         <p class="soft">{t('administrator.backups.word')}</p>

@@ -49,37 +49,31 @@ function Guardianships({ rows, onAsk }: { rows: readonly Row[]; onAsk: (asked: P
       keyOf={({ patient, guardian }) => `${patient}/${guardian}`}
       columns={[
         {
-          id: 'patient',
           label: t('ties.guardian.office.patient'),
           isHead: true,
           cell: ({ patient, patientName }) => <ActorName id={patient} name={patientName} role="patient" />,
         },
         {
-          id: 'guardian',
           label: t('ties.guardian.office.guardian'),
           cell: ({ guardian, guardianName }) => (
             <ActorName id={guardian} name={guardianName} role="patient" />
           ),
         },
         {
-          id: 'state',
           label: t('ties.guardian.office.state'),
           cell: ({ state, fromMs }) => <GuardianshipTag state={state} fromMs={fromMs} />,
         },
         {
-          id: 'until',
           label: t('ties.guardian.office.until'),
           sort: ({ untilMs }) => untilMs,
           cell: ({ untilMs }) => <span translate={false}>{dateText(untilMs)}</span>,
         },
         {
-          id: 'changed',
           label: t('ties.guardian.office.changed'),
           sort: ({ changedHeight }) => changedHeight,
           cell: ({ changedMs }) => <BlockTime atMs={changedMs} />,
         },
         {
-          id: 'act',
           label: t('ties.guardian.office.action'),
           cell: (row) => <GuardianshipActions row={row} onAsk={onAsk} />,
         },

@@ -49,7 +49,6 @@ function Moves({ rows, direction }: { rows: readonly Row[]; direction: 'coming' 
       keyOf={({ id }) => id}
       columns={[
         {
-          id: 'name',
           label: t('administrator.column.name'),
           isHead: true,
           cell: ({ id, name }) => (
@@ -59,18 +58,15 @@ function Moves({ rows, direction }: { rows: readonly Row[]; direction: 'coming' 
           ),
         },
         {
-          id: 'institution',
           label: t(isComing ? 'administrator.moves.from' : 'administrator.moves.to'),
           cell: ({ institution }) => <Literal>{institution}</Literal>,
         },
         {
-          id: 'since',
           label: t('administrator.moves.since'),
           sort: ({ height }) => height,
           cell: ({ askedMs }) => <BlockTime atMs={askedMs} />,
         },
         {
-          id: 'due',
           label: t('administrator.moves.due'),
           sort: ({ receiveFromMs }) => receiveFromMs,
           cell: ({ isDue, receiveFromMs }) =>

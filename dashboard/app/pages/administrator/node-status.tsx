@@ -102,22 +102,16 @@ function Agreement({ agreed }: { agreed: OutputOf<'administrator.settings'> }) {
           keyOf={({ id }) => id}
           columns={[
             {
-              id: 'name',
               label: t('administrator.column.institution'),
               isHead: true,
               cell: ({ name }) => <Literal>{name}</Literal>,
             },
             {
-              id: 'admins',
               label: t('administrator.count.administrator'),
               isNumber: true,
               cell: ({ administrators }) => <Literal>{numberText(administrators)}</Literal>,
             },
-            {
-              id: 'id',
-              label: t('administrator.node.id'),
-              cell: ({ id }) => <Literal isCode>{id}</Literal>,
-            },
+            { label: t('administrator.node.id'), cell: ({ id }) => <Literal isCode>{id}</Literal> },
           ]}
         />
       </Panel>

@@ -36,24 +36,20 @@ export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone:
         keyOf={({ person }) => person.id}
         columns={[
           {
-            id: 'name',
             label: t('administrator.column.name'),
             isHead: true,
             cell: ({ person }) => <ActorName {...person} />,
           },
           {
-            id: 'fingerprint',
             label: t('administrator.recovery.fingerprint'),
             cell: ({ fingerprint }) => <Literal isCode>{fingerprint}</Literal>,
           },
           {
-            id: 'from',
             label: t('administrator.recovery.from'),
             cell: ({ finishFromMs, isDisputed }) =>
               isDisputed ? t('administrator.recovery.disputed') : <Time atMs={finishFromMs} />,
           },
           {
-            id: 'act',
             label: t('administrator.column.action'),
             cell: ({ person, finishFromMs, isStartedByMe, isDisputed }) => (
               <>

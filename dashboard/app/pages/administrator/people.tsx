@@ -92,7 +92,6 @@ function Found({ all, older, text }: { all: readonly Row[]; older: number; text:
       keyOf={({ id }) => id}
       columns={[
         {
-          id: 'name',
           label: t('administrator.column.name'),
           isHead: true,
           sort: (one) => actorLabel(one).toLowerCase(),
@@ -103,19 +102,16 @@ function Found({ all, older, text }: { all: readonly Row[]; older: number; text:
           ),
         },
         {
-          id: 'role',
           label: t('administrator.column.role'),
           sort: ({ role: own }) => own,
           cell: (one) => roleText(one.role),
         },
         {
-          id: 'state',
           label: t('administrator.column.state'),
           sort: ({ state }) => state,
           cell: ({ state }) => <StatusTag state={state} />,
         },
         {
-          id: 'since',
           label: t('administrator.column.applied'),
           sort: ({ registeredAtMs }) => registeredAtMs,
           cell: ({ registeredAtMs }) => <Literal>{dateText(registeredAtMs)}</Literal>,

@@ -171,17 +171,12 @@ function DecisionHistory({ history }: { history: readonly HistoryEntry[] }) {
       keyOf={({ transaction }) => transaction}
       columns={[
         {
-          id: 'what',
           label: t('administrator.history.what'),
           isHead: true,
           cell: ({ kind }) => transactionKindText(kind),
         },
-        {
-          id: 'by',
-          label: t('administrator.history.by'),
-          cell: ({ by }) => <ActorName {...by} />,
-        },
-        { id: 'when', label: t('administrator.history.when'), cell: ({ timeMs }) => <Time atMs={timeMs} /> },
+        { label: t('administrator.history.by'), cell: ({ by }) => <ActorName {...by} /> },
+        { label: t('administrator.history.when'), cell: ({ timeMs }) => <Time atMs={timeMs} /> },
       ]}
     />
   );

@@ -58,7 +58,6 @@ const count = (
   id: 'patients' | 'records' | 'atNight' | 'emergencies',
   label: string,
 ): DataTableColumn<Activity> => ({
-  id,
   label,
   isNumber: true,
   sort: (one) => one[id],
@@ -67,7 +66,6 @@ const count = (
 
 const columns = (): DataTableColumn<Activity>[] => [
   {
-    id: 'who',
     label: t('auditor.activity.who'),
     isHead: true,
     sort: ({ person }) => actorLabel(person),

@@ -116,20 +116,10 @@ function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isW
 
 /** The patient who was looked for by name has one here; the others are numbers. */
 const columns = ({ concerning, name }: FilterForm): DataTableColumn<Row>[] => [
-  { id: 'time', label: t('auditor.column.time'), cell: ({ timeMs }) => <Time atMs={timeMs} withSeconds /> },
+  { label: t('auditor.column.time'), cell: ({ timeMs }) => <Time atMs={timeMs} withSeconds /> },
+  { label: t('auditor.column.what'), isHead: true, cell: (row) => <EventDescription row={row} /> },
+  { label: t('auditor.column.by'), cell: ({ sender }) => <ActorName {...sender} withHome /> },
   {
-    id: 'what',
-    label: t('auditor.column.what'),
-    isHead: true,
-    cell: (row) => <EventDescription row={row} />,
-  },
-  {
-    id: 'by',
-    label: t('auditor.column.by'),
-    cell: ({ sender }) => <ActorName {...sender} withHome />,
-  },
-  {
-    id: 'patient',
     label: t('auditor.column.patient'),
     cell: ({ patient }) =>
       patient === null ? (
@@ -139,7 +129,6 @@ const columns = ({ concerning, name }: FilterForm): DataTableColumn<Row>[] => [
       ),
   },
   {
-    id: 'block',
     label: t('auditor.column.block'),
     isNumber: true,
     cell: ({ height, transaction }) => (

@@ -37,7 +37,6 @@ export function Page() {
               keyOf={({ access, code }) => `${access}/${code}`}
               columns={[
                 {
-                  id: 'code',
                   label: t('auditor.refusals.code'),
                   isHead: true,
                   cell: ({ code }) => (
@@ -47,30 +46,25 @@ export function Page() {
                   ),
                 },
                 {
-                  id: 'who',
                   label: t('auditor.refusals.who'),
                   cell: ({ about }) =>
                     about === null ? t('design.unknown') : <ActorName {...about.delegate} />,
                 },
                 {
-                  id: 'patient',
                   label: t('auditor.column.patient'),
                   cell: ({ about }) =>
                     about === null ? t('design.unknown') : <ActorName {...about.patient} />,
                 },
                 {
-                  id: 'count',
                   label: t('auditor.refusals.count'),
                   isNumber: true,
                   cell: ({ count }) => <Literal>{count}</Literal>,
                 },
                 {
-                  id: 'first',
                   label: t('auditor.refusals.first'),
                   cell: ({ firstMs }) => <Time atMs={firstMs} withSeconds />,
                 },
                 {
-                  id: 'last',
                   label: t('auditor.refusals.last'),
                   cell: ({ lastMs }) => <Time atMs={lastMs} withSeconds />,
                 },

@@ -116,7 +116,6 @@ function Nodes({ report }: { report: Report }) {
       keyOf={({ id }) => id}
       columns={[
         {
-          id: 'name',
           label: t('auditor.nodes.name'),
           isHead: true,
           cell: ({ name, isSelf }) => (
@@ -126,26 +125,22 @@ function Nodes({ report }: { report: Report }) {
           ),
         },
         {
-          id: 'signed',
           label: t('auditor.nodes.signed'),
           isNumber: true,
           sort: ({ signed }) => signed,
           cell: ({ signed }) => <Literal>{numberText(signed)}</Literal>,
         },
         {
-          id: 'last',
           label: t('auditor.nodes.last'),
           isNumber: true,
           cell: ({ lastSigned }) => <Literal>{numberText(lastSigned)}</Literal>,
         },
         {
-          id: 'proposed',
           label: t('auditor.nodes.proposed'),
           isNumber: true,
           cell: ({ proposed }) => <Literal>{numberText(proposed)}</Literal>,
         },
         {
-          id: 'heard',
           label: t('auditor.nodes.heard'),
           cell: ({ heard, isConnected, isSelf }) => (
             <NodeStatusTag heard={heard} isIn={isConnected || isSelf} height={report.height} />

@@ -120,7 +120,6 @@ function WorkList({ work }: { work: readonly WorkListRow[] }) {
       keyOf={({ id }) => id}
       columns={[
         {
-          id: 'patient',
           label: t('doctor.column.patient'),
           isHead: true,
           sort: ({ person, id }) => patientNameText(person, id),
@@ -131,7 +130,6 @@ function WorkList({ work }: { work: readonly WorkListRow[] }) {
           ),
         },
         {
-          id: 'abnormal',
           label: t('doctor.column.abnormal'),
           sort: ({ abnormal }) => abnormal,
           cell: ({ abnormal, id }) =>
@@ -144,7 +142,6 @@ function WorkList({ work }: { work: readonly WorkListRow[] }) {
             ),
         },
         {
-          id: 'fresh',
           label: t('doctor.column.fresh'),
           sort: ({ fresh }) => fresh,
           cell: ({ fresh, categories, isIncomplete }) =>
@@ -159,7 +156,6 @@ function WorkList({ work }: { work: readonly WorkListRow[] }) {
             ),
         },
         {
-          id: 'newest',
           label: t('doctor.column.newest'),
           sort: ({ newestMs }) => newestMs ?? 0,
           cell: ({ newestMs }) => (newestMs === null ? t('design.unknown') : <Time atMs={newestMs} />),

@@ -116,7 +116,6 @@ function List({ patients }: { patients: readonly PatientRow[] }) {
       keyOf={({ id }) => id}
       columns={[
         {
-          id: 'patient',
           label: t('doctor.column.patient'),
           isHead: true,
           sort: ({ person, id }) => patientNameText(person, id),
@@ -132,14 +131,12 @@ function List({ patients }: { patients: readonly PatientRow[] }) {
             ),
         },
         {
-          id: 'born',
           label: t('doctor.column.born'),
           sort: ({ person }) => person.born ?? '',
           cell: ({ person }) => <Literal>{formatPhrase({ date: person.born })}</Literal>,
         },
-        { id: 'home', label: t('doctor.column.home'), cell: ({ home }) => <Literal>{home}</Literal> },
+        { label: t('doctor.column.home'), cell: ({ home }) => <Literal>{home}</Literal> },
         {
-          id: 'state',
           label: t('doctor.column.state'),
           cell: ({ state }) => (
             <Tag tone={state === 'in-charge' ? 'good' : state === 'ended' ? 'plain' : 'wait'}>

@@ -27,12 +27,10 @@ export function Page() {
                 keyOf={({ transaction }) => transaction}
                 columns={[
                   {
-                    id: 'time',
                     label: t('researcher.accesses.time'),
                     cell: ({ timeMs }) => <Time atMs={timeMs} withSeconds />,
                   },
                   {
-                    id: 'what',
                     label: t('researcher.accesses.what'),
                     isHead: true,
                     cell: ({ kind, records }) =>
@@ -40,13 +38,8 @@ export function Page() {
                         ? t('researcher.accesses.search')
                         : t('researcher.accesses.opened', { count: records }),
                   },
+                  { label: t('researcher.shared.patient'), cell: ({ patient }) => participantText(patient) },
                   {
-                    id: 'patient',
-                    label: t('researcher.shared.patient'),
-                    cell: ({ patient }) => participantText(patient),
-                  },
-                  {
-                    id: 'study',
                     label: t('researcher.study.protocol'),
                     cell: ({ protocol }) =>
                       protocol === '' ? t('design.unknown') : <Literal isCode>{protocol}</Literal>,

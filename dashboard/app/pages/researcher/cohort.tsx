@@ -26,14 +26,12 @@ export function Cohort({ rows }: { rows: readonly Row[] }) {
 
 const columns = (): DataTableColumn<Row>[] => [
   {
-    id: 'person',
     label: t('researcher.cohort.person'),
     isHead: true,
     sort: ({ person }) => person,
     cell: ({ person }) => <Literal isCode>{shortId(person)}</Literal>,
   },
   {
-    id: 'sex',
     label: t('researcher.cohort.sex'),
     cell: ({ sex }) => {
       const known = SEXES.find((each) => each === sex);
@@ -41,13 +39,11 @@ const columns = (): DataTableColumn<Row>[] => [
     },
   },
   {
-    id: 'born',
     label: t('researcher.cohort.born'),
     sort: ({ born }) => born,
     cell: ({ born }) => (born === '' ? t('design.unknown') : <Literal>{born}</Literal>),
   },
   {
-    id: 'measure',
     label: t('researcher.cohort.measure'),
     sort: ({ code }) => code,
     cell: ({ code, unit }) => (
@@ -58,7 +54,6 @@ const columns = (): DataTableColumn<Row>[] => [
     ),
   },
   ...STATISTICS.map((statistic): DataTableColumn<Row> => ({
-    id: statistic,
     label: t(`researcher.cohort.${statistic}`),
     isNumber: true,
     sort: (row) => row[statistic],

@@ -38,31 +38,23 @@ export function Page() {
               keyOf={({ id }) => id}
               columns={[
                 {
-                  id: 'patient',
                   label: t('researcher.shared.patient'),
                   isHead: true,
                   cell: ({ patient }) => participantText(patient),
                 },
                 {
-                  id: 'to',
                   label: t('researcher.requests.to'),
                   cell: ({ to, toName, isPatient }) =>
                     isPatient ? t('researcher.ask.whom.patient') : <PersonName id={to} name={toName} />,
                 },
+                { label: t('researcher.requests.sent'), cell: ({ sentAtMs }) => <Time atMs={sentAtMs} /> },
                 {
-                  id: 'sent',
-                  label: t('researcher.requests.sent'),
-                  cell: ({ sentAtMs }) => <Time atMs={sentAtMs} />,
-                },
-                {
-                  id: 'state',
                   label: t('researcher.shared.state'),
                   cell: ({ state }) => (
                     <Tag tone={TONES[knownOf(state)]}>{t(`researcher.request.${knownOf(state)}`)}</Tag>
                   ),
                 },
                 {
-                  id: 'why',
                   label: t('researcher.requests.answer'),
                   cell: ({ refusal }) =>
                     refusal === '' ? <span class="soft">–</span> : <Literal>{refusal}</Literal>,

@@ -73,16 +73,11 @@ export function SendRequests({ requests, onMore }: { requests: readonly Request[
         keyOf={({ patient }) => patient}
         columns={[
           {
-            id: 'patient',
             label: t('researcher.shared.patient'),
             isHead: true,
             cell: ({ patient }) => participantText(patient),
           },
-          {
-            id: 'result',
-            label: t('researcher.shared.state'),
-            cell: ({ result }) => <SendStatusTag result={result} />,
-          },
+          { label: t('researcher.shared.state'), cell: ({ result }) => <SendStatusTag result={result} /> },
         ]}
       />
     </>

@@ -94,34 +94,22 @@ function StudyDetails({ study }: { study: Study }) {
 }
 
 const columns = (): DataTableColumn<Shared>[] => [
+  { label: t('researcher.shared.patient'), isHead: true, cell: ({ patient }) => participantText(patient) },
   {
-    id: 'patient',
-    label: t('researcher.shared.patient'),
-    isHead: true,
-    cell: ({ patient }) => participantText(patient),
-  },
-  {
-    id: 'what',
     label: t('researcher.shared.what'),
     cell: ({ categories, state }) =>
       state === 'unreadable'
         ? t('researcher.shared.unreadable')
         : listText(categories.map(exportCategoryText)),
   },
-  { id: 'when', label: t('researcher.shared.when'), cell: ({ months }) => exportMonthsText(months) },
+  { label: t('researcher.shared.when'), cell: ({ months }) => exportMonthsText(months) },
+  { label: t('researcher.shared.since'), cell: ({ grantedAtMs }) => <Time atMs={grantedAtMs} /> },
   {
-    id: 'since',
-    label: t('researcher.shared.since'),
-    cell: ({ grantedAtMs }) => <Time atMs={grantedAtMs} />,
-  },
-  {
-    id: 'until',
     label: t('researcher.shared.until'),
     sort: ({ expiresAtMs }) => expiresAtMs,
     cell: ({ expiresAtMs }) => <Time atMs={expiresAtMs} />,
   },
   {
-    id: 'state',
     label: t('researcher.shared.state'),
     cell: ({ state }) => <Tag tone={TONES[state]}>{t(`researcher.state.${state}`)}</Tag>,
   },

@@ -88,7 +88,6 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
       keyOf={({ what, unit }) => `${what} ${unit ?? ''}`}
       columns={[
         {
-          id: 'what',
           label: t('patient.import.what'),
           isHead: true,
           cell: ({ what, unit }) => {
@@ -96,9 +95,8 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
             return word === undefined ? <Literal>{what}</Literal> : t(word);
           },
         },
-        { id: 'count', label: t('patient.import.count'), cell: ({ count }) => numberText(count) },
+        { label: t('patient.import.count'), cell: ({ count }) => numberText(count) },
         {
-          id: 'unit',
           label: t('patient.import.unit'),
           cell: ({ unit }) => (
             <span class="unbroken">
@@ -107,7 +105,6 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
           ),
         },
         {
-          id: 'time',
           label: t('patient.import.range'),
           cell: ({ first, last }) => (
             <Literal>{day(first) === day(last) ? day(first) : `${day(first)} – ${day(last)}`}</Literal>

@@ -45,7 +45,6 @@ function Reasons({ rows }: { rows: readonly SkippedRow[] }) {
       keyOf={({ i }) => String(i)}
       columns={[
         {
-          id: 'line',
           label: t('patient.import.place'),
           isHead: true,
           cell: ({ line, about, part }) =>
@@ -56,7 +55,6 @@ function Reasons({ rows }: { rows: readonly SkippedRow[] }) {
             ),
         },
         {
-          id: 'reason',
           label: t('patient.import.reason'),
           cell: ({ code, about = {} }) =>
             `${reasonText(code, about)}${about.count === undefined ? '' : ` (${about.count})`}`,

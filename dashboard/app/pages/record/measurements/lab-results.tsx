@@ -18,29 +18,22 @@ export function LabResults(props: { results: readonly LabResultView[]; base: str
         keyOf={({ course }) => course.code}
         columns={[
           {
-            id: 'test',
             label: t('record.results.test'),
             isHead: true,
             cell: ({ record, course }) => <a href={`${base}/records/${record}`}>{nameOf(course)}</a>,
             sort: ({ course }) => nameOf(course),
           },
-          { id: 'value', label: t('record.plot.value'), cell: (result) => <ResultValue result={result} /> },
+          { label: t('record.plot.value'), cell: (result) => <ResultValue result={result} /> },
           {
-            id: 'usual',
             label: t('record.results.usual'),
             cell: ({ course }) => <Literal>{referenceRangeLabel(course)}</Literal>,
           },
           {
-            id: 'time',
             label: t('record.when'),
             cell: ({ time }) => <Literal>{formatPhrase(time)}</Literal>,
             sort: ({ course }) => course.timesMs.at(-1) ?? 0,
           },
-          {
-            id: 'course',
-            label: t('record.results.course'),
-            cell: ({ course }) => <TrendSparkline course={course} />,
-          },
+          { label: t('record.results.course'), cell: ({ course }) => <TrendSparkline course={course} /> },
         ]}
       />
     </Panel>
