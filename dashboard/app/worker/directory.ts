@@ -9,8 +9,11 @@ import { findInstitution } from './institutions.ts';
 export async function displayName(client: PhrClient, person: Person, options: CallOptions): Promise<string> {
   const profile = await readableProfile(client, person, options);
   if (profile === null) return '';
-  return person.role === 'patient' ? listedName(profile) : `${profile.given} ${profile.family}`;
+  return person.role === 'patient' ? listedName(profile) : fullName(profile);
 }
+
+/** `Maria Keller`. */
+export const fullName = ({ given, family }: Profile): string => `${given} ${family}`;
 
 /** `KELLER, Maria`: a patient everywhere, and everybody in a list that has patients too. */
 export const listedName = ({ family, given }: Pick<Profile, 'family' | 'given'>): string =>
@@ -26,13 +29,21 @@ export interface DirectoryPerson {
   home: string;
 }
 
-/** Several people and devices by id (hex), read under one head. */
+/** An id as the ledger has it, or in hex as the pages do. */
+type Id = Uint8Array | string;
+
+/** Describes any of the people who were looked up. */
+export type Directory = (id: Id) => DirectoryPerson;
+
+const hexOf = (id: Id): string => (typeof id === 'string' ? id : toHex(id));
+
+/** Several people and devices, read under one head. Nulls among the ids are skipped. */
 export async function lookUpPeople(
   client: PhrClient,
-  ids: readonly string[],
+  ids: readonly (Id | null)[],
   options: CallOptions,
-): Promise<(id: string) => DirectoryPerson> {
-  const distinct = [...new Set(ids)].map((id) => fromHex(id));
+): Promise<Directory> {
+  const distinct = [...new Set(ids.filter((id) => id !== null).map(hexOf))].map((id) => fromHex(id));
   const { get } = await client.read(distinct.map(stateKeys.person), options);
   const known = new Map<string, Omit<DirectoryPerson, 'id'>>();
   await Promise.all(
@@ -43,17 +54,41 @@ export async function lookUpPeople(
       known.set(toHex(id), { name, role: person.role, home: institutionDisplayName(client, person.home) });
     }),
   );
-  return (id) => ({ id, name: '', role: '', home: '', ...known.get(id) });
+  return (id) => ({ id: hexOf(id), name: '', role: '', home: '', ...known.get(hexOf(id)) });
 }
 
-/** Their names alone; empty where the reader can not know it. */
-export async function lookUpNames(
+export async function lookUpPerson(
   client: PhrClient,
-  ids: readonly string[],
+  id: Id,
   options: CallOptions,
-): Promise<Map<string, string>> {
-  const who = await lookUpPeople(client, ids, options);
-  return new Map(ids.map((id) => [id, who(id).name]));
+): Promise<DirectoryPerson> {
+  return (await lookUpPeople(client, [id], options))(id);
+}
+
+/** A doctor or researcher, under the name that they practise under. */
+export interface Professional extends Omit<DirectoryPerson, 'role'> {
+  speciality: string;
+}
+
+export async function describeProfessional(
+  client: PhrClient,
+  person: Person,
+  options: CallOptions,
+): Promise<Professional> {
+  const profile = await readableProfile(client, person, options);
+  return {
+    id: toHex(person.id),
+    name: profile === null ? '' : fullName(profile),
+    speciality: profile?.speciality ?? '',
+    home: institutionDisplayName(client, person.home),
+  };
+}
+
+/** The ledger's entry for the signed-in person. @throws ClientError `not-found` */
+export async function ownPerson(client: PhrClient, options: CallOptions): Promise<Person> {
+  const person = await client.people.myself(options);
+  if (person === undefined) throw new ClientError('not-found', { what: 'person' });
+  return person;
 }
 
 /** The profile, as far as the reader may open it; one that its owner spoilt counts as none. */
@@ -76,6 +111,11 @@ export async function readableProfile(
 /** The name of an institution that belongs or did; its first letters when it is none. */
 export function institutionDisplayName(client: PhrClient, id: Uint8Array): string {
   return findInstitution(client, id)?.name ?? toHex(id).slice(0, 8);
+}
+
+/** The names of these institutions, each once. */
+export function institutionNames(client: PhrClient, ids: readonly Uint8Array[]): string[] {
+  return [...new Set(ids.map((id) => institutionDisplayName(client, id)))];
 }
 
 /** Bytes of an id that came from the page. @throws ClientError `input-invalid` */

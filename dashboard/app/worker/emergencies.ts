@@ -10,7 +10,7 @@ import {
   type Person,
 } from '#consensus/ledger';
 import { ClientError, mapConcurrently, mayReview, type CallOptions, type PhrClient } from '#client/sdk';
-import { institutionDisplayName, lookUpPeople, parseHexId, type DirectoryPerson } from './directory.ts';
+import { lookUpPeople, ownPerson, parseHexId, type DirectoryPerson } from './directory.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import { decodeEmergencyReason } from './emergency-reason.ts';
 import { blockTimesAt } from './block-times.ts';
@@ -52,11 +52,9 @@ export interface EmergencyRow {
 
 export type EmergencyAction = 'countersign' | 'end' | 'justified' | 'not-justified';
 
-/** An emergency, whom it is about, and what the reader may do about it. */
+/** An emergency, and what the reader may do about it. */
 interface Concern {
   readonly emergency: Emergency & { phase: EmergencyPhase };
-  readonly doctor: Person;
-  readonly patient: Person;
   readonly may: ReturnType<typeof allowedActions>;
 }
 
@@ -66,20 +64,17 @@ export async function findEmergencies(
   init: { isEverywhere?: boolean; limit: number },
   options: CallOptions,
 ): Promise<{ concerns: Concern[]; older: number }> {
-  const chart = await client.people.myself(options);
-  if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
+  const reader = await ownPerson(client, options);
   const { entries, older } = await client.emergencies.newest({ ...options, ...init });
   const people = entries.flatMap(({ emergency: { doctor, patient } }) => [doctor, patient]);
   const { get } = await client.read(people.map(stateKeys.person), options);
   const concerns = entries.flatMap(({ emergency }) => {
     const [doctor, patient] = [readPerson(get, emergency.doctor), readPerson(get, emergency.patient)];
     if (doctor === undefined || patient === undefined) return [];
-    const may = allowedActions(chart, emergency, { doctor, patient });
+    const may = allowedActions(reader, emergency, { doctor, patient });
     // One of a doctor and patient of the same institution waits for a review by any other.
     const isForUs = may.isOurs || (may.review && emergency.reviews.length === 0);
-    return init.isEverywhere === true || chart.role === 'doctor' || isForUs
-      ? [{ emergency, doctor, patient, may }]
-      : [];
+    return init.isEverywhere === true || reader.role === 'doctor' || isForUs ? [{ emergency, may }] : [];
   });
   return { concerns, older };
 }
@@ -98,26 +93,26 @@ export async function emergencyRows(
   options: CallOptions,
 ): Promise<EmergencyRows> {
   const { concerns, older } = await findEmergencies(client, init, options);
-  const ids = concerns.flatMap(({ emergency: { patient, doctor, countersignedBy, reviews } }) =>
-    [patient, doctor, countersignedBy, ...reviews.map(({ by }) => by)].flatMap((id) =>
-      id === null ? [] : [id],
-    ),
-  );
-  const who = await lookUpPeople(client, ids.map(toHex), options);
+  const ids = concerns.flatMap(({ emergency: { patient, doctor, countersignedBy, reviews } }) => [
+    patient,
+    doctor,
+    countersignedBy,
+    ...reviews.map(({ by }) => by),
+  ]);
+  const who = await lookUpPeople(client, ids, options);
   const texts = await mapConcurrently(concerns, async ({ emergency: { id, text } }) =>
     text === null ? null : await tryOpenEmergencyReason(client, id, options),
   );
   const ends = concerns.flatMap(({ emergency }) => emergency.endedHeight ?? []);
   const timeOf = await blockTimesAt(client, ends, options);
-  const nameOf = (id: Uint8Array): string => who(toHex(id)).name;
-  const rows = concerns.map(({ emergency: one, doctor, patient, may }, i) => ({
+  const rows = concerns.map(({ emergency: one, may }, i) => ({
     id: toHex(one.id),
     patient: toHex(one.patient),
-    patientName: nameOf(one.patient),
-    patientHome: institutionDisplayName(client, patient.home),
+    patientName: who(one.patient).name,
+    patientHome: who(one.patient).home,
     doctor: toHex(one.doctor),
-    doctorName: nameOf(one.doctor),
-    doctorHome: institutionDisplayName(client, doctor.home),
+    doctorName: who(one.doctor).name,
+    doctorHome: who(one.doctor).home,
     reason: one.reason,
     text: texts[i]?.text ?? null,
     about: texts[i]?.about ?? null,
@@ -125,11 +120,11 @@ export async function emergencyRows(
     requestedHeight: one.height,
     lifetimeMs: one.lifetimeMs,
     phase: one.phase,
-    countersignedBy: one.countersignedBy === null ? null : who(toHex(one.countersignedBy)),
+    countersignedBy: one.countersignedBy === null ? null : who(one.countersignedBy),
     expiresAtMs: one.expiresAtMs,
     endedAtMs: one.endedHeight === null ? null : timeOf(one.endedHeight),
     verdict: verdictOf(one.reviews),
-    reviewedBy: one.reviews.map(({ by }) => who(toHex(by))),
+    reviewedBy: one.reviews.map(({ by }) => who(by)),
     may: { countersign: may.countersign, end: may.end, review: may.review },
   }));
   return { rows, older };
@@ -152,18 +147,18 @@ export async function tryOpenEmergencyReason(
 
 /** The ledger's rules (LEDGER.md, Kinds), so that no button is shown that it would refuse. */
 function allowedActions(
-  chart: Person,
+  reader: Person,
   one: Emergency & { phase: EmergencyPhase },
   { doctor, patient }: { doctor: Person; patient: Person },
 ) {
-  const isAdministrator = chart.role === 'administrator';
-  const isDoctorsHome = equalBytes(chart.home, doctor.home);
-  const isOurs = isDoctorsHome || equalBytes(chart.home, patient.home);
+  const isAdministrator = reader.role === 'administrator';
+  const isDoctorsHome = equalBytes(reader.home, doctor.home);
+  const isOurs = isDoctorsHome || equalBytes(reader.home, patient.home);
   return {
     isOurs,
     countersign: isAdministrator && isDoctorsHome && one.phase === 'waiting',
     end: isAdministrator && isOurs && (one.phase === 'waiting' || one.phase === 'open'),
-    review: mayReview(chart, one, doctor),
+    review: mayReview(reader, one, doctor),
   };
 }
 

@@ -1,7 +1,5 @@
 import { toHex } from '#crypto';
 import type { GuardianshipAt } from '#consensus/ledger';
-import type { CallOptions, PhrClient } from '#client/sdk';
-import { lookUpNames } from './directory.ts';
 
 /** `over`: its time is up, and nobody ended it. */
 export type GuardianshipState = GuardianshipAt['status'] | 'over';
@@ -33,22 +31,4 @@ export function guardianshipRows(
       changedHeight,
     }))
     .toSorted((a, b) => b.changedHeight - a.changedHeight);
-}
-
-/** The same with names where the reader may know them. */
-export async function withGuardianshipNames<L extends GuardianshipRow>(
-  client: PhrClient,
-  rows: readonly L[],
-  options: CallOptions,
-): Promise<(L & { patientName: string; guardianName: string })[]> {
-  const names = await lookUpNames(
-    client,
-    rows.flatMap(({ patient, guardian }) => [patient, guardian]),
-    options,
-  );
-  return rows.map((row) => ({
-    ...row,
-    patientName: names.get(row.patient) ?? '',
-    guardianName: names.get(row.guardian) ?? '',
-  }));
 }

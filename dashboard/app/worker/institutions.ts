@@ -22,3 +22,7 @@ export function currentInstitutions(client: PhrClient): readonly RosterEntry[] {
 export function findInstitution(client: PhrClient, id: Uint8Array): RosterEntry | undefined {
   return allInstitutions(client).find((one) => equalBytes(one.id, id));
 }
+
+export function isCurrentInstitution(client: PhrClient, id: Uint8Array): boolean {
+  return currentInstitutions(client).some((one) => equalBytes(one.id, id));
+}

@@ -126,7 +126,7 @@ export interface AccessReviewView {
 export async function getAccessReview({ signedIn, signal }: WorkerContext): Promise<AccessReviewView> {
   const { client } = signedIn();
   const { doctors, guardians, shares, devices, movingTo, ...rest } = await reviewAccess(client, { signal });
-  const who = await lookUpPeople(client, [...doctors, ...guardians, ...shares].map(toHex), { signal });
+  const who = await lookUpPeople(client, [...doctors, ...guardians, ...shares], { signal });
   const named = (ids: readonly Uint8Array[]): DirectoryPerson[] => [...new Set(ids.map(toHex))].map(who);
   return {
     ...rest,

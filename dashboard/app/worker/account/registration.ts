@@ -6,6 +6,7 @@ import { getServingNode } from './serving-node.ts';
 import { approvalsNeeded, type PersonRole } from '#consensus/ledger';
 import { allInstitutions } from '../institutions.ts';
 import type { SessionPerson } from '../rpc/protocol.ts';
+import { fullName } from '../directory.ts';
 
 export interface RegistrationInput {
   role: Exclude<PersonRole, 'administrator' | 'auditor'>;
@@ -65,7 +66,7 @@ export async function submitRegistration(
   step(2);
   await client.account.addRecoveryCode({ signal });
   const recoveryCode = client.account.recoveryCode();
-  const result = await activateAccount(context, draft.keys, `${input.profile.given} ${input.profile.family}`);
+  const result = await activateAccount(context, draft.keys, fullName(input.profile));
   step(3);
   return { result, recoveryCode, person: toHex(client.keys.id) };
 }

@@ -16,6 +16,7 @@ import { getServingNode } from './serving-node.ts';
 import { renewKeysLater } from './key-renewal.ts';
 import { browserKeyringCache } from '../cache/keyring-cache.ts';
 import { browserReportStore } from '../browser-store/audit-outbox.ts';
+import { fullName } from '../directory.ts';
 
 /** What unlocking led to: in, or an account that is closed by a decision of the institution. */
 export type UnlockResult =
@@ -116,7 +117,7 @@ export async function openAccountSession(
 async function ownName(client: PhrClient, chart: Person, name: string, signal: AbortSignal): Promise<string> {
   try {
     const profile = chart.status === 'active' ? await client.profiles.of(chart, { signal }) : undefined;
-    if (profile !== undefined) return `${profile.given} ${profile.family}`;
+    if (profile !== undefined) return fullName(profile);
   } catch (error) {
     if (signal.aborted) throw error;
   }

@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import { guardianKeys, readGuardianshipsAt, type GuardianshipAt } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
-import { displayName, parseHexId } from '../directory.ts';
-import { guardianshipRows, withGuardianshipNames, type GuardianshipRow } from '../guardianships.ts';
+import { displayName, lookUpPeople, parseHexId } from '../directory.ts';
+import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { peopleAt, peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
@@ -50,11 +50,19 @@ export async function listGuardianships(context: WorkerContext): Promise<Institu
     rows.map(({ changedHeight }) => changedHeight),
     options,
   );
-  const timed = rows.map((row) => ({ ...row, changedMs: timeOf(row.changedHeight) }));
+  const who = await lookUpPeople(
+    client,
+    rows.flatMap(({ patient, guardian }) => [patient, guardian]),
+    options,
+  );
+  const named = rows.map((row) => ({
+    ...row,
+    changedMs: timeOf(row.changedHeight),
+    patientName: who(row.patient).name,
+    guardianName: who(row.guardian).name,
+  }));
   return {
-    rows: (await withGuardianshipNames(client, timed, options)).toSorted(
-      (a, b) => b.changedHeight - a.changedHeight,
-    ),
+    rows: named.toSorted((a, b) => b.changedHeight - a.changedHeight),
     patients: await mapConcurrently(active, async (one) => ({
       id: toHex(one.id),
       name: await displayName(client, one, options),

@@ -1,8 +1,14 @@
 import { equalBytes, toHex } from '#crypto';
 import { readMove, readRecovery, stateKeys, type Move } from '#consensus/ledger';
-import { ClientError, type PhrClient } from '#client/sdk';
-import { displayName, institutionDisplayName, lookUpNames, parseHexId } from '../directory.ts';
-import { currentInstitutions } from '../institutions.ts';
+import { ClientError } from '#client/sdk';
+import {
+  displayName,
+  institutionDisplayName,
+  institutionNames,
+  lookUpPeople,
+  parseHexId,
+} from '../directory.ts';
+import { isCurrentInstitution } from '../institutions.ts';
 import { applicantRow, appliedAtMs, peopleWithEvent, type ApplicantRow } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
@@ -29,9 +35,6 @@ export interface MovesView {
   leaving: MoveRow[];
 }
 
-const isMember = (client: PhrClient, id: Uint8Array): boolean =>
-  currentInstitutions(client).some((one) => equalBytes(one.id, id));
-
 export async function listPendingMoves(context: WorkerContext): Promise<MovesView> {
   const { client } = context.signedIn();
   const options = callOptions(context);
@@ -46,7 +49,7 @@ export async function listPendingMoves(context: WorkerContext): Promise<MovesVie
     institution: institutionDisplayName(client, other),
     height: move.height,
     receiveFromMs: move.receiveFromMs,
-    isDue: !isMember(client, from) || head.time >= move.receiveFromMs,
+    isDue: !isCurrentInstitution(client, from) || head.time >= move.receiveFromMs,
   });
   const coming = await Promise.all(
     (await client.people.moving(home.id, options)).map(async (move) =>
@@ -62,14 +65,9 @@ export async function listPendingMoves(context: WorkerContext): Promise<MovesVie
     options,
   );
   const wishes = ours.flatMap(({ id }) => readMove(proven.get, id) ?? []);
-  const names = await lookUpNames(
-    client,
-    wishes.map(({ person }) => toHex(person)),
-    options,
-  );
-  const leaving = wishes.map((move) =>
-    row(move, home.id, { name: names.get(toHex(move.person)) ?? '', other: move.home }),
-  );
+  const people = wishes.map(({ person }) => person);
+  const who = await lookUpPeople(client, people, options);
+  const leaving = wishes.map((move) => row(move, home.id, { name: who(move.person).name, other: move.home }));
   const timeOf = await blockTimesAt(
     client,
     [...coming, ...leaving].map(({ height }) => height),
@@ -106,7 +104,7 @@ export async function getMove(context: WorkerContext, { id: text }: { id: string
     ...(await applicantRow(client, { ...patient, timeMs }, options)),
     askedHeight,
     receiveFromMs,
-    isDue: !isMember(client, patient.home) || head.time >= receiveFromMs,
+    isDue: !isCurrentInstitution(client, patient.home) || head.time >= receiveFromMs,
     isStopped: patient.status !== 'active' || readRecovery(proven.get, id)?.status === 'open',
   };
 }
@@ -130,14 +128,14 @@ export async function findIdentityMatches(
   // Once for the institution, by whoever looks first.
   await client.identities.ensureKey(callOptions(context));
   const checked = await client.identities.check(parseHexId(input.id), identity, callOptions(context));
-  const unchecked = checked.unchecked.map(({ institution }) => institutionDisplayName(client, institution));
+  const unchecked = checked.unchecked.map(({ institution }) => institution);
   return {
     identifiers: checked.identifiers,
     matches: checked.matches.map(({ person, institution }) => ({
       id: toHex(person),
       institution: institutionDisplayName(client, institution),
     })),
-    unchecked: [...new Set(unchecked)],
+    unchecked: institutionNames(client, unchecked),
   };
 }
 

@@ -11,6 +11,7 @@ import {
   institutionDisplayName,
   listedName,
   lookUpPeople,
+  ownPerson,
   parseHexId,
   readableProfile,
   type DirectoryPerson,
@@ -71,9 +72,8 @@ export async function ownInstitution(
   client: PhrClient,
   options: CallOptions,
 ): Promise<{ id: Uint8Array; name: string }> {
-  const chart = await client.people.myself(options);
-  if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
-  return { id: chart.home, name: institutionDisplayName(client, chart.home) };
+  const { home } = await ownPerson(client, options);
+  return { id: home, name: institutionDisplayName(client, home) };
 }
 
 /** One form of name for all who stand in one list. */
@@ -135,7 +135,7 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
     client.recoveries.find(id, options),
     client.read([stateKeys.identifiersOf(id)], options),
   ]);
-  const senders = entries.map(({ sender }) => toHex(sender));
+  const senders = entries.map(({ sender }) => sender);
   const who = await lookUpPeople(client, senders, options);
   return {
     ...(await applicantRow(client, { ...found, timeMs }, options)),
@@ -150,7 +150,7 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
       height,
       timeMs: atMs,
       transaction: toHex(transaction),
-      by: who(toHex(sender)),
+      by: who(sender),
     })),
     recovery:
       recovery === undefined
@@ -177,17 +177,14 @@ async function careOf(
       : role === 'doctor'
         ? await client.care.patients(id, options)
         : [];
-  const who = await lookUpPeople(
-    client,
-    assignments.flatMap(({ patient, doctor }) => [toHex(patient), toHex(doctor)]),
-    options,
-  );
+  const ids = assignments.flatMap(({ patient, doctor }) => [patient, doctor]);
+  const who = await lookUpPeople(client, ids, options);
   const heights = assignments.flatMap(({ createdHeight, changedHeight }) => [createdHeight, changedHeight]);
   const timeOf = await blockTimesAt(client, heights, options);
   const newest = assignments.toSorted((a, b) => b.changedHeight - a.changedHeight);
   return newest.map(({ patient, doctor, status, createdHeight, changedHeight }) => ({
-    patient: who(toHex(patient)),
-    doctor: who(toHex(doctor)),
+    patient: who(patient),
+    doctor: who(doctor),
     state: status,
     createdMs: timeOf(createdHeight),
     changedMs: timeOf(changedHeight),

@@ -8,7 +8,7 @@ import {
 import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
 import type { WorkerContext } from '../rpc/context.ts';
-import { lookUpPeople, parseHexId, type DirectoryPerson } from '../directory.ts';
+import { lookUpPeople, lookUpPerson, parseHexId, type DirectoryPerson } from '../directory.ts';
 import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import { peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
@@ -60,9 +60,10 @@ export async function readRecoveryFile(
 ): Promise<RecoveryFile> {
   const { client } = signedIn();
   const { person, keys } = readFile(text);
-  const id = toHex(person);
-  const who = await lookUpPeople(client, [id], { signal });
-  return { person: who(id), fingerprint: recoveryKeyFingerprint(personIdOf(keys)) };
+  return {
+    person: await lookUpPerson(client, person, { signal }),
+    fingerprint: recoveryKeyFingerprint(personIdOf(keys)),
+  };
 }
 
 /** A recovery that runs at the reader's institution. */
@@ -87,13 +88,10 @@ export async function listRecoveries(context: WorkerContext): Promise<RecoveryRo
     const recovery = readRecoveryEntry(proven.get, id);
     return recovery?.status === 'open' ? [recovery] : [];
   });
-  const who = await lookUpPeople(
-    client,
-    open.map(({ person }) => toHex(person)),
-    options,
-  );
+  const people = open.map(({ person }) => person);
+  const who = await lookUpPeople(client, people, options);
   return open.map(({ person, keys, finishFromMs, startedBy }) => ({
-    person: who(toHex(person)),
+    person: who(person),
     fingerprint: recoveryKeyFingerprint(personIdOf(keys)),
     finishFromMs,
     isStartedByMe: equalBytes(startedBy, client.keys.id),
@@ -116,9 +114,8 @@ export async function disputedRecovery(
   const isOutsider = person !== undefined && reader !== undefined && !equalBytes(person.home, reader.home);
   if (!isOutsider || recovery?.status !== 'open' || readRecoveryDispute(get, id)?.endorsedBy !== null)
     return null;
-  const who = await lookUpPeople(client, [input.person], { signal });
   return {
-    person: who(input.person),
+    person: await lookUpPerson(client, id, { signal }),
     fingerprint: recoveryKeyFingerprint(personIdOf(recovery.keys)),
     key: toHex(recovery.keys.sign),
   };

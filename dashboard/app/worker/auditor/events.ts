@@ -1,6 +1,6 @@
 import { fromHex, toHex } from '#crypto';
 import type { CallOptions, EventRange, LedgerEventPage, LedgerEventSummary, PhrClient } from '#client/sdk';
-import { lookUpPeople, type DirectoryPerson } from '../directory.ts';
+import { lookUpPeople, lookUpPerson, type DirectoryPerson } from '../directory.ts';
 import { proofAtHeight } from '../record/proof.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
@@ -134,8 +134,8 @@ async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOpti
   const times = { ...(fromMs === null ? {} : { fromMs }), ...(toMs === null ? {} : { toMs }) };
   const id = wantedIn(filter);
   if (!/^[0-9a-f]{64}$/.test(id) || groups.includes('records')) return times;
-  const who = await lookUpPeople(client, [id], options);
-  return who(id).role === 'patient' ? { ...times, patient: fromHex(id) } : times;
+  const { role } = await lookUpPerson(client, id, options);
+  return role === 'patient' ? { ...times, patient: fromHex(id) } : times;
 }
 
 const wantedIn = ({ concerning }: EventFilter): string => concerning.trim().toLowerCase();
@@ -163,21 +163,17 @@ export async function eventRows(
   events: readonly LedgerEventSummary[],
   options: CallOptions,
 ): Promise<EventRow[]> {
-  const ids = events.flatMap(({ sender, patient, subject }) => [
-    sender,
-    patient ?? sender,
-    subject ?? sender,
-  ]);
-  const who = await lookUpPeople(client, ids.map(toHex), options);
+  const ids = events.flatMap(({ sender, patient, subject }) => [sender, patient, subject]);
+  const who = await lookUpPeople(client, ids, options);
   const textOf = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));
   return events.map(({ height, timeMs, kind, records, code, ...event }) => ({
     height,
     timeMs,
     kind,
     transaction: toHex(event.transaction),
-    sender: who(toHex(event.sender)),
-    patient: event.patient === null ? null : who(toHex(event.patient)),
-    subject: event.subject === null ? null : who(toHex(event.subject)),
+    sender: who(event.sender),
+    patient: event.patient === null ? null : who(event.patient),
+    subject: event.subject === null ? null : who(event.subject),
     grant: textOf(event.grant),
     emergency: textOf(event.emergency),
     records,

@@ -3,12 +3,7 @@ import { getDoctorHome } from './home.ts';
 import { giveKeys, listPatients } from './patients.ts';
 import { getPatientBanner } from './work-list.ts';
 import { addNote } from './notes.ts';
-import {
-  listDoctorRequests,
-  listRequestRecipients,
-  refuseRequestAsDoctor,
-  requestAccess,
-} from './requests.ts';
+import { listDoctorRequests, listRequestRecipients, requestAccess } from './requests.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import { createDelegation, listDelegations, revokeDelegation } from './delegations.ts';
 import { findPatient, listKnownPatients } from './known-patients.ts';
@@ -20,6 +15,7 @@ import {
   openEmergencyAsDoctor,
   requestEmergency,
 } from './emergency.ts';
+import { refuseRequest } from '../sharing/incoming-requests.ts';
 
 /** What a doctor does. */
 export const doctorCalls = {
@@ -33,7 +29,7 @@ export const doctorCalls = {
   'doctor.requests': listDoctorRequests,
   'doctor.who-to-ask': listRequestRecipients,
   'doctor.request-access': requestAccess,
-  'doctor.refuse-request': refuseRequestAsDoctor,
+  'doctor.refuse-request': refuseRequest,
   'doctor.recipients': listShareRecipients,
   'doctor.delegations': listDelegations,
   'doctor.delegate': createDelegation,

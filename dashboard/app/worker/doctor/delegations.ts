@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { lookUpNames } from '../directory.ts';
+import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import {
   groupGrantsIntoShares,
@@ -28,17 +28,14 @@ export async function listDelegations(context: WorkerContext): Promise<Delegatio
         ({ issuer }) => toHex(issuer) === own,
       );
       if (grants.length === 0) return [];
-      const [running, person, terms, names] = await Promise.all([
+      const delegates = grants.map(({ delegate }) => delegate);
+      const [running, person, terms, who] = await Promise.all([
         client.sharing.running(patient, chart.options),
         hasKeys ? tryLoadPatientIdentity(chart) : UNNAMED_PATIENT,
         hasKeys ? loadRecordedTerms(chart) : new Map<string, never>(),
-        lookUpNames(
-          client,
-          grants.map(({ delegate }) => toHex(delegate)),
-          chart.options,
-        ),
+        lookUpPeople(client, delegates, chart.options),
       ]);
-      return groupGrantsIntoShares(grants, terms, names, running).map((share) => ({
+      return groupGrantsIntoShares(grants, terms, who, running).map((share) => ({
         ...share,
         patient: toHex(patient),
         patientName: person.name,

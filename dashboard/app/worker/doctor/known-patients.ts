@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import { mapConcurrently, type PhrClient } from '#client/sdk';
-import { institutionDisplayName, listedName } from '../directory.ts';
+import { institutionDisplayName, institutionNames, listedName } from '../directory.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -93,12 +93,12 @@ export async function findPatient(
     const isThere = person?.role === 'patient' && person.status === 'active';
     return isThere ? [{ id: toHex(id), home: institutionDisplayName(client, person.home) }] : [];
   });
-  const names = unchecked.map(({ institution }) => institutionDisplayName(client, institution));
+  const institutions = unchecked.map(({ institution }) => institution);
   const known = searched.get(client) ?? new Map<string, PatientIdentityView>();
   searched.set(client, known);
   const name = listedName(input);
   for (const { id } of found.flat()) known.set(id, { name, born: input.birthDate });
-  return { found: found.flat(), unchecked: [...new Set(names)] };
+  return { found: found.flat(), unchecked: institutionNames(client, institutions) };
 }
 
 /** Names of patients, whether they are her own, something of them is shared with her, or she has looked for them. */

@@ -2,9 +2,14 @@ import { toHex } from '#crypto';
 import type { GrantRequest, PersonRole } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
-import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
+import {
+  describeProfessional,
+  institutionDisplayName,
+  lookUpPerson,
+  parseHexId,
+  type Professional,
+} from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { getIncomingRequest } from '../sharing/incoming-requests.ts';
 import { splitStudyMessage } from '../sharing/study-request.ts';
 import { namesOfPatients, rememberRequestedPatient } from './known-patients.ts';
 
@@ -61,18 +66,14 @@ async function requestRow(
 ): Promise<Omit<DoctorRequest, 'patientName'>> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const other = direction === 'to-me' ? request.from : request.to;
-  const [person, names] = await Promise.all([
-    client.people.find(other, options),
-    lookUpNames(client, [toHex(other)], options),
-  ]);
+  const other = await lookUpPerson(client, direction === 'to-me' ? request.from : request.to, options);
   return {
     id: toHex(request.id),
     direction,
-    other: toHex(other),
-    otherName: names.get(toHex(other)) ?? '',
-    otherRole: person?.role ?? '',
-    otherHome: person === undefined ? '' : institutionDisplayName(client, person.home),
+    other: other.id,
+    otherName: other.name,
+    otherRole: other.role,
+    otherHome: other.home,
     patient: toHex(request.patient),
     status: request.status,
     timeMs: request.timeMs,
@@ -97,12 +98,8 @@ function unreadable(error: unknown): string {
 }
 
 /** Who can be asked about a patient: herself, and the doctors in charge of her. */
-export interface RequestRecipient {
-  id: string;
-  name: string;
+export interface RequestRecipient extends Professional {
   kind: 'patient' | 'doctor';
-  home: string;
-  speciality: string;
 }
 
 export async function listRequestRecipients(
@@ -122,16 +119,7 @@ export async function listRequestRecipients(
       .map(async ({ doctor }): Promise<RequestRecipient[]> => {
         const found = await client.people.find(doctor, options);
         if (found?.status !== 'active') return [];
-        const profile = await readableProfile(client, found, options);
-        return [
-          {
-            id: toHex(doctor),
-            name: profile === null ? '' : `${profile.given} ${profile.family}`,
-            kind: 'doctor',
-            home: institutionDisplayName(client, found.home),
-            speciality: profile?.speciality ?? '',
-          },
-        ];
+        return [{ ...(await describeProfessional(client, found, options)), kind: 'doctor' }];
       }),
   );
   const home = institutionDisplayName(client, person.home);
@@ -149,16 +137,4 @@ export async function requestAccess(
   );
   await rememberRequestedPatient(client, input.patient, input.name?.trim() ?? '');
   return { id: toHex(request), height };
-}
-
-export async function refuseRequestAsDoctor(
-  context: WorkerContext,
-  input: { id: string; reason: string },
-): Promise<{ height: number }> {
-  const { client } = context.signedIn();
-  const options = { signal: context.signal };
-  const found = await getIncomingRequest(client, input.id, options);
-  if (input.reason.trim() === '') throw new ClientError('input-invalid', { what: 'reason' });
-  const { height } = await client.sharing.refuseRequest(found, input.reason.trim(), options);
-  return { height };
 }

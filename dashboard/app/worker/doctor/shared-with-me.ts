@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import type { PhrClient, SharedOpening } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
-import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
+import { institutionNames, lookUpPerson, parseHexId, readableProfile } from '../directory.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 import { shareState, type ShareState } from '../sharing/given-shares.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
@@ -65,10 +65,10 @@ async function shareRow(
 ): Promise<SharedGrant> {
   const { client } = context.signedIn();
   const options = callOptions(context);
-  const [issuer, patient] = [toHex(grant.issuer), toHex(grant.patient)];
-  const [person, names] = await Promise.all([
+  const patient = toHex(grant.patient);
+  const [person, issuer] = await Promise.all([
     client.people.find(grant.issuer, options),
-    lookUpNames(client, [issuer], options),
+    lookUpPerson(client, grant.issuer, options),
   ]);
   const profile = person?.role === 'doctor' ? await readableProfile(client, person, options) : null;
   const compartments = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
@@ -80,11 +80,11 @@ async function shareRow(
     patient,
     person: known.get(patient) ?? identity,
     message: letter.message,
-    issuer,
-    issuerName: names.get(issuer) ?? '',
-    issuerRole: person?.role ?? '',
+    issuer: issuer.id,
+    issuerName: issuer.name,
+    issuerRole: issuer.role,
     issuerContact: profile?.contact ?? '',
-    home: person === undefined ? '' : institutionDisplayName(client, person.home),
+    home: issuer.home,
     createdMs: grant.timeMs,
     expiresAtMs: grant.expiresAtMs,
     state: shareState(parts.find((part) => shareState(part) === 'running') ?? grant),
@@ -140,9 +140,7 @@ export function proxyFaults(
     refusals: SharedOpening['refusals'];
   }[],
 ): Pick<OpeningReceipts, 'liars' | 'refusals'> {
-  const named = (nodes: Uint8Array[]): string[] => [
-    ...new Set(nodes.map((id) => institutionDisplayName(client, id))),
-  ];
+  const named = (nodes: Uint8Array[]): string[] => institutionNames(client, nodes);
   return {
     liars: named(openings.flatMap(({ liars }) => liars.map(({ node }) => node))),
     refusals: named(openings.flatMap(({ refusals }) => refusals.map(({ node }) => parseHexId(node)))),

@@ -1,5 +1,5 @@
 import type { WorkerContext } from '../rpc/context.ts';
-import { lookUpNames } from '../directory.ts';
+import { lookUpPeople } from '../directory.ts';
 import { patientsByName } from '../doctor/known-patients.ts';
 import { isDoctor } from '../record/resolve-access.ts';
 import { countUnread } from './unread.ts';
@@ -21,24 +21,18 @@ export interface ContactRow {
 export async function listContacts(context: WorkerContext): Promise<ContactRow[]> {
   const isListed = isDoctor(context) ? () => false : ({ isOpen }: { isOpen: boolean }) => isOpen;
   const counted = (await countUnread(context)).filter((one) => one.newestMs !== null || isListed(one));
-  const names = await nameAll(
-    context,
-    counted.map(({ other }) => other),
-  );
+  const others = counted.map(({ other }) => other);
+  const nameOf = await namesOf(context, others);
   return counted
-    .map(({ other: id, isOpen, unread, newestMs }) => ({
-      id,
-      name: names.get(id) ?? '',
-      isOpen,
-      unread,
-      newestMs,
-    }))
+    .map(({ other: id, isOpen, unread, newestMs }) => ({ id, name: nameOf(id), isOpen, unread, newestMs }))
     .toSorted((a, b) => b.unread - a.unread || (b.newestMs ?? 0) - (a.newestMs ?? 0));
 }
 
-async function nameAll(context: WorkerContext, ids: readonly string[]): Promise<Map<string, string>> {
-  if (!isDoctor(context))
-    return await lookUpNames(context.signedIn().client, ids, { signal: context.signal });
-  const found = await patientsByName(context, ids);
-  return new Map([...found].map(([id, { name }]) => [id, name]));
+async function namesOf(context: WorkerContext, ids: readonly string[]): Promise<(id: string) => string> {
+  if (isDoctor(context)) {
+    const patients = await patientsByName(context, ids);
+    return (id) => patients.get(id)?.name ?? '';
+  }
+  const who = await lookUpPeople(context.signedIn().client, ids, { signal: context.signal });
+  return (id) => who(id).name;
 }

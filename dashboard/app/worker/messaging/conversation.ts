@@ -11,7 +11,7 @@ import {
   type MessageParty,
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { lookUpNames, parseHexId } from '../directory.ts';
+import { lookUpPerson, parseHexId } from '../directory.ts';
 import {
   ownChartAccess,
   patientReference,
@@ -94,7 +94,7 @@ export async function getConversation(
 async function nameOfOther({ chart, doctor }: ConversationContext): Promise<string> {
   const { client, options } = chart;
   if (equalBytes(doctor, client.keys.id)) return (await tryLoadPatientIdentity(chart)).name;
-  return (await lookUpNames(client, [toHex(doctor)], options)).get(toHex(doctor)) ?? '';
+  return (await lookUpPerson(client, doctor, options)).name;
 }
 
 /** Nothing for what was withdrawn. */
@@ -151,8 +151,7 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
 /** Who writes, and to whom. */
 async function partiesOf(conversation: ConversationContext): Promise<[MessageParty, MessageParty]> {
   const { client, patient, options } = conversation.chart;
-  const me = toHex(client.keys.id);
-  const own = (await lookUpNames(client, [me], options)).get(me) ?? '';
+  const { name: own } = await lookUpPerson(client, client.keys.id, options);
   const other = await nameOfOther(conversation);
   const isPatient = equalBytes(patient, client.keys.id);
   const party = (id: Uint8Array, type: MessageParty['type'], isOwn: boolean): MessageParty => ({

@@ -1,9 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
-import { readPerson, stateKeys } from '#consensus/ledger';
 import { recordedBy, type NumberedAuditLine } from '#client/sdk';
-import { institutionDisplayName, lookUpNames } from '../directory.ts';
+import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
-import { addGuardianNames } from './guardians.ts';
+import { guardianNames } from './guardians.ts';
 
 /**
  * How sure a line is. `construction`: the network does not do it without writing the line. `word`: a client or device
@@ -67,33 +66,27 @@ export async function describeAuditEntries(
   rows: readonly NumberedAuditLine[],
 ): Promise<AuditEntryView[]> {
   const { client, patient, options } = chart;
-  const ids = rows.flatMap(({ actor, subject }) => [
-    toHex(actor),
-    ...(subject === null ? [] : [toHex(subject)]),
-  ]);
-  const names = await lookUpNames(client, ids, options);
-  const actors = [...new Map(rows.map(({ actor }) => [toHex(actor), actor])).values()];
-  const people = await client.read(actors.map(stateKeys.person), options);
+  const ids = rows.flatMap(({ actor, subject }) => [actor, subject]);
+  const who = await lookUpPeople(client, ids, options);
   const own = toHex(patient);
   // Another patient acts for her only as a guardian.
-  const isGuardian = (id: Uint8Array): boolean =>
-    toHex(id) !== own && readPerson(people.get, id)?.role === 'patient';
-  if (actors.some(isGuardian) || rows.some(({ kind }) => kind.startsWith('guardianship.')))
-    await addGuardianNames(chart, names);
+  const isAboutGuardian = ({ actor, kind }: NumberedAuditLine): boolean =>
+    (toHex(actor) !== own && who(actor).role === 'patient') || kind.startsWith('guardianship.');
+  const guardians = rows.some(isAboutGuardian) ? await guardianNames(chart) : undefined;
+  const nameOf = (id: string): string => guardians?.get(id) ?? who(id).name;
   return rows.map((row): AuditEntryView => {
-    const person = readPerson(people.get, row.actor);
     const [actor, subject] = [toHex(row.actor), row.subject === null ? '' : toHex(row.subject)];
     return {
       position: row.position,
       kind: row.kind,
       action: row.action ?? '',
       actor,
-      actorName: names.get(actor) ?? '',
-      actorRole: person?.role ?? '',
-      actorHome: person === undefined ? '' : institutionDisplayName(client, person.home),
+      actorName: nameOf(actor),
+      actorRole: who(actor).role,
+      actorHome: who(actor).home,
       isOwn: actor === own,
       subject,
-      subjectName: names.get(subject) ?? '',
+      subjectName: nameOf(subject),
       records: row.records.map(toHex),
       height: row.height,
       timeMs: row.timeMs,

@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import { auditCsv, auditRange, ClientError, verifyAudit, type NodeRefusal } from '#client/sdk';
-import { institutionDisplayName, lookUpNames } from '../directory.ts';
+import { institutionDisplayName, lookUpPeople } from '../directory.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
@@ -45,12 +45,12 @@ async function refusalRows(chart: ChartAccess, refusals: readonly NodeRefusal[])
   const own = toHex(chart.patient);
   const mine = refusals.filter(({ about }) => about?.patient === own);
   const delegates = mine.flatMap(({ about }) => (about === null ? [] : [about.delegate]));
-  const names = await lookUpNames(chart.client, delegates, chart.options);
+  const who = await lookUpPeople(chart.client, delegates, chart.options);
   return mine
     .map(({ code, about, firstMs, lastMs, count }) => ({
       code,
       delegate: about?.delegate ?? '',
-      delegateName: names.get(about?.delegate ?? '') ?? '',
+      delegateName: who(about?.delegate ?? '').name,
       firstMs,
       lastMs,
       count,

@@ -9,7 +9,6 @@ import {
   getPatientRequest,
   listGrants,
   listPatientRequests,
-  refuseRequestAsPatient,
   revokePatientShare,
 } from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
@@ -26,6 +25,7 @@ import { listGuardians, renewKeys, resignAsGuardian } from './guardians.ts';
 import { cancelMove, getInstitution, requestMove } from './institution.ts';
 import { getSealedStatus, startNewRecord, unsealWithCode, unsealWithDeposit } from './unseal.ts';
 import { completeDeviceEnrolment, createDeviceInvitation, listDevices, revokeDevice } from './devices.ts';
+import { refuseRequest } from '../sharing/incoming-requests.ts';
 
 /** What a patient does with her own record. */
 export const patientCalls = {
@@ -50,7 +50,7 @@ export const patientCalls = {
   'patient.revoke': revokePatientShare,
   'patient.requests': listPatientRequests,
   'patient.request': getPatientRequest,
-  'patient.refuse': refuseRequestAsPatient,
+  'patient.refuse': refuseRequest,
   'patient.doctors': listDoctors,
   'patient.accept-doctor': acceptDoctor,
   'patient.end-doctor': endDoctor,

@@ -3,7 +3,7 @@ import { SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
 import { verdictOf, type EmergencyVerdict } from '#consensus/ledger';
 import { tryOpenEmergencyReason } from '../emergencies.ts';
 import { currentInstitutions } from '../institutions.ts';
-import { lookUpNames, parseHexId } from '../directory.ts';
+import { lookUpPeople, parseHexId } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
@@ -63,11 +63,8 @@ export async function getEmergencySettings(context: WorkerContext): Promise<Emer
   const texts = await Promise.all(
     found.map(async ({ id }) => (await tryOpenEmergencyReason(client, id, options))?.text ?? null),
   );
-  const names = await lookUpNames(
-    client,
-    found.map(({ doctor }) => toHex(doctor)),
-    options,
-  );
+  const doctors = found.map(({ doctor }) => doctor);
+  const who = await lookUpPeople(client, doctors, options);
   return {
     deposit:
       deposit === undefined
@@ -84,7 +81,7 @@ export async function getEmergencySettings(context: WorkerContext): Promise<Emer
     accesses: found
       .map((one, i) => ({
         id: toHex(one.id),
-        doctorName: names.get(toHex(one.doctor)) ?? '',
+        doctorName: who(one.doctor).name,
         reason: one.reason,
         text: texts[i] ?? null,
         phase: one.phase,

@@ -43,13 +43,12 @@ export interface GuardiansView {
   hasObjections: boolean;
 }
 
-/** Adds the patient's guardians to names by id: their applications are sealed to the office, which told her who they are. */
-export async function addGuardianNames(
-  { client, patient, options }: ChartAccess,
-  names: Map<string, string>,
-): Promise<void> {
+/** The names of the patient's guardians by hex id: their applications are sealed to the office, which told her who they are. */
+export async function guardianNames({ client, patient, options }: ChartAccess): Promise<Map<string, string>> {
+  const names = new Map<string, string>();
   for (const one of await client.guardians.of(patient, options))
     names.set(toHex(one.guardian), await client.guardians.otherName(one, options));
+  return names;
 }
 
 export async function listGuardians(context: WorkerContext): Promise<GuardiansView> {

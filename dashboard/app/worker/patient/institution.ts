@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import { readMove, readPerson, readRecovery, stateKeys } from '#consensus/ledger';
 import { ClientError, emptyProfile, type Profile } from '#client/sdk';
-import { institutionDisplayName, parseHexId, readableProfile } from '../directory.ts';
-import { currentInstitutions } from '../institutions.ts';
+import { institutionDisplayName, ownPerson, parseHexId, readableProfile } from '../directory.ts';
+import { currentInstitutions, isCurrentInstitution } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
@@ -35,12 +35,11 @@ export async function getInstitution(context: WorkerContext): Promise<Institutio
   const chart = readPerson(proven.get, patient);
   if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
   const [profile, head] = await Promise.all([readableProfile(client, chart, options), client.head(options)]);
-  const members = currentInstitutions(client);
-  const isMember = members.some(({ id }) => equalBytes(id, chart.home));
+  const isMember = isCurrentInstitution(client, chart.home);
   const move = readMove(proven.get, patient);
   return {
     home: { id: toHex(chart.home), name: institutionDisplayName(client, chart.home), isMember },
-    others: members
+    others: currentInstitutions(client)
       .filter(({ id }) => !equalBytes(id, chart.home))
       .map(({ id, name }) => ({ id: toHex(id), name }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
@@ -73,8 +72,7 @@ export async function requestMove(
 /** Cancels a pending move. On the ledger this is a request to move to the current institution. */
 export async function cancelMove(context: WorkerContext): Promise<{ height: number }> {
   const { client, options } = ownChartAccess(context);
-  const chart = await client.people.myself(options);
-  if (chart === undefined) throw new ClientError('not-found', { what: 'person' });
-  const { height } = await client.people.move({ home: chart.home }, options);
+  const { home } = await ownPerson(client, options);
+  const { height } = await client.people.move({ home }, options);
   return { height };
 }

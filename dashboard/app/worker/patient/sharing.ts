@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
-import { readPerson, stateKeys, type GrantRequest } from '#consensus/ledger';
+import type { GrantRequest } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
-import { institutionDisplayName, lookUpNames, parseHexId, readableProfile } from '../directory.ts';
+import { lookUpPeople, readableProfile } from '../directory.ts';
 import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getIncomingRequest } from '../sharing/incoming-requests.ts';
@@ -47,31 +47,22 @@ export async function listGrants(context: WorkerContext): Promise<GrantRow[]> {
     client.sharing.running(patient, options),
     loadRecordedTerms(chart),
   ]);
-  const ids = all.flatMap(({ delegate, issuer }) => [toHex(delegate), toHex(issuer)]);
-  const [names, roles] = await Promise.all([lookUpNames(client, ids, options), rolesOf(chart, ids)]);
+  const ids = all.flatMap(({ delegate, issuer }) => [delegate, issuer]);
+  const who = await lookUpPeople(client, ids, options);
   const studyOf = async ({ id, delegate, state }: GivenShare): Promise<Study | null> => {
-    if (state !== 'running' || roles.get(delegate) !== 'researcher') return null;
+    if (state !== 'running' || who(delegate).role !== 'researcher') return null;
     const asked = all.find((one) => toHex(one.id) === id)?.request ?? null;
     // A share is listed, and can be taken back, also when its request went to a doctor or can not be read.
     return asked === null ? null : await requestedStudy(client, toHex(asked), options).catch(() => null);
   };
-  const rows = await mapConcurrently(groupGrantsIntoShares(all, terms, names, running), async (share) => ({
+  const rows = await mapConcurrently(groupGrantsIntoShares(all, terms, who, running), async (share) => ({
     ...share,
     study: await studyOf(share),
-    delegateRole: roles.get(share.delegate) ?? '',
-    issuerName: names.get(share.issuer) ?? '',
+    delegateRole: who(share.delegate).role,
+    issuerName: who(share.issuer).name,
     isOwn: share.issuer === toHex(patient),
   }));
   return rows.toSorted((a, b) => b.createdMs - a.createdMs);
-}
-
-async function rolesOf(
-  { client, options }: ChartAccess,
-  ids: readonly string[],
-): Promise<Map<string, string>> {
-  const distinct = [...new Set(ids)];
-  const people = await Promise.all(distinct.map((id) => client.people.find(parseHexId(id), options)));
-  return new Map(distinct.map((id, i) => [id, people[i]?.role ?? '']));
 }
 
 /** Signs a grant, and puts a copy of its terms into the patient's own record, where the sharing list finds it. */
@@ -107,39 +98,22 @@ async function requestRows(
   { client, patient, options }: ChartAccess,
   requested: readonly GrantRequest[],
 ): Promise<RequestRow[]> {
-  const [names, { get }] = await Promise.all([
-    lookUpNames(
-      client,
-      requested.flatMap(({ from, to }) => (equalBytes(to, patient) ? [from] : [from, to])).map(toHex),
-      options,
-    ),
-    client.read(
-      requested.map(({ from }) => stateKeys.person(from)),
-      options,
-    ),
-  ]);
-  const rows = requested.map((request) => {
-    const person = readPerson(get, request.from);
-    const to = toHex(request.to);
-    return {
-      ...requestRow(request),
-      asked: to === toHex(patient) ? null : { id: to, name: names.get(to) ?? '' },
-      fromName: names.get(toHex(request.from)) ?? '',
-      fromRole: person?.role ?? '',
-      home: person === undefined ? '' : institutionDisplayName(client, person.home),
-    };
-  });
+  const ids = requested.flatMap(({ from, to }) => (equalBytes(to, patient) ? [from] : [from, to]));
+  const who = await lookUpPeople(client, ids, options);
+  const rows = requested.map(({ id, from, to, status, timeMs, height, grant }) => ({
+    id: toHex(id),
+    from: toHex(from),
+    fromName: who(from).name,
+    fromRole: who(from).role,
+    home: who(from).home,
+    asked: equalBytes(to, patient) ? null : { id: toHex(to), name: who(to).name },
+    status,
+    timeMs,
+    height,
+    grant: grant === null ? '' : toHex(grant),
+  }));
   return rows.toSorted((one, other) => other.timeMs - one.timeMs);
 }
-
-const requestRow = ({ id, from, status, timeMs, height, grant }: GrantRequest) => ({
-  id: toHex(id),
-  from: toHex(from),
-  status,
-  timeMs,
-  height,
-  grant: grant === null ? '' : toHex(grant),
-});
 
 export async function getPatientRequest(
   context: WorkerContext,
@@ -157,15 +131,4 @@ export async function getPatientRequest(
     ...splitStudyMessage((await client.sharing.message(found, options)) ?? ''),
     speciality: profile?.speciality ?? '',
   };
-}
-
-export async function refuseRequestAsPatient(
-  context: WorkerContext,
-  input: { id: string; reason: string },
-): Promise<{ height: number }> {
-  const { client, options } = ownChartAccess(context);
-  const found = await getIncomingRequest(client, input.id, options);
-  if (input.reason.trim() === '') throw new ClientError('input-invalid', { what: 'reason' });
-  const { height } = await client.sharing.refuseRequest(found, input.reason.trim(), options);
-  return { height };
 }

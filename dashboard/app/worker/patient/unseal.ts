@@ -1,8 +1,8 @@
 /** Restores a patient's access to records that are still sealed to the keys she had before a recovery. */
 
-import { rootFromRecoveryCode, toHex } from '#crypto';
+import { rootFromRecoveryCode } from '#crypto';
 import type { Resealed } from '#client/sdk';
-import { institutionDisplayName, lookUpNames } from '../directory.ts';
+import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 
@@ -29,22 +29,11 @@ export async function getSealedStatus(context: WorkerContext): Promise<SealedVie
     client.sharing.grantsOf(patient, options),
     client.head(options),
   ]);
-  const names = await lookUpNames(client, helpers.map(toHex), options);
-  const people = await Promise.all(helpers.map((id) => client.people.find(id, options)));
+  const who = await lookUpPeople(client, helpers, options);
   return {
     isSealed: isSealed === true,
     recoveredMs: recovery?.status === 'finished' ? recovery.finishFromMs : null,
-    helpers: people.flatMap((person) =>
-      person === undefined
-        ? []
-        : [
-            {
-              id: toHex(person.id),
-              name: names.get(toHex(person.id)) ?? '',
-              home: institutionDisplayName(client, person.home),
-            },
-          ],
-    ),
+    helpers: helpers.map(who).flatMap(({ role, ...helper }) => (role === '' ? [] : [helper])),
     hasDeposit,
     shares: grants.filter(
       ({ revokedHeight, expiresAtMs }) => revokedHeight === null && head.time < expiresAtMs,

@@ -11,7 +11,7 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
-import { lookUpNames } from '../directory.ts';
+import { lookUpPeople, type Directory } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
@@ -179,9 +179,9 @@ export async function recordRows(
   records: readonly OpenedRecord[],
   displayContext: RecordContext,
 ): Promise<RecordListRow[]> {
-  const writers = records.map(({ hit }) => toHex(hit.writer));
-  const names = await lookUpNames(client, writers, options);
-  const rows = records.map((record) => recordRow(client, record, displayContext, names));
+  const writers = records.map(({ hit }) => hit.writer);
+  const who = await lookUpPeople(client, writers, options);
+  const rows = records.map((record) => recordRow(client, record, displayContext, who));
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
 }
@@ -213,7 +213,7 @@ function recordRow(
   client: PhrClient,
   record: OpenedRecord,
   displayContext: RecordContext,
-  names: Map<string, string>,
+  who: Directory,
 ): RecordListRow {
   const { hit, mediaType } = record;
   const resource = parseRecordResource(record);
@@ -222,7 +222,7 @@ function recordRow(
     id: toHex(hit.recordId),
     header: hit.header.toString(),
     writer,
-    writerName: names.get(writer) ?? '',
+    writerName: who(writer).name,
     isOwn: writer === toHex(client.keys.id),
     isByPatient: writer === toHex(hit.patient),
     height: hit.height,

@@ -19,7 +19,7 @@ import {
   resourceSourceText,
   type AttachmentView,
 } from './safe-content.ts';
-import { institutionDisplayName, lookUpNames } from '../directory.ts';
+import { institutionDisplayName, lookUpPerson } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
 
 /** A record in full, as the page may show it. */
@@ -79,9 +79,8 @@ export async function recordView(chart: ChartAccess, opened: OpenedRecord): Prom
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
   const resourceHere = parseRecordResource(opened);
-  const [author, names, proof, { banner }, attachments] = await Promise.all([
-    chart.client.people.find(hit.writer, chart.options),
-    lookUpNames(chart.client, [writer], chart.options),
+  const [author, proof, { banner }, attachments] = await Promise.all([
+    lookUpPerson(chart.client, writer, chart.options),
     proofAtHeight(chart.client, hit.height, chart.options),
     loadKeyInformation(chart),
     attachmentsOf(chart, opened),
@@ -98,8 +97,8 @@ export async function recordView(chart: ChartAccess, opened: OpenedRecord): Prom
         ? null
         : resourceDisplayView(resourceHere, displayContext, hit.amendedBy !== null),
     writer,
-    writerName: names.get(writer) || (writer === toHex(hit.patient) ? banner.name : ''),
-    writerRole: author?.role ?? '',
+    writerName: author.name || (writer === toHex(hit.patient) ? banner.name : ''),
+    writerRole: author.role,
     isOwn: writer === toHex(chart.client.keys.id),
     height: hit.height,
     anchoredMs: hit.timeMs,

@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { isProtocol, studyPurpose } from '#client/clinical';
-import { lookUpNames, parseHexId } from '../directory.ts';
+import { lookUpPeople, parseHexId } from '../directory.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
 /** A request that this researcher sent. */
@@ -32,11 +32,8 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
   const { client } = context.signedIn();
   const options = callOptions(context);
   const requests = await client.sharing.sent(options);
-  const names = await lookUpNames(
-    client,
-    requests.map(({ to }) => toHex(to)),
-    options,
-  );
+  const recipients = requests.map(({ to }) => to);
+  const who = await lookUpPeople(client, recipients, options);
   const rows = await Promise.all(
     requests.map(async (request): Promise<SentRequestRow> => {
       const [patient, to] = [toHex(request.patient), toHex(request.to)];
@@ -44,7 +41,7 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
         id: toHex(request.id),
         patient,
         to,
-        toName: names.get(to) ?? '',
+        toName: who(to).name,
         isPatient: patient === to,
         state: request.status,
         sentAtMs: request.timeMs,

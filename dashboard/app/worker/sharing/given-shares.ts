@@ -4,7 +4,7 @@ import { at, CONSENT_CATEGORY, objectsOf, textOf } from '#client/clinical';
 import { parseRecordJson } from '../record/resource-view.ts';
 import { findAndOpenRecords } from '../record/find-and-open.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
-import { parseHexId } from '../directory.ts';
+import { parseHexId, type Directory } from '../directory.ts';
 
 /** A share as whoever gave it sees it. */
 export interface GivenShare {
@@ -25,11 +25,11 @@ export interface GivenShare {
 
 export type ShareState = 'running' | 'over' | 'revoked';
 
-/** Of these grants those that stand for a share. `names`: by id, hex. `running`: see `Sharing.running`. */
+/** Of these grants those that stand for a share. `running`: see `Sharing.running`. */
 export const groupGrantsIntoShares = (
   grants: readonly Grant[],
   terms: ReadonlyMap<string, RecordedShareTerms>,
-  names: ReadonlyMap<string, string>,
+  who: Directory,
   running: readonly Uint8Array[],
 ): GivenShare[] =>
   grants
@@ -40,7 +40,7 @@ export const groupGrantsIntoShares = (
         id: toHex(grant.id),
         issuer: toHex(grant.issuer),
         delegate: toHex(grant.delegate),
-        delegateName: names.get(toHex(grant.delegate)) ?? '',
+        delegateName: who(grant.delegate).name,
         createdMs: grant.timeMs,
         expiresAtMs: grant.expiresAtMs,
         state: shareState(grant),

@@ -1,16 +1,12 @@
-import { equalBytes, toHex } from '#crypto';
+import { equalBytes } from '#crypto';
 import { mapConcurrently } from '#client/sdk';
-import { institutionDisplayName, readableProfile } from '../directory.ts';
+import { describeProfessional, type Professional } from '../directory.ts';
 import { allInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 
-export interface ShareRecipient {
-  id: string;
-  name: string;
+export interface ShareRecipient extends Professional {
   role: string;
-  speciality: string;
-  home: string;
 }
 
 /** Doctors and researchers to whom something can be shared: active ones, by the names that they practise under. */
@@ -21,11 +17,9 @@ export async function listShareRecipients(context: WorkerContext): Promise<Share
   const active = entries.filter(
     ({ person: { id, status } }) => status === 'active' && !equalBytes(id, patient),
   );
-  const found = await mapConcurrently(active, async ({ person }): Promise<ShareRecipient> => {
-    const profile = await readableProfile(client, person, options);
-    const name = profile === null ? '' : `${profile.given} ${profile.family}`;
-    const home = institutionDisplayName(client, person.home);
-    return { id: toHex(person.id), name, role: person.role, speciality: profile?.speciality ?? '', home };
-  });
+  const found = await mapConcurrently(active, async ({ person }) => ({
+    ...(await describeProfessional(client, person, options)),
+    role: person.role,
+  }));
   return found.toSorted((a, b) => a.name.localeCompare(b.name));
 }
