@@ -16,7 +16,7 @@ type KeysOrUnlock =
 
 /** The argument of `connect`: the node, the genesis of its network, and either `unlock` or `keys`. */
 export type ConnectInit = KeysOrUnlock &
-  Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch' | 'reportStore'> & {
+  Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch' | 'reportStore' | 'writeName'> & {
     /** Origin of the institution's node, such as `https://phr.hospital.example`. */
     readonly node: string;
     /** Default: `nobleBackend`, which runs everywhere. `phr-mesh/native` has a faster one for Node. */
@@ -50,7 +50,8 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
   const accountNode = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
   const opened = init.keys ?? (await unlockAccount(accountNode, init.unlock, options));
   const keys = await withFormerKeys(accountNode, opened, options);
-  const client = createClient({ ...shared, genesis, nodeId, keys, reportStore: init.reportStore });
+  const { reportStore, writeName } = init;
+  const client = createClient({ ...shared, genesis, nodeId, keys, reportStore, writeName });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
   if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))
     throw new ClientError('not-found', { what: 'node' });

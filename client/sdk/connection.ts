@@ -44,6 +44,8 @@ export interface ConnectionInit {
    * `Records.flushReports` at its start and from time to time. Without it, nothing opens before its line is committed.
    */
   readonly reportStore?: ReportStore | undefined;
+  /** The default of `writeName` in `care.acceptAssignment`. */
+  readonly writeName?: boolean | undefined;
 }
 
 /** The verified connection of one person or device to one node, which all parts of a client share. */
@@ -62,6 +64,7 @@ export class Connection {
   readonly matching: 'device' | 'questions';
   readonly keptKeyrings: ConnectionInit['keptKeyrings'];
   readonly reportStore: ReportStore | undefined;
+  readonly writeName: boolean;
   readonly api: NodeHttpClient;
   readonly state: ProvenState;
   readonly evidence: ClientEvidenceStore;
@@ -85,6 +88,7 @@ export class Connection {
     this.matching = init.matching ?? 'device';
     this.keptKeyrings = init.keptKeyrings;
     this.reportStore = init.reportStore;
+    this.writeName = init.writeName ?? false;
     this.#keys = init.keys;
     // Wrapped, because a browser's fetch refuses to be called as a method of something else.
     const given = init.fetch;

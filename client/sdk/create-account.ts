@@ -73,7 +73,7 @@ export async function createAccount(
   try {
     const existing = credential && (await tryUnlock(node, credential, options));
     if (existing && !equalBytes(existing.keys.root, keys.root)) throw inUse('credential');
-    const client = await connect({ ...node, keys }, options);
+    const client = await connect({ writeName: true, ...node, keys }, options);
     const isNew = await tryRegister(client, role, profile, options);
     if (!isNew && !(await isSamePerson(client, role, profile, options))) throw inUse('recovery code');
     await client.account.addRecoveryCode(options);

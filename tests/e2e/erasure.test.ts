@@ -89,7 +89,7 @@ beforeAll(async () => {
   const [administrator] = nodes.administrators('north');
   await administrator.people.approve(keys.id);
   await administrator.care.assign(keys.id, alice.keys.id);
-  await maria.care.acceptAssignment(alice.keys.id, { writeName: false });
+  await maria.care.acceptAssignment(alice.keys.id);
   await maria.records.upload({
     patient: keys.id,
     records: [

@@ -60,7 +60,7 @@ export class PatientRegistration {
     if ((await administrator.care.assignment(id, doctor.keys.id, options)) === undefined)
       await administrator.care.assign(id, doctor.keys.id, options);
     // The Patient resource of the request becomes the record's owner.
-    await patient.care.acceptAssignment(doctor.keys.id, { ...options, writeName: false });
+    await patient.care.acceptAssignment(doctor.keys.id, options);
     await patient.signOut(options);
     this.#unfinished.delete(name);
     this.#registered.set(name, toHex(id));

@@ -156,8 +156,8 @@ export class Care {
    * Accepts a doctor whom an administrator has assigned, and gives the doctor the keys of the whole record. From then on
    * the doctor can search, open, write and share. The call is safe to repeat after an interruption.
    *
-   * Doctors cannot read a patient's profile, so this also writes it into her record as a Patient resource, once. Pass
-   * `writeName: false` if your program writes that resource itself.
+   * Doctors cannot read a patient's profile. With `writeName: true` this also writes it into her record as a Patient
+   * resource, once, so that they see her name. That is the default for a client that `createAccount` returned.
    *
    * @example
    * await administrator.care.assign(patient.keys.id, doctor.keys.id);
@@ -166,7 +166,10 @@ export class Care {
    */
   async acceptAssignment(
     doctor: Uint8Array,
-    { writeName = true, ...options }: CallOptions & { readonly writeName?: boolean } = {},
+    {
+      writeName = this.#connection.writeName,
+      ...options
+    }: CallOptions & { readonly writeName?: boolean } = {},
   ): Promise<Submitted> {
     const { keys, submission } = this.#connection;
     const patient = keys.id;

@@ -37,7 +37,7 @@ export const isOwner = (resource: Resource, patient: Uint8Array): boolean =>
 
 /**
  * Writes a patient's profile into her record as a Patient resource, unless it is already there. Only she and her
- * institution's administrators can read the profile itself. `care.acceptAssignment` calls this; call it yourself
+ * institution's administrators can read the profile itself. `care.acceptAssignment` can call this; call it yourself
  * before `guardians.accept` and `emergencies.optIn`. It writes nothing for a caller who cannot read the profile.
  * @throws ClientError
  */

@@ -156,7 +156,7 @@ async function playAssignments({ cast, plan, report, signal }: ScenarioContext):
         const [patientId, doctorId] = [cast.id(patient), cast.id(doctor)];
         await cast.client(`${home}-admin-1`).care.assign(patientId, doctorId, { signal });
         if (state === 'proposed') continue;
-        await cast.client(patient).care.acceptAssignment(doctorId, { signal, writeName: false });
+        await cast.client(patient).care.acceptAssignment(doctorId, { signal });
         if (state === 'ended') await cast.client(patient).care.endAssignment(patientId, doctorId, { signal });
       }
     }),

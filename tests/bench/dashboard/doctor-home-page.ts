@@ -57,7 +57,7 @@ async function settle(network: FakeNetwork, administrators: readonly PhrClient[]
       const bytes = utf8(`{"resourceType":"Patient","name":[{"family":"${profile.family}"}]}`);
       const record = { resource: bytes, category: 'demographics', month: 'all', keywords: ['type:Patient'] };
       await client.records.upload({ patient, records: [record] });
-      await client.care.acceptAssignment(doctor.keys.id, { writeName: false });
+      await client.care.acceptAssignment(doctor.keys.id);
     } else
       await patientCalls['patient.accept-doctor'](benchWorkerContext(client), {
         doctor: toHex(doctor.keys.id),

@@ -66,7 +66,7 @@ async function admit(number: number): Promise<void> {
   await inTurn(() => client.people.register(application));
   await office.people.approve(patient);
   await office.care.assign(patient, doctor);
-  await client.care.acceptAssignment(doctor, { writeName: false });
+  await client.care.acceptAssignment(doctor);
   await client.records.upload({
     patient,
     records: generateChart(person, { seed: plan.seed, endMs: Date.now() }),

@@ -89,7 +89,7 @@ beforeAll(async () => {
   await admit('bob', { role: 'doctor', family: 'Okoye', given: 'Bob', at: 'east' });
   const administrator = await fixture.client(fixture.node().administrators[0]!);
   await administrator.care.assign(maria.keys.id, alice.keys.id);
-  await maria.care.acceptAssignment(alice.keys.id, { writeName: false });
+  await maria.care.acceptAssignment(alice.keys.id);
   await maria.records.upload({ patient: maria.keys.id, records: CHART });
 });
 afterAll(async () => fixture.close());

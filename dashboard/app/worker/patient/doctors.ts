@@ -39,7 +39,10 @@ export async function acceptDoctor(
   input: { doctor: string },
 ): Promise<{ height: number }> {
   const { client, options } = ownChartAccess(context);
-  const { height } = await client.care.acceptAssignment(parseHexId(input.doctor), options);
+  const { height } = await client.care.acceptAssignment(parseHexId(input.doctor), {
+    ...options,
+    writeName: true,
+  });
   return { height };
 }
 

@@ -56,7 +56,7 @@ beforeAll(async () => {
   const treating = await admit('alice', { role: 'doctor', family: 'Berg', given: 'Alice' });
   doctor = toHex(treating.keys.id);
   await (await administrator()).care.assign(maria.keys.id, treating.keys.id);
-  await maria.care.acceptAssignment(treating.keys.id, { writeName: false });
+  await maria.care.acceptAssignment(treating.keys.id);
   await maria.records.upload({
     patient: maria.keys.id,
     records: wearableReadings(5, Date.now() - 3_600_000),

@@ -190,7 +190,7 @@ export class XssFixture {
   async #care(): Promise<void> {
     const [maria, alice] = [this.client('maria'), this.client('alice')];
     await this.client('admin').care.assign(maria.keys.id, alice.keys.id);
-    await maria.care.acceptAssignment(alice.keys.id, { writeName: false });
+    await maria.care.acceptAssignment(alice.keys.id);
     const resources = [...xssResources(), vital(71), vital(74)];
     const uploaded = await maria.records.upload({ patient: maria.keys.id, records: resources.map(recordOf) });
     this.records = uploaded.map(({ recordId }) => toHex(recordId));

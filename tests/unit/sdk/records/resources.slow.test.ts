@@ -144,8 +144,8 @@ describe('a grant without months and purpose', () => {
 
 describe('accepting a doctor', () => {
   it.each([
-    [{}, [[{ use: 'official', family: 'Keller', given: ['Pia'] }]]],
-    [{ writeName: false }, []],
+    [{ writeName: true }, [[{ use: 'official', family: 'Keller', given: ['Pia'] }]]],
+    [{}, []],
   ])('with %o tells the doctor these names, also when it is repeated', async (options, names) => {
     const { network, alice, administrators } = clinic;
     const pia = network.client(network.person(`pia ${names.length}`));
