@@ -30,7 +30,7 @@ export interface OutcomeIssue {
   /** For a person; quotes nothing but the caller's own request. */
   readonly diagnostics: string;
   /** The element or parameter at fault, as a path such as `Observation.component[0].code`. */
-  readonly expression?: string;
+  readonly expression?: string | undefined;
 }
 
 /** What the caller is told instead of an answer. */
@@ -52,6 +52,14 @@ export class FhirError extends Error {
     this.headers = headers;
   }
 }
+
+/** An error with one issue; see `OutcomeIssue` for the arguments. */
+export const fhirError = (
+  status: number,
+  code: OutcomeIssueCode,
+  diagnostics: string,
+  expression?: string,
+): FhirError => new FhirError(status, { code, diagnostics, expression });
 
 export const operationOutcome = (issues: readonly OutcomeIssue[]): Resource => ({
   resourceType: 'OperationOutcome',

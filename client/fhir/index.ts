@@ -1,7 +1,7 @@
 /** A FHIR R4 server for the records of one account. A client of the network like any other. */
 export { AccessScopes } from './auth/access.ts';
 export { PersonAccount, type FhirAccount } from './account/account.ts';
-export { ENROLLED_SCOPES, EnrolledAccount, type PatientEnrolment } from './account/enrolled-account.ts';
+export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts';
 export { FhirError } from './fhir-error.ts';
 export { parseRegisteredClients } from './auth/registered-clients.ts';
 export { PatientRegistration, type RegisteredPatient } from './account/patient-registration.ts';

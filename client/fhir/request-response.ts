@@ -1,4 +1,4 @@
-import type { Resource } from '#client/clinical';
+import { at, textOf, type Resource } from '#client/clinical';
 import type { CallOptions } from '#client/sdk';
 import type { AccessScopes } from './auth/access.ts';
 
@@ -30,15 +30,17 @@ export interface FhirResponse {
   readonly text?: { readonly mediaType: string; readonly content: string | Uint8Array };
 }
 
-export const etagOf = ({ meta }: Resource): string =>
-  `W/"${typeof meta === 'object' && meta !== null && 'versionId' in meta ? String(meta.versionId) : ''}"`;
+export const versionIdOf = (resource: Resource): string => textOf(at(resource, 'meta', 'versionId')) ?? '';
+
+export const etagOf = (resource: Resource): string => `W/"${versionIdOf(resource)}"`;
+
+/** Whether the caller wants unknown parameters ignored instead of refused. */
+export const prefersLenient = (request: FhirRequest): boolean =>
+  /handling\s*=\s*lenient/.test(request.header('prefer') ?? '');
 
 /** Whether a writer gets back what is there now; who may not read it does not. */
 export const shouldReturnResource = (request: FhirRequest, type: string): boolean =>
   request.access.allows(type, 'r') && !/return\s*=\s*minimal/.test(request.header('prefer') ?? '');
-
-const lastUpdatedOf = ({ meta }: Resource): string =>
-  typeof meta === 'object' && meta !== null && 'lastUpdated' in meta ? String(meta.lastUpdated) : '';
 
 /** A resource with what caches and careful writers need. */
 export const resourceResponse = (
@@ -49,7 +51,7 @@ export const resourceResponse = (
   status,
   headers: {
     etag: etagOf(resource),
-    'last-modified': new Date(lastUpdatedOf(resource)).toUTCString(),
+    'last-modified': new Date(textOf(at(resource, 'meta', 'lastUpdated')) ?? '').toUTCString(),
     ...headers,
   },
   resource,

@@ -5,7 +5,7 @@ import { BulkExports } from './handlers/bulk-export.ts';
 import { capabilityStatement } from './handlers/capability-statement.ts';
 import { WriteHandlers } from './handlers/write-handlers.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
-import { FhirError } from './fhir-error.ts';
+import { FhirError, fhirError } from './fhir-error.ts';
 import {
   everythingOperation,
   lastNOperation,
@@ -118,11 +118,7 @@ export class FhirRouter {
     if (request.path === '_search' && method === 'POST')
       return await this.#readHandlers.search(formOf(request), undefined);
     if (request.path === '_history' && method === 'GET') return await this.#readHandlers.histories(request);
-    if (!isSupportedType(type))
-      throw new FhirError(404, {
-        code: 'not-supported',
-        diagnostics: `there is nothing at /${request.path.slice(0, 128)}`,
-      });
+    if (!isSupportedType(type)) throw unknownPath(request);
     if (method === 'POST' && rest.at(-1) === '_search')
       return await this.#get({ ...formOf(request), method: 'GET' }, type, rest.slice(0, -1));
     if (method === 'GET') return await this.#get(request, type, rest);
@@ -136,16 +132,12 @@ export class FhirRouter {
       return await this.#writeHandlers.update(request, type, id);
     if (method === 'DELETE' && id !== undefined && rest.length === 1)
       return await this.#writeHandlers.remove(request, type, id);
-    throw new FhirError(405, {
-      code: 'not-supported',
-      diagnostics: `no ${method} at /${request.path.slice(0, 128)}`,
-    });
+    throw fhirError(405, 'not-supported', `no ${method} at /${request.path.slice(0, 128)}`);
   }
 
   #capability({ base, access }: FhirRequest): Resource {
-    const most = this.#most;
     return capabilityStatement(base, {
-      most,
+      most: this.#most,
       startedMs: this.#startedMs,
       version: this.#version,
       isSignedIn: access.scopes !== '',
@@ -159,7 +151,7 @@ export class FhirRouter {
     if (request.path === 'Patient/$everything')
       return await everythingOperation(this.#readHandlers, request, await this.#account.patients(request));
     if (request.path === 'Observation/$lastn') return await lastNOperation(this.#readHandlers, request);
-    if (!ID.test(id)) throw new FhirError(404, { code: 'not-found', diagnostics: 'this is no id' });
+    if (!ID.test(id)) throw fhirError(404, 'not-found', 'this is no id');
     if (what === undefined) return await this.#readHandlers.read(request, type, id);
     if (what === '_history' && rest.length <= 3)
       return await this.#readHandlers.history(request, [type, id], version);
@@ -169,12 +161,12 @@ export class FhirRouter {
       if (isSupportedType(what)) return await this.#readHandlers.search(request, what, id);
       if (what === '*') return await this.#readHandlers.search(request, undefined, id);
     }
-    throw new FhirError(404, {
-      code: 'not-supported',
-      diagnostics: `there is nothing at /${request.path.slice(0, 128)}`,
-    });
+    throw unknownPath(request);
   }
 }
+
+const unknownPath = ({ path }: FhirRequest): FhirError =>
+  fhirError(404, 'not-supported', `there is nothing at /${path.slice(0, 128)}`);
 
 /** A search that stands in the body, so that no log of addresses has it. */
 function formOf(request: FhirRequest): FhirRequest {

@@ -4,7 +4,7 @@ import { convertFhirXml } from '#client/clinical';
 import { LocalServer, readBody } from '../local-server.ts';
 import { AccessScopes } from './auth/access.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
-import { FhirError, operationOutcome } from './fhir-error.ts';
+import { FhirError, fhirError, operationOutcome } from './fhir-error.ts';
 import type { RegisteredClient } from './auth/registered-clients.ts';
 import { FhirRouter } from './router.ts';
 import { OAuthServer } from './auth/oauth-server.ts';
@@ -71,17 +71,13 @@ export class FhirServer extends LocalServer {
       const answered = OAuthServer.isPublic(request)
         ? this.#signIn.answer(request)
         : this.#init.router.answer(request);
-      send(response, request, { ...(await answered), isXml });
+      send(response, { ...(await answered), isXml });
     } catch (error) {
       if (gone.signal.aborted) return;
       const refused = error instanceof FhirError ? error : toFhirError(error);
       if (refused.status >= 500) this.#init.onFailure(error);
       const { status, issues, headers } = refused;
-      send(
-        response,
-        { method: incoming.method ?? '' },
-        { status, headers, resource: operationOutcome(issues), isXml },
-      );
+      send(response, { status, headers, resource: operationOutcome(issues), isXml });
       // The rest of an enormous body is not read to its end.
       if (!incoming.complete) incoming.destroy();
     }
@@ -90,14 +86,9 @@ export class FhirServer extends LocalServer {
   async #requestOf(incoming: IncomingMessage, signal: AbortSignal): Promise<FhirRequest> {
     const { host = '' } = incoming.headers;
     const url = URL.parse(incoming.url ?? '', 'http://host');
-    if (url === null || !HOST.test(host))
-      throw new FhirError(400, { code: 'invalid', diagnostics: 'this is no address' });
+    if (url === null || !HOST.test(host)) throw fhirError(400, 'invalid', 'this is no address');
     const [whole, inPath, rest = ''] = PATH.exec(url.pathname) ?? [];
-    if (whole === undefined)
-      throw new FhirError(404, {
-        code: 'not-found',
-        diagnostics: 'the address of this server ends with /fhir',
-      });
+    if (whole === undefined) throw fhirError(404, 'not-found', 'the address of this server ends with /fhir');
     const path = rest.replace(/^\/+|\/+$/g, '');
     const method = incoming.method ?? '';
     const header = (name: string): string | undefined => [incoming.headers[name]].flat()[0];
@@ -108,8 +99,7 @@ export class FhirServer extends LocalServer {
     const publicBase = this.#init.url ?? `http://${host}/fhir`;
     const base = inPath === undefined ? publicBase : publicBase.replace(/\/fhir$/, `/${inPath}/fhir`);
     const body = await readBody(incoming, FHIR_BODY_BYTES_MAX);
-    if (body === undefined)
-      throw new FhirError(413, { code: 'too-long', diagnostics: `at most ${FHIR_BODY_BYTES_MAX} bytes` });
+    if (body === undefined) throw fhirError(413, 'too-long', `at most ${FHIR_BODY_BYTES_MAX} bytes`);
     const request = {
       method,
       path: decoded(path),
@@ -139,7 +129,7 @@ function decoded(path: string): string {
   try {
     return decodeURIComponent(path);
   } catch {
-    throw new FhirError(400, { code: 'invalid', diagnostics: 'this is no address' });
+    throw fhirError(400, 'invalid', 'this is no address');
   }
 }
 
@@ -160,7 +150,7 @@ async function inJson(request: FhirRequest): Promise<FhirRequest> {
       name === 'content-type' ? 'application/fhir+json' : request.header(name);
     return { ...request, body, header };
   } catch {
-    throw new FhirError(400, { code: 'structure', diagnostics: 'the body is no XML' });
+    throw fhirError(400, 'structure', 'the body is no XML');
   }
 }
 
@@ -168,20 +158,18 @@ async function inJson(request: FhirRequest): Promise<FhirRequest> {
 function checkFormat(accepted: string): void {
   const isTaken = accepted === '' || /json|xml|\*\/\*|application\/\*|html/i.test(accepted);
   if (!isTaken)
-    throw new FhirError(406, {
-      code: 'not-supported',
-      diagnostics: 'this server answers as application/fhir+json or application/fhir+xml',
-    });
+    throw fhirError(
+      406,
+      'not-supported',
+      'this server answers as application/fhir+json or application/fhir+xml',
+    );
 }
 
 /** What the network said, in words that hold nothing of a record. */
 function toFhirError(error: unknown): FhirError {
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
   if (code === 'no-access')
-    return new FhirError(403, {
-      code: 'forbidden',
-      diagnostics: 'this account has no keys for records of this kind and month',
-    });
+    return fhirError(403, 'forbidden', 'this account has no keys for records of this kind and month');
   const isAway =
     error instanceof ClientError && ['unreachable', 'timed-out', 'unavailable', 'no-quorum'].includes(code);
   return isAway
@@ -190,14 +178,10 @@ function toFhirError(error: unknown): FhirError {
         { code: 'transient', diagnostics: `the network does not answer (${code}): try again` },
         { 'retry-after': '5' },
       )
-    : new FhirError(500, { code: 'exception', diagnostics: `this failed here: ${code}` });
+    : fhirError(500, 'exception', `this failed here: ${code}`);
 }
 
-function send(
-  response: ServerResponse,
-  { method }: Pick<FhirRequest, 'method'>,
-  answer: FhirResponse & { readonly isXml: boolean },
-): void {
+function send(response: ServerResponse, answer: FhirResponse & { readonly isXml: boolean }): void {
   const { resource, isXml } = answer;
   const { mediaType, content: text } = answer.text ?? {
     mediaType: `application/fhir+${isXml ? 'xml' : 'json'}; charset=utf-8`,
@@ -210,5 +194,5 @@ function send(
     ...(answer.status === 304 ? {} : { 'content-length': Buffer.byteLength(text) }),
     ...answer.headers,
   });
-  response.end(method === 'HEAD' ? undefined : text);
+  response.end(response.req.method === 'HEAD' ? undefined : text);
 }

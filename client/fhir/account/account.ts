@@ -7,11 +7,17 @@ import {
   type UploadRecord,
 } from '#client/sdk';
 import type { Resource } from '#client/clinical';
-import { ChartCache, indexResources, type ChartScope, type ChartView } from './chart-cache.ts';
+import {
+  ChartCache,
+  unprovenChartView,
+  type ChartScope,
+  type ChartView,
+  type ChartViews,
+} from './chart-cache.ts';
 import type { FhirCaller } from '../request-response.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import type { PatientRegistration } from './patient-registration.ts';
-import { buildResourceViews, type ResourceView } from './resource-view.ts';
+import type { ResourceView } from './resource-view.ts';
 
 /** Opened records that are held in memory, of all patients together: whose nobody asked for the longest go first. */
 const OPENED_MAX = 200_000;
@@ -37,11 +43,7 @@ export interface FhirAccount {
   /** Hex ids. */
   patients(asker: FhirCaller): Promise<readonly string[]>;
   /** Records of these patients, by their ids. */
-  views(
-    patients: readonly string[],
-    scope: ChartScope,
-    options: CallOptions,
-  ): Promise<ReadonlyMap<string, ChartView>>;
+  views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews>;
   /**
    * Must resolve before these resources leave the server: it writes their audit lines. An export always gets lines; an
    * opening does unless the record has one of the last hour.
@@ -132,11 +134,7 @@ export class PersonAccount implements FhirAccount {
     );
   }
 
-  async views(
-    patients: readonly string[],
-    scope: ChartScope,
-    options: CallOptions,
-  ): Promise<ReadonlyMap<string, ChartView>> {
+  async views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews> {
     const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
     const batched = { ...options, together: LINES_TOGETHER };
     const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => {
@@ -145,10 +143,7 @@ export class PersonAccount implements FhirAccount {
       } catch (error) {
         if (patients.length === 1 || ledgerRefusalOf(error) === undefined) throw unreported(error);
         // One patient whose audit line is refused must not close the records of the others.
-        return [
-          patient,
-          { ...indexResources(buildResourceViews(patient, [], Date.now())), height: 0, isComplete: false },
-        ];
+        return [patient, unprovenChartView(patient, [])];
       }
     };
     // Each of these small views waits for a block, so many go side by side.
@@ -244,5 +239,5 @@ function unreported(error: unknown): unknown {
   const refusal = ledgerRefusalOf(error);
   if (refusal === undefined) return error;
   const diagnostics = `this record is not served, because the ledger refuses its audit line (${refusal})`;
-  return new FhirError(403, { code: 'forbidden', diagnostics });
+  return fhirError(403, 'forbidden', diagnostics);
 }

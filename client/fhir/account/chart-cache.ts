@@ -23,6 +23,9 @@ export interface ChartView extends Indexed {
   readonly lacksKeys?: boolean;
 }
 
+/** By the patient's hex id. */
+export type ChartViews = ReadonlyMap<string, ChartView>;
+
 /** Who somebody is stands in one category; a list of patients opens no more than that. */
 const SCOPES = { person: ['demographics'], all: CATEGORIES } as const;
 export type ChartScope = keyof typeof SCOPES;
@@ -122,7 +125,12 @@ export class ChartCache {
   }
 }
 
-export function indexResources(whole: readonly ResourceView[]): Indexed {
+/** A view that does not rest on a proven search of the record. */
+export function unprovenChartView(patient: string, kept: readonly StoredResource[]): ChartView {
+  return { ...indexResources(buildResourceViews(patient, kept, Date.now())), height: 0, isComplete: false };
+}
+
+function indexResources(whole: readonly ResourceView[]): Indexed {
   const all = whole.filter(({ isDeleted }) => !isDeleted);
   return {
     all,

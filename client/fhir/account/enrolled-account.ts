@@ -1,9 +1,9 @@
 import { DOMAIN, prf, recordIdOf, sha256, toHex } from '#crypto';
 import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
 import type { FhirAccount, LedgerRecordStatus } from './account.ts';
-import { indexResources, tryParseStoredResource, type ChartView } from './chart-cache.ts';
+import { tryParseStoredResource, unprovenChartView, type ChartViews } from './chart-cache.ts';
 import type { FhirCaller } from '../request-response.ts';
-import { buildResourceViews, type StoredResource } from './resource-view.ts';
+import type { StoredResource } from './resource-view.ts';
 
 /** Written here and remembered for each patient, so that the same sent again soon asks the ledger nothing. */
 const REMEMBERED_MAX = 2_000;
@@ -50,7 +50,7 @@ export class EnrolledAccount implements FhirAccount {
     return enrolment.client;
   }
 
-  views(patients: readonly string[]): Promise<ReadonlyMap<string, ChartView>> {
+  views(patients: readonly string[]): Promise<ChartViews> {
     const views = patients.map((patient) => {
       const { number: value = '' } = this.#enrolments.get(patient) ?? {};
       const system = this.#numberSystem;
@@ -60,12 +60,7 @@ export class EnrolledAccount implements FhirAccount {
         { id: patient, versions: [{ resource: person, timeMs: 0 }] },
         ...(this.#written.get(patient)?.values() ?? []),
       ];
-      const view = {
-        ...indexResources(buildResourceViews(patient, kept, Date.now())),
-        height: 0,
-        isComplete: false,
-      };
-      return [patient, view] as const;
+      return [patient, unprovenChartView(patient, kept)] as const;
     });
     return Promise.resolve(new Map(views));
   }

@@ -1,11 +1,9 @@
 import { textOf, type Resource } from '#client/clinical';
-import type { ChartView } from './chart-cache.ts';
+import type { ChartViews } from './chart-cache.ts';
 import { identifierKeys, withoutServerMetadata } from '../write/resource-draft.ts';
 import { canonicalJson } from '../format/exact-json.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import type { ResourceView } from './resource-view.ts';
-
-export type ChartViews = ReadonlyMap<string, ChartView>;
 
 /** Whom a request means. What does not name one patient beyond doubt is refused, as it could go into a wrong record. */
 export class PatientMatcher {
@@ -52,18 +50,20 @@ export class PatientMatcher {
   person(resource: Resource, place: string): string {
     const known = this.#known(resource, place);
     if (known !== undefined && !isSameBirthDate(resource, this.#patientView(known)?.resource))
-      throw new FhirError(422, {
-        code: 'conflict',
-        diagnostics: `${place}: the patient with this identifier was born on another day`,
-        expression: `${place}.birthDate`,
-      });
+      throw fhirError(
+        422,
+        'conflict',
+        `${place}: the patient with this identifier was born on another day`,
+        `${place}.birthDate`,
+      );
     const patient = known ?? this.#nameless;
     if (patient !== undefined) return patient;
-    throw new FhirError(422, {
-      code: 'not-found',
-      diagnostics: `${place}: no patient of this account has one of these identifiers; patients register at their institution`,
-      expression: `${place}.identifier`,
-    });
+    throw fhirError(
+      422,
+      'not-found',
+      `${place}: no patient of this account has one of these identifiers; patients register at their institution`,
+      `${place}.identifier`,
+    );
   }
 
   /** What is known of whom a Patient turns out to be; undefined when the record does not say it yet. */
@@ -116,11 +116,12 @@ const sayingOf = (resource: Resource): string => canonicalJson(withoutServerMeta
 export function singlePatient(patients: readonly string[], place: string): string | undefined {
   const [one, ...others] = new Set(patients);
   if (others.length === 0) return one;
-  throw new FhirError(412, {
-    code: 'multiple-matches',
-    diagnostics: `${place} names several patients: refer to one as Patient/<id>`,
-    expression: place,
-  });
+  throw fhirError(
+    412,
+    'multiple-matches',
+    `${place} names several patients: refer to one as Patient/<id>`,
+    place,
+  );
 }
 
 /** One may know the year alone. */

@@ -3,7 +3,7 @@ import { objectsOf, textOf, type Resource } from '#client/clinical';
 import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { identifierKeys, withoutServerMetadata } from '../write/resource-draft.ts';
 import { canonicalJson } from '../format/exact-json.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 
 const ROOT_BYTES = 32;
 
@@ -87,11 +87,12 @@ export class PatientRegistration {
       return (await patient.people.register({ role: 'patient', home, profile }, options)).person;
     } catch (error) {
       if (!(error instanceof ClientError) || error.facts['what'] !== 'profile') throw error;
-      throw new FhirError(422, {
-        code: 'value',
-        diagnostics: `${place}: a name has at most 80 characters, in one line`,
-        expression: `${place}.name`,
-      });
+      throw fhirError(
+        422,
+        'value',
+        `${place}: a name has at most 80 characters, in one line`,
+        `${place}.name`,
+      );
     }
   }
 
@@ -110,11 +111,12 @@ export class PatientRegistration {
     if (matches.length === 0) return identifiers;
     await people.refuse(id, undefined, options);
     // No account number: it links a name to everything on the ledger, for life.
-    throw new FhirError(409, {
-      code: 'duplicate',
-      diagnostics: `${place}: somebody with this name and date of birth is registered already; an administrator assigns the doctor`,
-      expression: place,
-    });
+    throw fhirError(
+      409,
+      'duplicate',
+      `${place}: somebody with this name and date of birth is registered already; an administrator assigns the doctor`,
+      place,
+    );
   }
 }
 
@@ -130,11 +132,7 @@ function profileOf(resource: Resource, place: string): Profile {
   const given = [name['given']].flat().filter((one) => typeof one === 'string');
   const other = given.length > 0 ? given : textOf(name['family']) === undefined ? words.slice(0, -1) : [];
   if (family.trim() === '')
-    throw new FhirError(422, {
-      code: 'required',
-      diagnostics: `${place} needs a name to be registered`,
-      expression: `${place}.name`,
-    });
+    throw fhirError(422, 'required', `${place} needs a name to be registered`, `${place}.name`);
   const birthDate = textOf(resource['birthDate']) ?? '';
   const sex = (['female', 'male', 'other', 'unknown'] as const).find((one) => one === resource['gender']);
   const [number = ''] = identifierKeys(resource).map((one) => one.slice(one.indexOf('|') + 1));

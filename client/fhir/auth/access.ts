@@ -1,4 +1,4 @@
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 
 /** What a scope can allow, by its letter: create, read, update, delete, search. */
 export type ScopeInteraction = 'c' | 'r' | 'u' | 'd' | 's';
@@ -90,6 +90,6 @@ export class AccessScopes {
     const missing = interactions.filter((one) => !this.allows(type, one));
     if (missing.length === 0) return;
     const diagnostics = `this token does not have the scope ${type}.${missing.join('')}`;
-    throw new FhirError(403, { code: 'forbidden', diagnostics });
+    throw fhirError(403, 'forbidden', diagnostics);
   }
 }

@@ -32,11 +32,8 @@ export class IdTokenIssuer {
   }): Promise<string> {
     const { issuer, clientId, subject, user, nonce } = init;
     const { privateKey, jwk } = await this.#made();
-    const claims = {
-      ...(user === undefined ? {} : { fhirUser: `${issuer}/${user}`, profile: `${issuer}/${user}` }),
-      ...(nonce === undefined ? {} : { nonce }),
-    };
-    return await new SignJWT(claims)
+    const address = user === undefined ? undefined : `${issuer}/${user}`;
+    return await new SignJWT({ fhirUser: address, profile: address, nonce })
       .setProtectedHeader({ alg: ID_TOKEN_ALGORITHM, kid: jwk.kid ?? '' })
       .setIssuer(issuer)
       .setSubject(subject)

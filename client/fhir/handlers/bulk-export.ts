@@ -2,8 +2,8 @@ import type { Resource } from '#client/clinical';
 import type { AccessScopes } from '../auth/access.ts';
 import type { FhirAccount } from '../account/account.ts';
 import { parseDateSpan } from '../search/element-values.ts';
-import type { FhirRequest, FhirResponse } from '../request-response.ts';
-import { FhirError, operationOutcome } from '../fhir-error.ts';
+import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
+import { FhirError, fhirError, operationOutcome } from '../fhir-error.ts';
 import { operationParameters } from './operations.ts';
 import type { ReadHandlers } from './read-handlers.ts';
 import { subsetResource } from '../search/search.ts';
@@ -60,10 +60,7 @@ export class BulkExports {
   /** Begins one. @throws FhirError */
   start(request: FhirRequest): FhirResponse {
     if (!/respond-async/.test(request.header('prefer') ?? ''))
-      throw new FhirError(400, {
-        code: 'invalid',
-        diagnostics: 'an export takes the header Prefer: respond-async',
-      });
+      throw fhirError(400, 'invalid', 'an export takes the header Prefer: respond-async');
     const asked = parseExportParameters(request);
     if (this.#running.size >= RUNNING_MAX)
       throw new FhirError(
@@ -128,10 +125,7 @@ export class BulkExports {
     const [, id = '', file, ...rest] = request.path.split('/');
     const job = this.#jobs.find(id);
     if (job === undefined || job.patient !== request.access.patient || rest.length > 0)
-      throw new FhirError(404, {
-        code: 'not-found',
-        diagnostics: 'there is no such export, or not any more',
-      });
+      throw fhirError(404, 'not-found', 'there is no such export, or not any more');
     if (file !== undefined) return fileOf(job, file, request);
     if (request.method === 'DELETE') {
       job.stopped.abort();
@@ -158,8 +152,7 @@ const elementsOf = (type: string, all: readonly string[]): string[] =>
 
 function fileOf(job: ExportJob, name: string, { access }: FhirRequest): FhirResponse {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
-  if (file === undefined)
-    throw new FhirError(404, { code: 'not-found', diagnostics: 'there is no such file' });
+  if (file === undefined) throw fhirError(404, 'not-found', 'there is no such file');
   if (file.type !== WARNINGS) access.require(file.type, 'r');
   const content = file.lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   return { status: 200, text: { mediaType: NDJSON, content } };
@@ -189,11 +182,11 @@ function manifestOf(job: ExportJob, files: readonly ExportFile[], address: strin
 function parseExportParameters(request: FhirRequest): ExportParameters {
   const parameters = operationParameters(request);
   const refuse = (name: string, diagnostics: string): never => {
-    throw new FhirError(400, { code: 'not-supported', diagnostics, expression: name });
+    throw fhirError(400, 'not-supported', diagnostics, name);
   };
-  const isLenient = /handling\s*=\s*lenient/.test(request.header('prefer') ?? '');
   const unknown = [...parameters.keys()].find((name) => !PARAMETERS.has(name));
-  if (unknown !== undefined && !isLenient) refuse(unknown, `an export takes ${[...PARAMETERS].join(', ')}`);
+  if (unknown !== undefined && !prefersLenient(request))
+    refuse(unknown, `an export takes ${[...PARAMETERS].join(', ')}`);
   if (!FORMATS.has(parameters.get('_outputFormat') ?? NDJSON))
     refuse('_outputFormat', `_outputFormat is ${NDJSON}`);
   const listed = (name: string): string[] =>

@@ -1,7 +1,7 @@
 import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
-import { FhirError, operationOutcome } from '../fhir-error.ts';
+import { FhirError, fhirError, operationOutcome } from '../fhir-error.ts';
 import { searchBundle } from './response-bundles.ts';
 import { tokenValues } from '../search/element-values.ts';
 import { parsePagingQuery, parseSince, type ReadHandlers } from './read-handlers.ts';
@@ -63,7 +63,7 @@ export async function everythingOperation(
   const matches = all.slice(paged.offset, paged.offset + paged.count);
   await readHandlers.auditReads(matches, request);
   const found = { matches, included: [], total: all.length, untilMs: query.untilMs ?? latestUpdateMs(all) };
-  return { status: 200, resource: searchBundle(request, paged, found, charts, Date.now()) };
+  return { status: 200, resource: searchBundle(request, paged, found, charts) };
 }
 
 /** By the date that a search of its type takes; what has none is there whenever. */
@@ -83,8 +83,7 @@ export async function lastNOperation(
 ): Promise<FhirResponse> {
   const parameters = new URLSearchParams(request.query);
   const max = parameters.get('max') ?? '1';
-  if (!/^[1-9]\d{0,3}$/.test(max))
-    throw new FhirError(400, { code: 'value', diagnostics: 'max takes a number', expression: 'max' });
+  if (!/^[1-9]\d{0,3}$/.test(max)) throw fhirError(400, 'value', 'max takes a number', 'max');
   parameters.delete('max');
   if (!parameters.has('_sort')) parameters.set('_sort', '-date');
   const { found, query, charts } = await readHandlers.searchAll(request, 'Observation', parameters);
@@ -100,6 +99,6 @@ export async function lastNOperation(
   const last = { matches, included: [], total: matches.length, untilMs: latestUpdateMs(matches) };
   return {
     status: 200,
-    resource: searchBundle(request, { ...query, count: matches.length, offset: 0 }, last, charts, Date.now()),
+    resource: searchBundle(request, { ...query, count: matches.length, offset: 0 }, last, charts),
   };
 }

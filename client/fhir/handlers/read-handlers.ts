@@ -11,16 +11,17 @@ import {
   type HistoryVersion,
 } from './response-bundles.ts';
 import type { ScopeInteraction } from '../auth/access.ts';
-import { filterChartView, type ChartScope, type ChartView } from '../account/chart-cache.ts';
+import { filterChartView, type ChartScope, type ChartView, type ChartViews } from '../account/chart-cache.ts';
 import { parseDateSpan } from '../search/element-values.ts';
 import {
   etagOf,
+  prefersLenient,
   resourceResponse,
   type FhirCaller,
   type FhirRequest,
   type FhirResponse,
 } from '../request-response.ts';
-import { FhirError } from '../fhir-error.ts';
+import { FhirError, fhirError } from '../fhir-error.ts';
 import { searchCharts } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { parseFhirSearch, type FhirSearchFilter, type FhirSearchQuery } from '../search/query-parser.ts';
@@ -28,8 +29,7 @@ import { buildVersionView, type ResourceView } from '../account/resource-view.ts
 
 const ID = /^[0-9a-f]{64}$/;
 
-const notFound = (key: string): FhirError =>
-  new FhirError(404, { code: 'not-found', diagnostics: `there is no ${key.slice(0, 128)}` });
+const notFound = (key: string): FhirError => fhirError(404, 'not-found', `there is no ${key.slice(0, 128)}`);
 
 interface AllMatches {
   readonly query: FhirSearchQuery;
@@ -55,7 +55,7 @@ export class ReadHandlers {
     const view = await this.findIncludingDeleted(type, id, options);
     if (view === undefined) throw notFound(`${type}/${id}`);
     if (!view.isDeleted) return view;
-    throw new FhirError(410, { code: 'deleted', diagnostics: `${type}/${id} was deleted` });
+    throw fhirError(410, 'deleted', `${type}/${id} was deleted`);
   }
 
   /** What is there, or was until somebody deleted it. @throws FhirError 410 for what the patient has erased */
@@ -83,7 +83,7 @@ export class ReadHandlers {
     if (type === 'Patient') return id;
     const entry = await this.#account.entryOf(fromHex(id), options);
     if (entry !== undefined && entry.erasedHeight !== null)
-      throw new FhirError(410, { code: 'deleted', diagnostics: `${type}/${id} was erased` });
+      throw fhirError(410, 'deleted', `${type}/${id} was erased`);
     return entry && toHex(entry.patient);
   }
 
@@ -93,7 +93,7 @@ export class ReadHandlers {
     scope: ChartScope,
     asker: FhirCaller,
     how: ScopeInteraction = 's',
-  ): Promise<ReadonlyMap<string, ChartView>> {
+  ): Promise<ChartViews> {
     const charts = await this.#account.views(patients, scope, asker);
     const isSeen = (type: string): boolean => asker.access.allows(type, how);
     return new Map([...charts].map(([patient, chart]) => [patient, filterChartView(chart, isSeen)]));
@@ -164,11 +164,10 @@ export class ReadHandlers {
   async search(request: FhirRequest, type: string | undefined, within?: string): Promise<FhirResponse> {
     const types = type === undefined ? typesIn(request) : [type];
     for (const one of types) request.access.require(one, 's');
-    const isLenient = /handling\s*=\s*lenient/.test(request.header('prefer') ?? '');
     const parameters = new URLSearchParams(request.query);
     if (type === undefined) parameters.delete('_type');
-    const [query, ...others] = types.map((one) => parseFhirSearch(one, parameters, isLenient));
-    if (query === undefined) throw new FhirError(403, { code: 'forbidden', diagnostics: 'no type is left' });
+    const [query, ...others] = types.map((one) => parseFhirSearch(one, parameters, prefersLenient(request)));
+    if (query === undefined) throw fhirError(403, 'forbidden', 'no type is left');
     const patients = await this.#patientsFor(query, within, request);
     const isAboutOthers = query.filters.some(({ chained }) => chained !== undefined);
     const isPerson = type === 'Patient' && query.includes.length + query.reverse.length === 0;
@@ -176,7 +175,7 @@ export class ReadHandlers {
     const charts = await this.#views(patients, scope, request);
     const found = searchCharts(charts, query, others);
     await this.auditReads([...found.matches, ...found.included], request);
-    return { status: 200, resource: searchBundle(request, query, found, charts.values(), Date.now()) };
+    return { status: 200, resource: searchBundle(request, query, found, [...charts.values()]) };
   }
 
   /** A search that names patients opens no other record. */
@@ -230,11 +229,7 @@ function typesIn({ query, access }: FhirRequest): readonly string[] {
   const named = query.get('_type')?.split(',');
   const unknown = named?.find((one) => !isSupportedType(one));
   if (unknown !== undefined)
-    throw new FhirError(400, {
-      code: 'not-supported',
-      diagnostics: `there is no ${unknown.slice(0, 64)} here`,
-      expression: '_type',
-    });
+    throw fhirError(400, 'not-supported', `there is no ${unknown.slice(0, 64)} here`, '_type');
   return named ?? SUPPORTED_RESOURCE_TYPES.filter((type) => access.allows(type, 's'));
 }
 
@@ -249,7 +244,7 @@ export function parseSince(parameters: URLSearchParams): number {
   const since = parameters.get('_since');
   const span = since === null ? { fromMs: 0 } : parseDateSpan(since);
   if (span !== undefined) return span.fromMs;
-  throw new FhirError(400, { code: 'value', diagnostics: '_since takes a time', expression: '_since' });
+  throw fhirError(400, 'value', '_since takes a time', '_since');
 }
 
 const versionsOf = (view: ResourceView): HistoryVersion[] =>

@@ -1,6 +1,6 @@
 import type { ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest } from '../request-response.ts';
-import { FhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
+import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { isMarkedDeleted } from '../write/meta-tags.ts';
 import { subsetResource, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
@@ -23,17 +23,15 @@ export function searchBundle(
   place: Place,
   query: FhirSearchQuery,
   found: SearchMatches,
-  charts: Iterable<ChartView>,
-  nowMs: number,
+  charts: readonly ChartView[],
 ): Resource {
-  const all = [...charts];
   const notes: OutcomeIssue[] = query.ignored.map((name) => ({
     severity: 'warning',
     code: 'not-supported',
     diagnostics: `not searched by ${name.slice(0, 64)}`,
     expression: name,
   }));
-  if (!all.every(({ isComplete }) => isComplete))
+  if (!charts.every(({ isComplete }) => isComplete))
     notes.push({ severity: 'warning', code: 'processing', diagnostics: 'there may be more than was found' });
   const { base } = place;
   const entry = [
@@ -44,7 +42,7 @@ export function searchBundle(
   return {
     resourceType: 'Bundle',
     id: crypto.randomUUID(),
-    meta: { lastUpdated: new Date(nowMs).toISOString(), ...proofTagOf(all) },
+    meta: { lastUpdated: new Date().toISOString(), ...proofTagOf(charts) },
     type: 'searchset',
     total: found.total,
     link: linksOf(place, query, found),
@@ -119,11 +117,11 @@ export function patientSummaryBundle(
 ): Resource {
   // A summary is read as a statement about the whole patient, and few readers look at tags.
   if (!chart.isComplete)
-    throw new FhirError(409, {
-      code: 'incomplete',
-      diagnostics:
-        'some records of this patient cannot be read, so a summary could omit something important; $everything returns the rest',
-    });
+    throw fhirError(
+      409,
+      'incomplete',
+      'some records of this patient cannot be read, so a summary could omit something important; $everything returns the rest',
+    );
   const entries = chart.all.map(({ key, resource }) => ({
     fullUrl: `${base}/${key}`,
     // Who reads values wants numbers, not how they were written.

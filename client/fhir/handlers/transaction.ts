@@ -1,8 +1,8 @@
-import { isObject, textOf, type Resource } from '#client/clinical';
+import { isObject, textOf } from '#client/clinical';
 import { locationHeader, writeStatusCode, type WriteHandlers } from './write-handlers.ts';
 import { parseJsonBody, parseObjectBody, type ResourceDraft } from '../write/resource-draft.ts';
 import { etagOf, shouldReturnResource, type FhirRequest, type FhirResponse } from '../request-response.ts';
-import { FhirError, operationOutcome } from '../fhir-error.ts';
+import { FhirError, fhirError, operationOutcome } from '../fhir-error.ts';
 import type { ResourceWriteResult } from '../write/resource-writer.ts';
 
 export const TRANSACTION_ENTRIES_MAX = 1_000;
@@ -40,16 +40,14 @@ export class TransactionHandler {
     const bundle = parseObjectBody(request.body);
     const { resourceType, type, entry = [] } = bundle;
     if (resourceType !== 'Bundle' || (type !== 'transaction' && type !== 'batch') || !Array.isArray(entry))
-      throw new FhirError(400, {
-        code: 'invalid',
-        diagnostics: 'POST here takes a Bundle of the type transaction or batch',
-        expression: 'Bundle.type',
-      });
+      throw fhirError(
+        400,
+        'invalid',
+        'POST here takes a Bundle of the type transaction or batch',
+        'Bundle.type',
+      );
     if (entry.length > TRANSACTION_ENTRIES_MAX)
-      throw new FhirError(413, {
-        code: 'too-costly',
-        diagnostics: `at most ${TRANSACTION_ENTRIES_MAX} entries`,
-      });
+      throw fhirError(413, 'too-costly', `at most ${TRANSACTION_ENTRIES_MAX} entries`);
     const entries = entry.map((one, i) => entryOf(one, i, request.base));
     const isWhole = type === 'transaction';
     const outcomes: Outcome[] = [];
@@ -62,7 +60,7 @@ export class TransactionHandler {
     const written = await this.#write(drafts, request, isWhole);
     // Who deletes something and creates the same anew wants to have it.
     const kept = new Set(
-      [...written.values()].flatMap((one) => ('isKnown' in one && one.isKnown ? one.view.key : [])),
+      [...written.values()].flatMap((one) => (one && 'isKnown' in one && one.isKnown ? one.view.key : [])),
     );
     const response = [];
     for (const [i, one] of entries.entries()) {
@@ -86,64 +84,44 @@ export class TransactionHandler {
     const { method, url, place, value, fullUrl, ifMatch, ifNoneExist } = entry;
     const [path = '', query = ''] = url.split('?');
     const [type = '', id, ...rest] = path.split('/');
-    const common = { type, place, ...(fullUrl === undefined ? {} : { fullUrl }) };
+    const common = { type, place, fullUrl, ifMatch, ifNoneExist };
     if (method === 'POST' && id === undefined)
-      return await this.#writeHandlers.newDraft(request, { ...common, value, ifNoneExist });
-    if (method === 'PUT' && rest.length === 0)
-      return await this.#writeHandlers.changedDraft(request, {
-        ...common,
-        change: { value },
-        id,
-        query,
-        ifMatch,
-      });
-    if (method === 'PATCH' && rest.length === 0)
-      return await this.#writeHandlers.changedDraft(request, {
-        ...common,
-        change: { operations: patchIn(value, place) },
-        id,
-        query,
-        ifMatch,
-      });
+      return await this.#writeHandlers.newDraft(request, { ...common, value });
+    if ((method === 'PUT' || method === 'PATCH') && rest.length === 0) {
+      const change = method === 'PUT' ? { value } : { operations: patchIn(value, place) };
+      return await this.#writeHandlers.changedDraft(request, { ...common, change, id, query });
+    }
     // It comes last, so whether it may be is known before anything is written.
     if (method === 'DELETE' && id !== undefined && isWhole)
       await this.#writeHandlers.removable(callOf(request, entry), type, id);
     if (method === 'GET' || method === 'HEAD' || method === 'DELETE') return { status: 0 };
-    throw new FhirError(400, {
-      code: 'not-supported',
-      diagnostics: `${place} asks for ${method.slice(0, 16)}, which a ${isWhole ? 'transaction' : 'batch'} does not do here`,
-      expression: `${place}.request.method`,
-    });
+    throw fhirError(
+      400,
+      'not-supported',
+      `${place} asks for ${method.slice(0, 16)}, which a ${isWhole ? 'transaction' : 'batch'} does not do here`,
+      `${place}.request.method`,
+    );
   }
 
   async #write(
     drafts: readonly ResourceDraft[],
     request: FhirRequest,
     isWhole: boolean,
-  ): Promise<Map<ResourceDraft, ResourceWriteResult | FhirResponse>> {
-    const together = async (
-      some: readonly ResourceDraft[],
-    ): Promise<[ResourceDraft, ResourceWriteResult | FhirResponse][]> => {
+  ): Promise<Map<ResourceDraft, ResourceWriteResult | FhirResponse | undefined>> {
+    const results = new Map<ResourceDraft, ResourceWriteResult | FhirResponse | undefined>();
+    const writeTogether = async (some: readonly ResourceDraft[]): Promise<void> => {
       const written = await this.#writeHandlers.write(some, request);
-      return some.flatMap((draft, i) => (written[i] === undefined ? [] : [[draft, written[i]]]));
+      for (const [i, draft] of some.entries()) results.set(draft, written[i]);
     };
-    if (isWhole) return new Map(await together(drafts));
     try {
-      return new Map(await together(drafts));
+      await writeTogether(drafts);
     } catch (error) {
-      if (!(error instanceof FhirError)) throw error;
+      if (isWhole || !(error instanceof FhirError)) throw error;
       // One of them is at fault: each by itself says which.
-      const each = drafts.map((draft) => async () => {
-        try {
-          return await together([draft]);
-        } catch (cause) {
-          return [[draft, refused(cause, false)] as [ResourceDraft, FhirResponse]];
-        }
-      });
-      const all: [ResourceDraft, ResourceWriteResult | FhirResponse][] = [];
-      for (const one of each) all.push(...(await one()));
-      return new Map(all);
+      for (const draft of drafts)
+        await writeTogether([draft]).catch((cause: unknown) => results.set(draft, refused(cause, false)));
     }
+    return results;
   }
 }
 
@@ -153,11 +131,7 @@ function entryOf(value: unknown, i: number, base: string): Entry {
   const [method, url] = [textOf(asked['method']), textOf(asked['url'])];
   const place = `Bundle.entry[${i}]`;
   if (method === undefined || url === undefined)
-    throw new FhirError(400, {
-      code: 'required',
-      diagnostics: `${place}.request needs method and url`,
-      expression: `${place}.request`,
-    });
+    throw fhirError(400, 'required', `${place}.request needs method and url`, `${place}.request`);
   return {
     method,
     url: (url.startsWith(`${base}/`) ? url.slice(base.length) : url).replace(/^\//, ''),
@@ -180,21 +154,14 @@ function requireOnce(drafts: readonly ResourceDraft[], entries: readonly Entry[]
   ];
   const twice = keys.find((key, i) => keys.indexOf(key) < i);
   if (twice === undefined) return;
-  throw new FhirError(400, {
-    code: 'duplicate',
-    diagnostics: `${twice.slice(0, 128)} is changed twice in one transaction`,
-  });
+  throw fhirError(400, 'duplicate', `${twice.slice(0, 128)} is changed twice in one transaction`);
 }
 
 /** A patch comes in a Bundle as a Binary: http://hl7.org/fhir/R4/http.html#patch */
 function patchIn(value: unknown, place: string): unknown {
   const data = isObject(value) && value['resourceType'] === 'Binary' ? textOf(value['data']) : undefined;
   if (data !== undefined) return parseJsonBody(Buffer.from(data, 'base64'));
-  throw new FhirError(400, {
-    code: 'required',
-    diagnostics: `${place} must be a Binary with a JSON Patch in it`,
-    expression: place,
-  });
+  throw fhirError(400, 'required', `${place} must be a Binary with a JSON Patch in it`, place);
 }
 
 /** A fault of one entry; of a transaction it is everybody's. */
@@ -206,14 +173,11 @@ function refused(error: unknown, isWhole: boolean): FhirResponse {
 function callOf(request: FhirRequest, { method, url, ifMatch }: Entry): FhirRequest {
   const [path = '', query = ''] = url.split('?');
   return {
+    ...request,
     method,
     path,
     query: new URLSearchParams(query),
     body: new Uint8Array(),
-    base: request.base,
-    publicBase: request.publicBase,
-    signal: request.signal,
-    access: request.access,
     header: (name) => (name === 'if-match' ? ifMatch : undefined),
   };
 }
@@ -245,7 +209,5 @@ function answeredEntry({ status, resource }: FhirResponse): object {
     status: String(status),
     ...(isFault && resource !== undefined ? { outcome: resource } : {}),
   };
-  return isFault || resource === undefined
-    ? { response }
-    : { resource: resource satisfies Resource, response };
+  return isFault || resource === undefined ? { response } : { resource, response };
 }

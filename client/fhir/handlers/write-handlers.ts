@@ -6,10 +6,11 @@ import {
   etagOf,
   resourceResponse,
   shouldReturnResource,
+  versionIdOf,
   type FhirRequest,
   type FhirResponse,
 } from '../request-response.ts';
-import { FhirError } from '../fhir-error.ts';
+import { FhirError, fhirError } from '../fhir-error.ts';
 import { applyJsonPatch } from '../write/json-patch.ts';
 import { markDeleted } from '../write/meta-tags.ts';
 import type { ReadHandlers } from './read-handlers.ts';
@@ -17,8 +18,10 @@ import type { ResourceView } from '../account/resource-view.ts';
 import { normalizeLists } from '../format/structure.ts';
 import { ResourceWriter, type ResourceWriteResult } from '../write/resource-writer.ts';
 
-/** What a write asks of what is there: `If-Match` and `If-None-Exist`, of a header or of an entry of a Bundle. */
-export interface WritePreconditions {
+/** One write, as a request or an entry of a Bundle asks for it. */
+interface DraftInit extends Pick<ResourceDraft, 'place' | 'fullUrl'> {
+  readonly type: string;
+  /** The preconditions `If-Match` and `If-None-Exist`. */
   readonly ifMatch?: string | undefined;
   readonly ifNoneExist?: string | undefined;
 }
@@ -39,12 +42,11 @@ export class WriteHandlers {
   }
 
   async create(request: FhirRequest, type: string): Promise<FhirResponse> {
-    const conditions = { ifNoneExist: request.header('if-none-exist') };
     const draft = await this.newDraft(request, {
       type,
       value: parseResourceBody(request, type),
       place: type,
-      ...conditions,
+      ifNoneExist: request.header('if-none-exist'),
     });
     return await this.#answer(request, draft);
   }
@@ -81,10 +83,7 @@ export class WriteHandlers {
   }
 
   /** @throws FhirError 412 when more than one fits the condition */
-  async newDraft(
-    request: FhirRequest,
-    init: { type: string; value: unknown; place: string; fullUrl?: string } & WritePreconditions,
-  ): Promise<ResourceDraft> {
+  async newDraft(request: FhirRequest, init: DraftInit & { value: unknown }): Promise<ResourceDraft> {
     const { type, value, place, fullUrl, ifNoneExist } = init;
     request.access.require(type, 'c');
     const resource = requireValidResource(normalizeLists(value), type, place);
@@ -92,25 +91,13 @@ export class WriteHandlers {
       ifNoneExist === undefined ? undefined : await this.#one(request, type, ifNoneExist, place);
     if (existing !== undefined && shouldReturnResource(request, type))
       await this.#readHandlers.auditReads([existing], request);
-    return {
-      resource,
-      place,
-      ...(fullUrl === undefined ? {} : { fullUrl }),
-      ...(existing === undefined ? {} : { existing }),
-    };
+    return { resource, place, fullUrl, existing };
   }
 
   /** By id, or by a search that finds one or, for a new resource, none. */
   async changedDraft(
     request: FhirRequest,
-    init: {
-      type: string;
-      id: string | undefined;
-      query: string;
-      change: ResourceChange;
-      place: string;
-      fullUrl?: string;
-    } & WritePreconditions,
+    init: DraftInit & { id: string | undefined; query: string; change: ResourceChange },
   ): Promise<ResourceDraft> {
     const { type, id, query, change, place, fullUrl, ifMatch } = init;
     const isPatch = 'operations' in change;
@@ -125,20 +112,11 @@ export class WriteHandlers {
     const resource = given ?? requireValidResource(patchedBy(change, replaces, place), type, place);
     if (replaces === undefined) request.access.require(type, 'c');
     if (id !== undefined && resource['id'] !== id)
-      throw new FhirError(400, {
-        code: 'invalid',
-        diagnostics: `${place}.id must be ${id}`,
-        expression: `${place}.id`,
-      });
+      throw fhirError(400, 'invalid', `${place}.id must be ${id}`, `${place}.id`);
     requireVersion(ifMatch, replaces, place);
-    return {
-      resource,
-      place,
-      ...(fullUrl === undefined ? {} : { fullUrl }),
-      ...(replaces === undefined ? {} : { replaces }),
-      // A patient has the number of her account, whatever others call her.
-      ...(replaces !== undefined || id === undefined || type === 'Patient' ? {} : { chosenId: id }),
-    };
+    // A patient has the number of her account, whatever others call her.
+    const chosenId = replaces === undefined && type !== 'Patient' ? id : undefined;
+    return { resource, place, fullUrl, replaces, chosenId };
   }
 
   async #one(
@@ -148,14 +126,10 @@ export class WriteHandlers {
     place: string,
   ): Promise<ResourceView | undefined> {
     const parameters = new URLSearchParams(query.replace(/^[^?]*\?/, ''));
-    if (parameters.size === 0)
-      throw new FhirError(412, { code: 'invalid', diagnostics: `${place}: the condition is empty` });
+    if (parameters.size === 0) throw fhirError(412, 'invalid', `${place}: the condition is empty`);
     const { found } = await this.#readHandlers.searchAll(request, type, parameters);
     if (found.length > 1)
-      throw new FhirError(412, {
-        code: 'multiple-matches',
-        diagnostics: `${place}: more than one ${type} fits the condition`,
-      });
+      throw fhirError(412, 'multiple-matches', `${place}: more than one ${type} fits the condition`);
     return found[0];
   }
 
@@ -188,18 +162,18 @@ export class WriteHandlers {
     const resource = markDeleted(view.resource);
     if (resource !== undefined)
       return { patient, records: [], draft: { resource, replaces: view, place: type } };
-    throw new FhirError(403, {
-      code: 'forbidden',
-      diagnostics: `only the patient deletes a ${type}: it can not be marked as entered in error`,
-    });
+    throw fhirError(
+      403,
+      'forbidden',
+      `only the patient deletes a ${type}: it can not be marked as entered in error`,
+    );
   }
 }
 
 /** @throws FhirError 404 when there is nothing to patch */
 function patchedBy(change: ResourceChange, replaces: ResourceView | undefined, place: string): unknown {
   if (!('operations' in change)) return change.value;
-  if (replaces === undefined)
-    throw new FhirError(404, { code: 'not-found', diagnostics: `${place}: there is nothing to change` });
+  if (replaces === undefined) throw fhirError(404, 'not-found', `${place}: there is nothing to change`);
   return applyJsonPatch(replaces.resource, change.operations);
 }
 
@@ -209,14 +183,15 @@ function requireVersion(ifMatch: string | undefined, view: ResourceView | undefi
   const version = view && etagOf(view.resource);
   if (version !== undefined && ifMatch.replace(/^W\//, '').replaceAll('"', '') === version.slice(3, -1))
     return;
-  throw new FhirError(412, {
-    code: 'conflict',
-    diagnostics: `${place} is at version ${version ?? 'none'}, not ${ifMatch.slice(0, 32)}`,
-  });
+  throw fhirError(
+    412,
+    'conflict',
+    `${place} is at version ${version ?? 'none'}, not ${ifMatch.slice(0, 32)}`,
+  );
 }
 
 export const writeStatusCode = ({ replaces }: ResourceDraft, { isKnown }: ResourceWriteResult): 200 | 201 =>
   replaces !== undefined || isKnown ? 200 : 201;
 
 export const locationHeader = (base: string, { key, resource }: ResourceView): string =>
-  `${base}/${key}/_history/${etagOf(resource).slice(3, -1)}`;
+  `${base}/${key}/_history/${versionIdOf(resource)}`;

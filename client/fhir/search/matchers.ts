@@ -9,7 +9,7 @@ import {
   type TokenValue,
 } from './element-values.ts';
 import { exactJsonNumber } from '../format/exact-json.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import type { SearchParameter, SearchParameterKind } from './parameters.ts';
 
 /** One value of a parameter, ready to be compared with what is at its elements. */
@@ -78,11 +78,12 @@ export function createMatcher(
 function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): ValueMatcher {
   const values = text.split('$');
   if (values.length !== parts.length)
-    throw new FhirError(400, {
-      code: 'value',
-      diagnostics: `${name} takes ${parts.map((part) => part.name).join('$')}, such as 8480-6$gt140`,
-      expression: name,
-    });
+    throw fhirError(
+      400,
+      'value',
+      `${name} takes ${parts.map((part) => part.name).join('$')}, such as 8480-6$gt140`,
+      name,
+    );
   const tests = parts.map((part, i) => [part, createMatcher(part, undefined, values[i] ?? '')] as const);
   return (value) => isObject(value) && tests.every(([part, test]) => matchesAnyValue(value, part, test));
 }
@@ -152,40 +153,26 @@ function dateMatcher(name: string, text: string): ValueMatcher {
   // The plus of a time zone is a space where somebody forgot to encode it.
   const wanted = parseDateSpan(written.replace(' ', '+'));
   if (wanted === undefined)
-    throw new FhirError(400, {
-      code: 'value',
-      diagnostics: `${name} takes a date such as ge2026-12-11 or 2026-12-11T08:30:00Z`,
-      expression: name,
-    });
+    throw fhirError(400, 'value', `${name} takes a date such as ge2026-12-11 or 2026-12-11T08:30:00Z`, name);
   return (value) => dateSpans(value).some((span) => compareDate(prefix, span, wanted));
 }
 
 /** http://hl7.org/fhir/R4/search.html#prefix */
 function compareDate(prefix: Prefix, { fromMs, toMs }: TimeSpan, wanted: TimeSpan): boolean {
   const isWithin = fromMs >= wanted.fromMs && toMs <= wanted.toMs;
-  switch (prefix) {
-    case 'eq':
-      return isWithin;
-    case 'ne':
-      return !isWithin;
-    case 'gt':
-      return toMs > wanted.toMs;
-    case 'lt':
-      return fromMs < wanted.fromMs;
+  const slackMs = Math.abs(Date.now() - wanted.fromMs) / 10;
+  return {
+    eq: isWithin,
+    ne: !isWithin,
+    gt: toMs > wanted.toMs,
+    lt: fromMs < wanted.fromMs,
     // Something that lasts counts from the moment that it begins, and until it ends.
-    case 'ge':
-      return toMs > wanted.fromMs;
-    case 'le':
-      return fromMs < wanted.toMs;
-    case 'sa':
-      return fromMs >= wanted.toMs;
-    case 'eb':
-      return toMs <= wanted.fromMs;
-    case 'ap': {
-      const slackMs = Math.abs(Date.now() - wanted.fromMs) / 10;
-      return fromMs < wanted.toMs + slackMs && toMs > wanted.fromMs - slackMs;
-    }
-  }
+    ge: toMs > wanted.fromMs,
+    le: fromMs < wanted.toMs,
+    sa: fromMs >= wanted.toMs,
+    eb: toMs <= wanted.fromMs,
+    ap: fromMs < wanted.toMs + slackMs && toMs > wanted.fromMs - slackMs,
+  }[prefix];
 }
 
 function quantityMatcher(name: string, text: string): ValueMatcher {
@@ -195,11 +182,12 @@ function quantityMatcher(name: string, text: string): ValueMatcher {
     ? Number(number)
     : undefined;
   if (wanted === undefined)
-    throw new FhirError(400, {
-      code: 'value',
-      diagnostics: `${name} takes a number such as gt5.4 or 5.4|http://unitsofmeasure.org|mg`,
-      expression: name,
-    });
+    throw fhirError(
+      400,
+      'value',
+      `${name} takes a number such as gt5.4 or 5.4|http://unitsofmeasure.org|mg`,
+      name,
+    );
   // As exact as it was written: 5.4 is everything from 5.35 up to 5.45.
   const [mantissa = '', exponent = '0'] = number.toLowerCase().split('e');
   const half = 10 ** (Number(exponent) - (mantissa.split('.')[1] ?? '').length) / 2;
@@ -214,22 +202,15 @@ function quantityMatcher(name: string, text: string): ValueMatcher {
 
 function compareNumber(prefix: Prefix, actual: number, wanted: number, half: number): boolean {
   const isEqual = Math.abs(actual - wanted) <= half;
-  switch (prefix) {
-    case 'eq':
-      return isEqual;
-    case 'ne':
-      return !isEqual;
-    case 'gt':
-    case 'sa':
-      return actual > wanted;
-    case 'lt':
-    case 'eb':
-      return actual < wanted;
-    case 'ge':
-      return actual >= wanted;
-    case 'le':
-      return actual <= wanted;
-    case 'ap':
-      return Math.abs(actual - wanted) <= Math.abs(wanted) / 10;
-  }
+  return {
+    eq: isEqual,
+    ne: !isEqual,
+    gt: actual > wanted,
+    lt: actual < wanted,
+    ge: actual >= wanted,
+    le: actual <= wanted,
+    sa: actual > wanted,
+    eb: actual < wanted,
+    ap: Math.abs(actual - wanted) <= Math.abs(wanted) / 10,
+  }[prefix];
 }

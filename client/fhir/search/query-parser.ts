@@ -1,4 +1,4 @@
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import { SEARCH_MODIFIERS } from './matchers.ts';
 import { isSupportedType, searchParametersFor, type SearchParameter } from './parameters.ts';
 
@@ -59,8 +59,8 @@ const SUMMARIES = ['true', 'false', 'text', 'data', 'count'] as const;
 /** How an answer is written, which is not searched for. */
 const FORM = new Set(['_format', '_pretty', '_total', '_totalMethod', '_']);
 
-const refuse = (expression: string, diagnostics: string, status = 400): never => {
-  throw new FhirError(status, { code: 'invalid', diagnostics, expression });
+const refuse = (expression: string, diagnostics: string): never => {
+  throw fhirError(400, 'invalid', diagnostics, expression);
 };
 
 /** At the commas that no backslash stands before. */

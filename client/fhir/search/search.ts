@@ -1,6 +1,6 @@
-import type { JsonObject, Resource } from '#client/clinical';
+import { isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { dateSpans, stringValues, tokenValues } from './element-values.ts';
-import type { ChartView } from '../account/chart-cache.ts';
+import type { ChartViews } from '../account/chart-cache.ts';
 import { createMatcher, matchesAnyValue, parameterValues } from './matchers.ts';
 import {
   parseSearchFilter,
@@ -9,7 +9,7 @@ import {
   type FhirSearchQuery,
 } from './query-parser.ts';
 import { searchParametersFor, type SearchParameter } from './parameters.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 
 /** What one answer includes beside its matches. */
@@ -31,7 +31,7 @@ type ResourcePredicate = (view: ResourceView) => boolean;
  * @param others the same question about further types @throws FhirError
  */
 export function searchCharts(
-  charts: ReadonlyMap<string, ChartView>,
+  charts: ChartViews,
   query: FhirSearchQuery,
   others: readonly FhirSearchQuery[] = [],
 ): SearchMatches {
@@ -44,10 +44,7 @@ export function searchCharts(
   return { matches, included, total: found.length, untilMs: query.untilMs ?? latestUpdateMs(found) };
 }
 
-function matchesOf(
-  charts: ReadonlyMap<string, ChartView>,
-  { type, filters, untilMs }: FhirSearchQuery,
-): ResourceView[] {
+function matchesOf(charts: ChartViews, { type, filters, untilMs }: FhirSearchQuery): ResourceView[] {
   const tests = filters.map((filter) => filterPredicate(charts, filter));
   const all = [...charts.values()].flatMap(({ byType }) => byType.get(type) ?? []);
   return (charts.size > 1 ? uniqueResources(all) : all).filter(
@@ -68,27 +65,18 @@ function uniqueResources(all: readonly ResourceView[]): ResourceView[] {
 export const latestUpdateMs = (all: readonly ResourceView[]): number =>
   all.reduce((max, { createdMs }) => Math.max(max, createdMs), 0);
 
-/** The resource that a reference of this record leads to. */
-const resolveReference = (
-  charts: ReadonlyMap<string, ChartView>,
+/** The resources of the same record that a resource refers to by a parameter. */
+const referencedViews = (
+  charts: ChartViews,
   from: ResourceView,
-  reference: unknown,
-): ResourceView | undefined => {
-  const key =
-    typeof reference === 'object' && reference !== null && 'reference' in reference
-      ? reference.reference
-      : undefined;
-  const there = typeof key === 'string' ? charts.get(from.patient)?.byKey.get(key) : undefined;
-  return there?.isDeleted === true ? undefined : there;
-};
+  parameter: SearchParameter,
+): ResourceView[] =>
+  parameterValues(from.resource, parameter)
+    .flatMap((value) => (isObject(value) ? textOf(value['reference']) : undefined) ?? [])
+    .flatMap((key) => charts.get(from.patient)?.byKey.get(key) ?? [])
+    .filter(({ isDeleted }) => !isDeleted);
 
-const referencesOf = ({ resource }: ResourceView, parameter: SearchParameter): unknown[] =>
-  parameterValues(resource, parameter);
-
-function filterPredicate(
-  charts: ReadonlyMap<string, ChartView>,
-  filter: FhirSearchFilter,
-): ResourcePredicate {
+function filterPredicate(charts: ChartViews, filter: FhirSearchFilter): ResourcePredicate {
   const { parameter, modifier, target, chained, values } = filter;
   if (modifier === 'missing') {
     const isWanted = values[0] === 'true';
@@ -111,7 +99,7 @@ function filterPredicate(
 }
 
 function chainPredicate(
-  charts: ReadonlyMap<string, ChartView>,
+  charts: ChartViews,
   parameter: SearchParameter,
   target: string | undefined,
   { name, value }: { name: string; value: string },
@@ -125,14 +113,9 @@ function chainPredicate(
     return byType.get(type);
   };
   if (target !== undefined && testFor(target) === undefined)
-    throw new FhirError(400, {
-      code: 'invalid',
-      diagnostics: `${target} is not searched by ${name.slice(0, 64)}`,
-    });
+    throw fhirError(400, 'invalid', `${target} is not searched by ${name.slice(0, 64)}`);
   return (view) =>
-    referencesOf(view, parameter).some((reference) => {
-      const other = resolveReference(charts, view, reference);
-      if (other === undefined) return false;
+    referencedViews(charts, view, parameter).some((other) => {
       const { resourceType } = other.resource;
       return (target === undefined || target === resourceType) && testFor(resourceType)?.(other) === true;
     });
@@ -140,22 +123,19 @@ function chainPredicate(
 
 /** Whether something of the type `from` that refers to a resource passes. */
 function reverseChainPredicate(
-  charts: ReadonlyMap<string, ChartView>,
+  charts: ChartViews,
   parameter: SearchParameter,
   from: string,
   { name, value }: { name: string; value: string },
 ): ResourcePredicate {
   const filter = parseSearchFilter(from, name, value, 1);
   if (filter === undefined)
-    throw new FhirError(400, {
-      code: 'invalid',
-      diagnostics: `${from} is not searched by ${name.slice(0, 64)}`,
-    });
+    throw fhirError(400, 'invalid', `${from} is not searched by ${name.slice(0, 64)}`);
   const test = filterPredicate(charts, filter);
   const referred = [...charts.values()]
     .flatMap(({ byType }) => byType.get(from) ?? [])
     .filter(test)
-    .flatMap((view) => referencesOf(view, parameter).map((to) => resolveReference(charts, view, to)));
+    .flatMap((view) => referencedViews(charts, view, parameter));
   const found = new Set(referred);
   return (view) => found.has(view);
 }
@@ -203,7 +183,7 @@ function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending:
 }
 
 function includedBy(
-  charts: ReadonlyMap<string, ChartView>,
+  charts: ChartViews,
   matches: readonly ResourceView[],
   query: FhirSearchQuery,
 ): ResourceView[] {
@@ -220,10 +200,7 @@ function includedBy(
     for (const view of fresh) seen.add(view);
     included.push(...fresh);
     if (included.length > INCLUDED_MAX)
-      throw new FhirError(400, {
-        code: 'too-costly',
-        diagnostics: 'too much is included: take a smaller _count',
-      });
+      throw fhirError(400, 'too-costly', 'too much is included: take a smaller _count');
   }
   return included;
 }
@@ -234,7 +211,7 @@ const parametersFor = ({ source, parameter }: FhirSearchInclude): SearchParamete
   );
 
 function referred(
-  charts: ReadonlyMap<string, ChartView>,
+  charts: ChartViews,
   view: ResourceView,
   includes: readonly FhirSearchInclude[],
 ): ResourceView[] {
@@ -242,14 +219,13 @@ function referred(
     .filter(({ source }) => source === view.resource.resourceType)
     .flatMap((include) =>
       parametersFor(include)
-        .flatMap((parameter) => referencesOf(view, parameter))
-        .flatMap((reference) => resolveReference(charts, view, reference) ?? [])
+        .flatMap((parameter) => referencedViews(charts, view, parameter))
         .filter(({ resource }) => include.target === undefined || resource.resourceType === include.target),
     );
 }
 
 function referring(
-  charts: ReadonlyMap<string, ChartView>,
+  charts: ChartViews,
   to: readonly ResourceView[],
   includes: readonly FhirSearchInclude[],
 ): ResourceView[] {
@@ -260,10 +236,7 @@ function referring(
       .flatMap((patient) => charts.get(patient)?.byType.get(include.source) ?? [])
       .filter((view) =>
         parameters.some((parameter) =>
-          referencesOf(view, parameter).some((reference) => {
-            const other = resolveReference(charts, view, reference);
-            return other !== undefined && wanted.has(other);
-          }),
+          referencedViews(charts, view, parameter).some((other) => wanted.has(other)),
         ),
       );
   });

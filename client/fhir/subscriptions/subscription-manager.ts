@@ -4,7 +4,7 @@ import { AccessScopes } from '../auth/access.ts';
 import type { FhirAccount } from '../account/account.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import { resourceResponse, type FhirRequest, type FhirResponse } from '../request-response.ts';
-import { FhirError } from '../fhir-error.ts';
+import { FhirError, fhirError } from '../fhir-error.ts';
 import { notificationBundle, subscriptionStatus, type SubscriptionState } from './notification-bundle.ts';
 import type { ReadHandlers } from '../handlers/read-handlers.ts';
 import { searchCharts } from '../search/search.ts';
@@ -77,39 +77,28 @@ export class SubscriptionManager {
     if (method === 'POST' && id === undefined) return await this.#create(request);
     if (id === undefined) {
       access.require('Subscription', 's');
-      const entry = [...this.#all.values()]
-        .filter((kept) => belongsTo(kept, access))
-        .map((kept) => ({
-          fullUrl: addressOf(base, kept),
-          resource: this.#toResource(kept),
-          search: { mode: 'match' },
-        }));
-      return {
-        status: 200,
-        resource: { resourceType: 'Bundle', type: 'searchset', total: entry.length, entry },
-      };
+      const own = [...this.#all.values()].filter((kept) => belongsTo(kept, access));
+      return searchset(
+        own.map((kept) => ({ fullUrl: addressOf(base, kept), resource: this.#toResource(kept) })),
+      );
     }
     access.require('Subscription', method === 'DELETE' ? 'd' : 'r');
     const kept = this.#all.get(id);
     if (kept === undefined || !belongsTo(kept, access) || rest.length > 0)
-      throw new FhirError(404, { code: 'not-found', diagnostics: 'there is no such subscription' });
+      throw fhirError(404, 'not-found', 'there is no such subscription');
     if (method === 'DELETE' && what === undefined) {
       this.#all.delete(id);
       this.#keep();
       return { status: 204 };
     }
     if (method !== 'GET' || (what !== undefined && what !== '$status'))
-      throw new FhirError(405, {
-        code: 'not-supported',
-        diagnostics: 'a subscription is created, read and deleted',
-      });
+      throw fhirError(405, 'not-supported', 'a subscription is created, read and deleted');
     if (what === undefined) return resourceResponse(this.#toResource(kept));
     const resource = subscriptionStatus(
       { ...notifiedOf(kept), status: this.#statusOf(kept) },
       'query-status',
     );
-    const entry = [{ fullUrl: `urn:uuid:${String(resource['id'])}`, resource, search: { mode: 'match' } }];
-    return { status: 200, resource: { resourceType: 'Bundle', type: 'searchset', total: 1, entry } };
+    return searchset([{ fullUrl: `urn:uuid:${String(resource['id'])}`, resource }]);
   }
 
   async #create(request: FhirRequest): Promise<FhirResponse> {
@@ -119,10 +108,7 @@ export class SubscriptionManager {
     const { principal } = request.access;
     const endMs = Math.min(requestedEndMs(resource), principal.endMs ?? Date.now() + LIFETIME_MS_MAX);
     if (this.#all.size >= SUBSCRIPTIONS_MAX)
-      throw new FhirError(429, {
-        code: 'throttled',
-        diagnostics: `at most ${SUBSCRIPTIONS_MAX} subscriptions`,
-      });
+      throw fhirError(429, 'throttled', `at most ${SUBSCRIPTIONS_MAX} subscriptions`);
     const kept: StoredSubscription = {
       id: randomUUID(),
       resource,
@@ -298,6 +284,11 @@ function blocksOf(changed: readonly ResourceView[]): ResourceView[][] {
     else part.push(view);
   }
   return parts;
+}
+
+function searchset(matches: readonly { fullUrl: string; resource: Resource }[]): FhirResponse {
+  const entry = matches.map((match) => ({ ...match, search: { mode: 'match' } }));
+  return { status: 200, resource: { resourceType: 'Bundle', type: 'searchset', total: entry.length, entry } };
 }
 
 const addressOf = (base: string, { id }: StoredSubscription): string => `${base}/Subscription/${id}`;

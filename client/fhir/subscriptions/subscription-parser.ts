@@ -1,7 +1,7 @@
 import { isLoopback } from '#client/sdk';
 import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { parseDateSpan } from '../search/element-values.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import { isSupportedType } from '../search/parameters.ts';
 import { parseFhirSearch, type FhirSearchQuery } from '../search/query-parser.ts';
 
@@ -24,7 +24,7 @@ export interface SubscriptionSettings {
 }
 
 const refuse = (expression: string, diagnostics: string): never => {
-  throw new FhirError(422, { code: 'value', diagnostics, expression: `Subscription.${expression}` });
+  throw fhirError(422, 'value', diagnostics, `Subscription.${expression}`);
 };
 
 /**

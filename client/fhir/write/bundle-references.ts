@@ -7,7 +7,7 @@ import {
   type ResourceDraft,
 } from './resource-draft.ts';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import { clientAssignedId, withClientAssignedId } from './meta-tags.ts';
 import { singlePatient, type PatientMatcher } from '../account/patient-matching.ts';
 import { searchParametersFor } from '../search/parameters.ts';
@@ -63,11 +63,12 @@ export class BundleReferences {
     const own = this.#patientOf(draft) ?? (isAboutSomebody ? this.#implied : undefined);
     const patients = own === undefined && !isAboutSomebody ? this.#all : [own ?? []].flat();
     if (patients.length === 0)
-      throw new FhirError(422, {
-        code: 'required',
-        diagnostics: `${draft.place} says nothing of whose record it belongs to`,
-        expression: subjectPlace(draft),
-      });
+      throw fhirError(
+        422,
+        'required',
+        `${draft.place} says nothing of whose record it belongs to`,
+        subjectPlace(draft),
+      );
     return patients.map((patient) => {
       const { replaces, resource } = draft;
       const content = mapReferences(withoutServerMetadata(resource), (to) => this.#refer(to, patient, draft));
@@ -105,18 +106,20 @@ export class BundleReferences {
     if (replaces !== undefined) {
       const isUnchanged = canonicalJson(subjects) === canonicalJson(subjectReferences(replaces.resource));
       if (patient === replaces.patient || subjects.length === 0 || isUnchanged) return replaces.patient;
-      throw new FhirError(422, {
-        code: 'processing',
-        diagnostics: `${place} stays in the record of its patient: create it for the other one`,
-        expression: subjectPlace(draft),
-      });
+      throw fhirError(
+        422,
+        'processing',
+        `${place} stays in the record of its patient: create it for the other one`,
+        subjectPlace(draft),
+      );
     }
     if (patient !== undefined || subjects.length === 0) return patient;
-    throw new FhirError(422, {
-      code: 'not-found',
-      diagnostics: `${place} is about nobody whose record this account may write`,
-      expression: subjectPlace(draft),
-    });
+    throw fhirError(
+      422,
+      'not-found',
+      `${place} is about nobody whose record this account may write`,
+      subjectPlace(draft),
+    );
   }
 
   /**
@@ -145,11 +148,12 @@ export class BundleReferences {
       if (!relative.startsWith('Patient?')) return relative;
       const other = this.#matching.at(relative, place);
       if (other !== undefined) return `Patient/${other}`;
-      throw new FhirError(422, {
-        code: 'not-found',
-        diagnostics: `${place} refers to a patient whom nobody here has as ${relative.slice(0, 128)}`,
-        expression: place,
-      });
+      throw fhirError(
+        422,
+        'not-found',
+        `${place} refers to a patient whom nobody here has as ${relative.slice(0, 128)}`,
+        place,
+      );
     }
     if (linked.resource.resourceType === 'Patient') return `Patient/${this.#patientOf(linked) ?? patient}`;
     const there = linked.existing ?? linked.replaces;

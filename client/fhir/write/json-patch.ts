@@ -1,12 +1,12 @@
 import { isObject, textOf, type JsonObject } from '#client/clinical';
 import { canonicalJson } from '../format/exact-json.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 
 /** Of one patch. */
 const OPERATIONS_MAX = 1_000;
 
 const refuse = (diagnostics: string, status = 422): never => {
-  throw new FhirError(status, { code: 'invalid', diagnostics });
+  throw fhirError(status, 'invalid', diagnostics);
 };
 
 /**

@@ -3,7 +3,7 @@ import { sha256, toHex, utf8 } from '#crypto';
 import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { valuesAtPath } from '../search/element-values.ts';
 import { canonicalJson, mapReferences, parseExactJson } from '../format/exact-json.ts';
-import { FhirError, type OutcomeIssue } from '../fhir-error.ts';
+import { FhirError, fhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { isSupportedType, searchParametersFor } from '../search/parameters.ts';
 import { validateStructure } from '../format/structure.ts';
 import type { ResourceView } from '../account/resource-view.ts';
@@ -12,13 +12,13 @@ import type { ResourceView } from '../account/resource-view.ts';
 export interface ResourceDraft {
   readonly resource: Resource;
   /** By which others of the same Bundle refer to it. */
-  readonly fullUrl?: string;
+  readonly fullUrl?: string | undefined;
   /** Of a new one that was sent by PUT: it keeps this id. */
-  readonly chosenId?: string;
+  readonly chosenId?: string | undefined;
   /** What it is a new version of. */
-  readonly replaces?: ResourceView;
+  readonly replaces?: ResourceView | undefined;
   /** What is there in its place: nothing is written. */
-  readonly existing?: ResourceView;
+  readonly existing?: ResourceView | undefined;
   /** Where it stands in the request, for what is wrong with it. */
   readonly place: string;
 }
@@ -28,15 +28,14 @@ export function parseJsonBody(body: Uint8Array): unknown {
   try {
     return parseExactJson(new TextDecoder('utf-8', { fatal: true }).decode(body));
   } catch {
-    throw new FhirError(400, { code: 'structure', diagnostics: 'the body is no JSON' });
+    throw fhirError(400, 'structure', 'the body is no JSON');
   }
 }
 
 /** @throws FhirError */
 export function parseObjectBody(body: Uint8Array): JsonObject {
   const value = parseJsonBody(body);
-  if (!isObject(value))
-    throw new FhirError(400, { code: 'structure', diagnostics: 'the body is no resource' });
+  if (!isObject(value)) throw fhirError(400, 'structure', 'the body is no resource');
   return value;
 }
 
@@ -44,11 +43,7 @@ export function parseObjectBody(body: Uint8Array): JsonObject {
 export function requireValidResource(value: unknown, type: string, place = type): Resource {
   const actual = isObject(value) ? textOf(value['resourceType']) : undefined;
   if (actual !== type || !isSupportedType(type))
-    throw new FhirError(400, {
-      code: 'invalid',
-      diagnostics: `${place} must be of the type ${type}`,
-      expression: `${place}.resourceType`,
-    });
+    throw fhirError(400, 'invalid', `${place} must be of the type ${type}`, `${place}.resourceType`);
   const resource = value as Resource;
   const faults = validateStructure(resource).map((issue) => moved(issue, type, place));
   if (faults.length > 0) throw new FhirError(422, faults);

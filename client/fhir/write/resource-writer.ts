@@ -6,10 +6,11 @@ import { BundleReferences, type PlannedWrite } from './bundle-references.ts';
 import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 import { canonicalJson, parseExactJson } from '../format/exact-json.ts';
 import type { FhirCaller, FhirRequest } from '../request-response.ts';
-import { FhirError } from '../fhir-error.ts';
+import { fhirError } from '../fhir-error.ts';
 import { clientAssignedId } from './meta-tags.ts';
-import { PatientMatcher, type ChartViews } from '../account/patient-matching.ts';
+import { PatientMatcher } from '../account/patient-matching.ts';
 import type { ResourceView } from '../account/resource-view.ts';
+import type { ChartViews } from '../account/chart-cache.ts';
 
 const ATTEMPTS_MAX = 4;
 
@@ -49,12 +50,7 @@ export class ResourceWriter {
       const [first] = planned[i] ?? [];
       const view = first === undefined ? (draft.existing ?? bundle.personOf(draft)) : placeOf(first, after);
       // The patient erased it, and whoever sends it again does not bring it back.
-      if (view === undefined)
-        throw new FhirError(410, {
-          code: 'deleted',
-          diagnostics: 'the patient has erased this',
-          expression: draft.place,
-        });
+      if (view === undefined) throw fhirError(410, 'deleted', 'the patient has erased this', draft.place);
       return { view, isKnown: first === undefined || !fresh.includes(first) };
     });
   }
@@ -109,10 +105,7 @@ export class ResourceWriter {
         return;
       } catch (error) {
         if (isLedgerRefusal(error, 'previous-amended'))
-          throw new FhirError(409, {
-            code: 'conflict',
-            diagnostics: 'somebody else has just changed it: read it again',
-          });
+          throw fhirError(409, 'conflict', 'somebody else has just changed it: read it again');
         if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
       }
     }
