@@ -137,7 +137,7 @@ export { StepSourceByDay } from './import/table/step-deduplication.ts';
 export { DATE_ORDERS, type DateOrder } from './import/table/parse-time.ts';
 export { resolveTimeZoneInput } from './import/table/time-zone.ts';
 export * from './vitals/vital-sign-codes.ts';
-export { simulateWearable, type WearableInit } from './vitals/wearable-simulator.ts';
+export { seededRandom, simulateWearable, type WearableInit } from './vitals/wearable-simulator.ts';
 export { searchTermsOf, splitQueryWords } from './search/search-terms.ts';
 export { searchableWords, similarWords } from './search/spelling-suggestions.ts';
 export { searchKeywordsOf, wordsOf } from './search/tokenizer.ts';

@@ -1,7 +1,7 @@
 /** A device gateway for one patient or a ward. A process of its own that writes into lanes of its own and reads nothing. */
 export { DiskCipher } from './queue/disk-encryption.ts';
-export { Gateway, type EnrolmentEvent, type GatewayInit, type GatewayStatus } from './gateway.ts';
-export { GatewayClock, type ClockSources } from './gateway-clock.ts';
+export { Gateway, type EnrolmentEvent, type GatewayInit } from './gateway.ts';
+export { GatewayClock } from './gateway-clock.ts';
 export { GATEWAY_ERROR_CODES, GatewayError, type GatewayErrorCode } from './gateway-error.ts';
 export { listEnrolments, openEnrolments, withdrawEnrolment } from './enrolment/enrolments.ts';
 export {
@@ -12,7 +12,7 @@ export {
 } from './enrolment/enrolment-file.ts';
 export { Intake } from './intake/intake.ts';
 export { answersTopic, readingsTopic } from './intake/mqtt-intake.ts';
-export { EnrolmentQueue, type QueuedObject } from './queue/queue.ts';
+export { EnrolmentQueue } from './queue/queue.ts';
 export { QueueDatabase } from './queue/database.ts';
 export { RoundRobin } from './upload/round-robin.ts';
 export { SourceRateLimiter } from './intake/source-rate-limiter.ts';
@@ -22,18 +22,15 @@ export {
   MESSAGE_READINGS_MAX,
   READING_AHEAD_MS_MAX,
   READING_BEHIND_MS_MAX,
-  type DeviceReading,
 } from './intake/device-reading.ts';
 export { Segmenter } from './upload/segmenter.ts';
-export { QueueUploader } from './upload/uploader.ts';
 export { streamUploadRecord } from './upload/stream.ts';
-export { simulateSource, type SimulatedMessage } from './simulated-source.ts';
-export { runGatewayLoad, type GatewayLoadInit, type GatewayLoadReport } from './load-generator.ts';
+export { simulateSource } from './simulated-source.ts';
+export { runGatewayLoad, type GatewayLoadReport } from './load-generator.ts';
 export { SourceEpochs } from './intake/source-epochs.ts';
 export {
   authenticateMqttMessage,
   DEFAULT_ENROLMENT,
-  isSourceName,
   sourceAddress,
   SourceSecrets,
 } from './intake/source-secrets.ts';

@@ -1,4 +1,4 @@
-import { simulateWearable, type VitalSignsObservation } from '#client/clinical';
+import { seededRandom, simulateWearable, type VitalSignsObservation } from '#client/clinical';
 import type { DeviceReading } from './intake/device-reading.ts';
 
 /** Chance in a second that the sensor loses contact, and for how long it does. */
@@ -14,17 +14,6 @@ export interface SimulatedMessage {
   readonly readings: readonly DeviceReading[];
 }
 
-/** mulberry32, as the simulated wearable itself; never for keys. */
-function uniform(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = Math.imul(state ^ (state >>> 15), state | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return ((t ^ (t >>> 14)) >>> 0) / 4_294_967_296;
-  };
-}
-
 /**
  * What a wearable sends: a message a second with the day curves of `simulateWearable`, gaps where the sensor has no
  * contact, and artefacts that no body has. Same seed and start, same messages. Counters begin at the start time, so
@@ -38,7 +27,7 @@ export function* simulateSource(init: {
   readonly hz: number;
 }): Generator<SimulatedMessage> {
   const { seed, startMs, seconds, hz } = init;
-  const random = uniform(seed ^ 0x9e3779b9);
+  const random = seededRandom(seed ^ 0x9e3779b9);
   const endMs = startMs + seconds * 1000;
   const wearable = simulateWearable({ seed, subject: 'Patient/1', startMs, endMs, intervalMs: 1000 / hz });
   let gapLeft = 0;

@@ -29,7 +29,7 @@ export interface WearableInit {
 }
 
 /** mulberry32: 32 bits of state, enough to draw plausible readings; never for keys. */
-function uniform(seed: number): () => number {
+export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
     state = (state + 0x6d2b79f5) >>> 0;
@@ -112,6 +112,6 @@ export function* simulateWearable(init: WearableInit): Generator<VitalSignsObser
   if (!(init.intervalMs > 0) || !(count >= 0) || count > WEARABLE_READINGS_MAX) {
     throw new RangeError('interval must be positive, times must run forward, readings are bounded');
   }
-  const random = uniform(init.seed);
+  const random = seededRandom(init.seed);
   for (let i = 0; i < count; i += 1) yield readingAt(init, init.startMs + i * init.intervalMs, i, random);
 }

@@ -128,7 +128,7 @@ export class QueueDatabase {
 
   /** Sources of all lanes that have sent something once. */
   get sources(): number {
-    return Number(this.get('SELECT count(*) AS n FROM counters')?.['n'] ?? 0);
+    return this.count('SELECT count(*) AS n FROM counters');
   }
 
   /** Readings of all lanes that the ledger does not have yet, and how many sources they are of. */
@@ -145,7 +145,7 @@ export class QueueDatabase {
 
   /** What a lane has to send: readings that the ledger does not have, and rows of any kind. */
   unsentOf(lane: string): { readings: number; rows: number } {
-    const count = (sql: string): number => Number(this.get(sql, lane)?.['n'] ?? 0);
+    const count = (sql: string): number => this.count(sql, lane);
     return {
       readings: count('SELECT sum(waiting) AS n FROM counters WHERE lane = ?'),
       rows:
@@ -158,16 +158,17 @@ export class QueueDatabase {
   giveUp(lane: string): number {
     return this.transaction(() => {
       const { readings } = this.unsentOf(lane);
-      this.drop(lane);
+      for (const table of ['counters', 'gaps', 'intake', 'objects'] as const)
+        this.run(`DELETE FROM ${table} WHERE lane = ?`, lane);
+      for (const name of ['height', 'anchored'])
+        this.run('DELETE FROM meta WHERE name = ?', `${lane}:${name}`);
       return readings;
     });
   }
 
-  /** Within a transaction: everything of a lane. */
-  drop(lane: string): void {
-    for (const table of ['counters', 'gaps', 'intake', 'objects'] as const)
-      this.run(`DELETE FROM ${table} WHERE lane = ?`, lane);
-    for (const name of ['height', 'anchored']) this.run('DELETE FROM meta WHERE name = ?', `${lane}:${name}`);
+  /** The number in the column `n` of a query's first row; 0 if there is none. */
+  count(sql: string, ...values: Value[]): number {
+    return Number(this.get(sql, ...values)?.['n'] ?? 0);
   }
 
   run(sql: string, ...values: Value[]) {

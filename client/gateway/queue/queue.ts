@@ -78,27 +78,16 @@ export class EnrolmentQueue {
 
   /** Which counters of a source were taken. */
   countersOf(source: string): SourceCounters {
-    const runs = this.#file.get(
-      'SELECT runs FROM gaps WHERE lane = ? AND source = ?',
-      this.lane,
-      this.#seal.pseudonym(source),
-    )?.['runs'];
-    const gaps = typeof runs === 'string' ? (JSON.parse(runs) as CounterGaps) : [];
-    return { last: Number(this.#counter(source)?.['last'] ?? 0), gaps };
+    const key = [this.lane, this.#seal.pseudonym(source)];
+    const runs = this.#file.get('SELECT runs FROM gaps WHERE lane = ? AND source = ?', ...key)?.['runs'];
+    const last = this.#file.count('SELECT last AS n FROM counters WHERE lane = ? AND source = ?', ...key);
+    return { last, gaps: typeof runs === 'string' ? (JSON.parse(runs) as CounterGaps) : [] };
   }
 
   /** Readings of a source that the ledger does not have yet. */
   waitingOf(source: string): number {
-    return Number(this.#counter(source)?.['waiting'] ?? 0);
-  }
-
-  #counter(source: string) {
-    const name = this.#seal.pseudonym(source);
-    return this.#file.get(
-      'SELECT last, waiting FROM counters WHERE lane = ? AND source = ?',
-      this.lane,
-      name,
-    );
+    const key = [this.lane, this.#seal.pseudonym(source)];
+    return this.#file.count('SELECT waiting AS n FROM counters WHERE lane = ? AND source = ?', ...key);
   }
 
   /** Within a transaction: readings that arrived, and how far their source has counted. */
@@ -121,7 +110,7 @@ export class EnrolmentQueue {
   }
 
   get intakeRows(): number {
-    return Number(this.#file.get('SELECT count(*) AS n FROM intake WHERE lane = ?', this.lane)?.['n'] ?? 0);
+    return this.#file.count('SELECT count(*) AS n FROM intake WHERE lane = ?', this.lane);
   }
 
   /** The oldest messages that are in no object yet. */
@@ -174,25 +163,22 @@ export class EnrolmentQueue {
 
   /** What is to be sent of a month: the oldest of every source, then the second of every source, and so on. */
   waiting(month: string, limit: number): QueuedObject[] {
-    return this.#file
-      .all(
-        `SELECT o.* FROM objects AS o JOIN (
+    return this.#objects(
+      `SELECT o.* FROM objects AS o JOIN (
            SELECT seq, row_number() OVER (PARTITION BY source ORDER BY seq) AS turn FROM objects
              WHERE lane = ? AND state IN ('ready', 'sending') AND month = ?
          ) AS t ON t.seq = o.seq ORDER BY t.turn, o.seq LIMIT ?`,
-        this.lane,
-        month,
-        limit,
-      )
-      .map((row) => this.#objectOf(row));
+      this.lane,
+      month,
+      limit,
+    );
   }
 
   get waitingObjects(): number {
-    const row = this.#file.get(
+    return this.#file.count(
       "SELECT count(*) AS n FROM objects WHERE lane = ? AND state IN ('ready', 'sending')",
       this.lane,
     );
-    return Number(row?.['n'] ?? 0);
   }
 
   /**
@@ -210,12 +196,10 @@ export class EnrolmentQueue {
 
   /** Provisional objects whose readings nothing else has, oldest first. */
   provisional(): QueuedObject[] {
-    return this.#file
-      .all(
-        "SELECT * FROM objects WHERE lane = ? AND state = 'provisional' AND covered IS NULL ORDER BY seq",
-        this.lane,
-      )
-      .map((row) => this.#objectOf(row));
+    return this.#objects(
+      "SELECT * FROM objects WHERE lane = ? AND state = 'provisional' AND covered IS NULL ORDER BY seq",
+      this.lane,
+    );
   }
 
   /** Months of which there is something provisional. */
@@ -234,11 +218,10 @@ export class EnrolmentQueue {
   }
 
   get provisionalObjects(): number {
-    const row = this.#file.get(
+    return this.#file.count(
       "SELECT count(*) AS n FROM objects WHERE lane = ? AND state = 'provisional' AND covered IS NULL",
       this.lane,
     );
-    return Number(row?.['n'] ?? 0);
   }
 
   get anchoredObjects(): number {
@@ -247,12 +230,11 @@ export class EnrolmentQueue {
 
   /** The segment of a stream that nobody has begun to send: it can still grow. */
   unsentSegment(name: string): QueuedObject | undefined {
-    const row = this.#file.get(
+    return this.#objects(
       `SELECT * FROM objects WHERE stream = ? AND kind = 'segment' AND state = 'ready' AND covered IS NULL
          ORDER BY seq DESC LIMIT 1`,
       this.#seal.pseudonym(name),
-    );
-    return row && this.#objectOf(row);
+    )[0];
   }
 
   /** Within a transaction: these are not sent, see `QueuedObjectState`. */
@@ -275,14 +257,14 @@ export class EnrolmentQueue {
     this.setNumber('anchored', this.anchoredObjects + 1);
     if (object.kind === 'segment') {
       // What it has of provisional ones was counted with these.
-      const before = this.#file.all("SELECT * FROM objects WHERE covered = ? AND state = 'provisional'", seq);
-      const known = before.reduce((sum, row) => sum + this.#objectOf(row).object.samples.length, 0);
+      const before = this.#objects("SELECT * FROM objects WHERE covered = ? AND state = 'provisional'", seq);
+      const known = before.reduce((sum, one) => sum + one.object.samples.length, 0);
       this.#noteSent(object, known);
       this.#file.run("DELETE FROM objects WHERE covered = ? AND state = 'provisional'", seq);
       return;
     }
-    const merged = this.#file.all("SELECT * FROM objects WHERE covered = ? AND state = 'merged'", seq);
-    for (const row of merged) this.#noteSent(this.#objectOf(row).object);
+    const merged = this.#objects("SELECT * FROM objects WHERE covered = ? AND state = 'merged'", seq);
+    for (const one of merged) this.#noteSent(one.object);
     this.#file.run('DELETE FROM objects WHERE covered = ?', seq);
     this.#file.run("DELETE FROM objects WHERE stream = ? AND kind = 'day' AND seq < ?", stream, seq);
   }
@@ -312,9 +294,7 @@ export class EnrolmentQueue {
 
   /** The day object and the uncovered segments of a stream, oldest first. */
   ofStream(stream: string): QueuedObject[] {
-    return this.#file
-      .all('SELECT * FROM objects WHERE stream = ? AND covered IS NULL ORDER BY seq', stream)
-      .map((row) => this.#objectOf(row));
+    return this.#objects('SELECT * FROM objects WHERE stream = ? AND covered IS NULL ORDER BY seq', stream);
   }
 
   /** Within a transaction: the day object `by` has the readings of these. */
@@ -329,6 +309,10 @@ export class EnrolmentQueue {
       this.lane,
       dueBeforeMs,
     );
+  }
+
+  #objects(sql: string, ...values: (string | number)[]): QueuedObject[] {
+    return this.#file.all(sql, ...values).map((row) => this.#objectOf(row));
   }
 
   #objectOf(row: Record<string, unknown>): QueuedObject {
