@@ -5,7 +5,7 @@ import { BulkExports } from './handlers/bulk-export.ts';
 import { capabilityStatement } from './handlers/capability-statement.ts';
 import { WriteHandlers } from './handlers/write-handlers.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
-import { FhirError, fhirError } from './fhir-error.ts';
+import { fhirError, type FhirError } from './fhir-error.ts';
 import {
   everythingOperation,
   lastNOperation,

@@ -21,7 +21,7 @@ import {
   type FhirRequest,
   type FhirResponse,
 } from '../request-response.ts';
-import { FhirError, fhirError } from '../fhir-error.ts';
+import { fhirError, type FhirError } from '../fhir-error.ts';
 import { searchCharts } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { parseFhirSearch, type FhirSearchFilter, type FhirSearchQuery } from '../search/query-parser.ts';
