@@ -1,4 +1,5 @@
 import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
+import { mapPerClient } from './cache/per-client.ts';
 
 /** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
 export async function blockTimeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {
@@ -9,7 +10,7 @@ export async function blockTimeAt(client: PhrClient, height: number, options: Ca
 }
 
 /** A block keeps its time, and a list is read again whenever something is new. */
-const known = new WeakMap<PhrClient, Map<number, number>>();
+const knownTimes = mapPerClient<number, number>();
 
 /** Like `blockTimeAt`, for the rows of a list: the state records heights, but people want dates. */
 export async function blockTimesAt(
@@ -17,8 +18,7 @@ export async function blockTimesAt(
   heights: readonly number[],
   options: CallOptions,
 ): Promise<(height: number) => number> {
-  const times = known.get(client) ?? new Map<number, number>();
-  known.set(client, times);
+  const times = knownTimes(client);
   const missing = [...new Set(heights)].filter((height) => !times.has(height));
   await mapConcurrently(missing, async (height) => {
     const timeMs = await blockTimeAt(client, height, options);

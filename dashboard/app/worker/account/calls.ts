@@ -18,9 +18,6 @@ import { requestRecovery } from './recovery-request.ts';
 import { checkUploadedProof } from './verify-proof.ts';
 
 export const accountCalls = {
-  /** Who is signed in. */
-  'account.session': async ({ account }: WorkerContext) => account.view,
-
   /** The network as the node describes it, for forms and the page about the node. */
   'account.place': async ({ signal }: WorkerContext) => {
     const status = await cachedNodeStatus(signal);

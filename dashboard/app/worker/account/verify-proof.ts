@@ -18,17 +18,7 @@ import { getServingNode } from './serving-node.ts';
  */
 export type VerifiedProofView =
   | {
-      kind: 'receipt';
-      height: number;
-      timeMs: number;
-      access: string;
-      patient: string;
-      delegate: string;
-      records: string[];
-      nodes: string[];
-    }
-  | {
-      kind: 'emergency';
+      kind: 'receipt' | 'emergency';
       height: number;
       timeMs: number;
       access: string;

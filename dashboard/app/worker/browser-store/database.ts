@@ -1,7 +1,7 @@
 import type { MemberTrust } from '#client/sdk';
 
 /** What this browser keeps between visits. Nothing of it is readable without an account, or worth reading. */
-export interface StoredDraftRow {
+export interface SealedRow {
   /** Hex; the name does not tell the form. */
   slot: string;
   /** Hex; the same for all drafts of one person. */
@@ -19,25 +19,15 @@ export interface StoredHeightRow {
   trust?: MemberTrust | null;
 }
 
-/** The contents of a sealed keyring, sealed again under keys of the account. */
-export type StoredKeyringRow = StoredDraftRow;
-
-/** How far a person has read her messages. */
-export type StoredReadMarksRow = StoredDraftRow;
-
 /** A sealed audit line that waits for the network. */
 export interface StoredReportRow {
   name: string;
   box: Uint8Array;
 }
 
-interface Stores {
-  reports: StoredReportRow;
-  drafts: StoredDraftRow;
-  keyrings: StoredKeyringRow;
-  marks: StoredReadMarksRow;
-  heights: StoredHeightRow;
-}
+/** Unsent forms; the contents of keyrings, sealed again; and how far a person has read her messages. */
+export const SEALED_STORES = ['drafts', 'keyrings', 'marks'] as const;
+export type SealedStore = (typeof SEALED_STORES)[number];
 
 const NAME = 'phr-mesh';
 /** Version 1 had no keyrings, version 2 no marks, version 3 no reports. */
@@ -49,10 +39,9 @@ function open(): Promise<IDBDatabase> {
     const request = indexedDB.open(NAME, VERSION);
     request.addEventListener('upgradeneeded', () => {
       const { result } = request;
-      for (const name of ['drafts', 'keyrings', 'marks'].filter(
-        (one) => !result.objectStoreNames.contains(one),
-      ))
-        result.createObjectStore(name, { keyPath: 'slot' }).createIndex('owner', 'owner');
+      for (const name of SEALED_STORES)
+        if (!result.objectStoreNames.contains(name))
+          result.createObjectStore(name, { keyPath: 'slot' }).createIndex('owner', 'owner');
       if (!result.objectStoreNames.contains('heights'))
         result.createObjectStore('heights', { keyPath: 'chain' });
       if (!result.objectStoreNames.contains('reports'))
@@ -72,8 +61,8 @@ function open(): Promise<IDBDatabase> {
 }
 
 /** One request to one store. Rejects where a browser keeps nothing, as in some private windows. */
-export async function storeRequest<Name extends keyof Stores, T>(
-  store: Name,
+export async function storeRequest<T>(
+  store: SealedStore | 'heights' | 'reports',
   mode: IDBTransactionMode,
   request: (objects: IDBObjectStore) => IDBRequest<T>,
 ): Promise<T> {

@@ -1,15 +1,7 @@
-import {
-  draftKeys,
-  draftSlot,
-  openDraft,
-  sealDraft,
-  toHex,
-  utf8,
-  type DraftKeys,
-  type PersonKeys,
-} from '#crypto';
+import { draftKeys, draftSlot, toHex, utf8, type DraftKeys, type PersonKeys } from '#crypto';
 import type { WorkerContext } from '../rpc/context.ts';
-import { storeRequest, type StoredDraftRow } from './database.ts';
+import { SEALED_STORES } from './database.ts';
+import { openRow, putRow, removeRow, rowsOf, sealRow } from './sealed-rows.ts';
 
 /** What was typed into a form, by the names of its fields. */
 export type DraftValues = Readonly<Record<string, string>>;
@@ -35,29 +27,20 @@ const keysOf = ({ signedIn }: WorkerContext): DraftKeys => {
   return draftKeys(root, id);
 };
 
-async function draftsOf(owner: string): Promise<StoredDraftRow[]> {
-  const all = await storeRequest('drafts', 'readonly', (drafts) => drafts.index('owner').getAll(owner));
-  return all as StoredDraftRow[];
-}
-
 /** Undefined when there are none. Reads the keys before it first waits, so the caller may wipe them at once. */
 export async function findUnsentDrafts({ root, id }: PersonKeys): Promise<UnsentDrafts | undefined> {
   const owner = toHex(draftKeys(root, id).owner);
-  const { length: count } = await draftsOf(owner).catch(() => []);
+  const { length: count } = await rowsOf('drafts', owner).catch(() => []);
   return count === 0 ? undefined : { owner, count };
 }
 
-const remove = (slot: string): Promise<undefined> =>
-  storeRequest('drafts', 'readwrite', (drafts) => drafts.delete(slot));
-
 async function evictDrafts(owner: string): Promise<void> {
-  const mine = (await draftsOf(owner)).toSorted((a, b) => b.savedAtMs - a.savedAtMs);
+  const mine = (await rowsOf('drafts', owner)).toSorted((a, b) => b.savedAtMs - a.savedAtMs);
   const old = mine.filter(({ savedAtMs }, i) => i >= DRAFTS_MAX || Date.now() - savedAtMs > DRAFT_AGE_MAX_MS);
-  for (const { slot } of old) await remove(slot);
+  for (const { slot } of old) await removeRow('drafts', slot);
 }
 
-function valuesOf(plaintext: Uint8Array): DraftValues {
-  const value: unknown = JSON.parse(new TextDecoder().decode(plaintext));
+function valuesOf(value: unknown): DraftValues {
   const entries = Object.entries(value ?? {}).filter(([, text]) => typeof text === 'string');
   return Object.fromEntries(entries) as DraftValues;
 }
@@ -69,14 +52,10 @@ export const draftCalls = {
     context: WorkerContext,
     { form, values }: { form: string; values: DraftValues },
   ): Promise<boolean> => {
-    const keys = keysOf(context);
-    const slot = draftSlot(keys, form);
-    const box = sealDraft(keys, slot, utf8(JSON.stringify(values)));
-    const owner = toHex(keys.owner);
+    const draft = sealRow(keysOf(context), form, utf8(JSON.stringify(values)));
     try {
-      const draft: StoredDraftRow = { slot: toHex(slot), owner, box, savedAtMs: Date.now() };
-      await storeRequest('drafts', 'readwrite', (drafts) => drafts.put(draft));
-      await evictDrafts(owner);
+      await putRow('drafts', draft);
+      await evictDrafts(draft.owner);
       return true;
     } catch {
       return false;
@@ -86,32 +65,22 @@ export const draftCalls = {
   /** Null when there is none, or one that these keys do not open. */
   'draft.load': async (context: WorkerContext, { form }: { form: string }): Promise<FormDraft | null> => {
     const keys = keysOf(context);
-    const slot = draftSlot(keys, form);
     try {
       await evictDrafts(toHex(keys.owner));
-      const stored = await storeRequest(
-        'drafts',
-        'readonly',
-        (drafts) => drafts.get(toHex(slot)) as IDBRequest<unknown>,
-      );
-      if (stored === undefined) return null;
-      const { box, savedAtMs } = stored as StoredDraftRow;
-      return { values: valuesOf(openDraft(keys, slot, box)), savedAtMs };
+      const draft = await openRow('drafts', keys, form);
+      return draft === undefined ? null : { values: valuesOf(draft.value), savedAtMs: draft.savedAtMs };
     } catch {
       return null;
     }
   },
 
   'draft.drop': async (context: WorkerContext, { form }: { form: string }): Promise<void> => {
-    await remove(toHex(draftSlot(keysOf(context), form))).catch(() => undefined);
+    await removeRow('drafts', toHex(draftSlot(keysOf(context), form))).catch(() => undefined);
   },
 
   /** Removes a person's drafts, keyrings and read marks from this browser. Needs no keys, so it works after a sign-out. */
   'draft.drop-all': async (_context: WorkerContext, { owner }: { owner: string }): Promise<void> => {
-    for (const store of ['drafts', 'keyrings', 'marks'] as const) {
-      const rows = await storeRequest(store, 'readonly', (all) => all.index('owner').getAll(owner));
-      for (const { slot } of rows as StoredDraftRow[])
-        await storeRequest(store, 'readwrite', (all) => all.delete(slot));
-    }
+    for (const store of SEALED_STORES)
+      for (const { slot } of await rowsOf(store, owner)) await removeRow(store, slot);
   },
 };

@@ -1,7 +1,7 @@
-import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8, type DraftKeys } from '#crypto';
+import { draftKeys, utf8, type DraftKeys } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
-import { storeRequest, type StoredReadMarksRow } from './database.ts';
+import { openRow, putRow, sealRow } from './sealed-rows.ts';
 
 /** How far somebody has read what another wrote to her. */
 export interface ReadMark {
@@ -19,10 +19,10 @@ export type ReadMarks = ReadonlyMap<string, ReadMark>;
 /** Of this sign-in: a browser that keeps nothing knows them until then. */
 const known = new WeakMap<PhrClient, ReadMarks>();
 
-const marksSlot = ({ keys: { root, id } }: PhrClient): { keys: DraftKeys; slot: Uint8Array } => {
-  const keys = draftKeys(root, id);
-  return { keys, slot: draftSlot(keys, 'read marks') };
-};
+/** Name of the row in this browser. */
+const ROW = 'read marks';
+
+const keysOf = ({ keys: { root, id } }: PhrClient): DraftKeys => draftKeys(root, id);
 
 /** Under which the heights alone lie at the node, sealed, for her other devices. */
 const READ = 'read 1';
@@ -39,19 +39,8 @@ export async function loadReadMarks(client: PhrClient): Promise<ReadMarks> {
 }
 
 async function loadStoredMarks(client: PhrClient): Promise<[string, ReadMark][]> {
-  const { keys, slot } = marksSlot(client);
-  try {
-    const row = await storeRequest(
-      'marks',
-      'readonly',
-      (marks) => marks.get(toHex(slot)) as IDBRequest<unknown>,
-    );
-    if (row === undefined) return [];
-    const text = new TextDecoder().decode(openDraft(keys, slot, (row as StoredReadMarksRow).box));
-    return JSON.parse(text) as [string, ReadMark][];
-  } catch {
-    return [];
-  }
+  const row = await openRow('marks', keysOf(client), ROW).catch(() => undefined);
+  return (row?.value ?? []) as [string, ReadMark][];
 }
 
 /**
@@ -65,9 +54,7 @@ export async function saveReadMarks(client: PhrClient, changed: ReadMarks): Prom
   known.set(client, marks);
   const read = [...marks].flatMap(([other, { height }]) => (height === 0 ? [] : [[other, height]]));
   if (read.length > 0) saveCachedView(client, READ, read);
-  const { keys, slot } = marksSlot(client);
-  const box = sealDraft(keys, slot, utf8(JSON.stringify([...marks])));
-  const row: StoredReadMarksRow = { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };
-  await storeRequest('marks', 'readwrite', (all) => all.put(row)).catch(() => undefined);
+  const row = sealRow(keysOf(client), ROW, utf8(JSON.stringify([...marks])));
+  await putRow('marks', row).catch(() => undefined);
   return marks;
 }

@@ -4,11 +4,7 @@ import { storeRequest, type StoredHeightRow } from './database.ts';
 /** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
 export async function loadVault(chain: string): Promise<Vault> {
   try {
-    const stored = await storeRequest(
-      'heights',
-      'readonly',
-      (heights) => heights.get(chain) as IDBRequest<unknown>,
-    );
+    const stored = await storeRequest<unknown>('heights', 'readonly', (heights) => heights.get(chain));
     const { height, trust } = (stored ?? {}) as Partial<StoredHeightRow>;
     return {
       ...emptyVault(),

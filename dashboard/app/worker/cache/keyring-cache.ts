@@ -1,6 +1,7 @@
-import { draftKeys, draftSlot, openDraft, sealDraft, toHex, type DraftKeys, type PersonKeys } from '#crypto';
+import { draftKeys, draftSlot, openDraft, toHex, type DraftKeys, type PersonKeys } from '#crypto';
 import type { KeyringCache } from '#client/sdk';
-import { storeRequest, type StoredKeyringRow } from '../browser-store/database.ts';
+import type { SealedRow } from '../browser-store/database.ts';
+import { putRow, removeRow, rowsOf, sealRow } from '../browser-store/sealed-rows.ts';
 
 /** What was opened so long ago is opened anew: patients go, and their keys with them. */
 const KEPT_MS = 30 * 86_400_000;
@@ -11,10 +12,10 @@ type Root = Pick<PersonKeys, 'root' | 'id'>;
 const keysOf = ({ root, id }: Root): DraftKeys | undefined =>
   root.every((byte) => byte === 0) ? undefined : draftKeys(root, id);
 
-const slotOf = (keys: DraftKeys, name: string): Uint8Array => draftSlot(keys, `keyring/${name}`);
+const rowName = (keyring: string): string => `keyring/${keyring}`;
 
 /** What lay here when each of these keys first asked. */
-const found = new WeakMap<Root, Promise<ReadonlyMap<string, StoredKeyringRow>>>();
+const found = new WeakMap<Root, Promise<ReadonlyMap<string, SealedRow>>>();
 
 /** Keyrings of the patients of this person, sealed as her drafts are, in this browser only. */
 export function browserKeyringCache(person: Root): KeyringCache {
@@ -24,7 +25,7 @@ export function browserKeyringCache(person: Root): KeyringCache {
       if (keys === undefined) return undefined;
       const all = found.get(person) ?? allOf(toHex(keys.owner));
       found.set(person, all);
-      const slot = slotOf(keys, name);
+      const slot = draftSlot(keys, rowName(name));
       const stored = (await all).get(toHex(slot));
       try {
         return stored && openDraft(keys, slot, stored.box);
@@ -36,15 +37,7 @@ export function browserKeyringCache(person: Root): KeyringCache {
       const keys = keysOf(person);
       if (keys === undefined) return;
       try {
-        const slot = slotOf(keys, name);
-        const box = sealDraft(keys, slot, contents);
-        const one: StoredKeyringRow = {
-          slot: toHex(slot),
-          owner: toHex(keys.owner),
-          box,
-          savedAtMs: Date.now(),
-        };
-        await storeRequest('keyrings', 'readwrite', (keyrings) => keyrings.put(one));
+        await putRow('keyrings', sealRow(keys, rowName(name), contents));
       } catch {
         // A browser that keeps nothing, and one that is too large: it is opened each time.
       }
@@ -58,16 +51,12 @@ export async function clearKeyringCache(person: Root): Promise<void> {
   if (keys !== undefined) for (const slot of (await allOf(toHex(keys.owner))).keys()) await remove(slot);
 }
 
-const remove = (slot: string): Promise<unknown> =>
-  storeRequest('keyrings', 'readwrite', (keyrings) => keyrings.delete(slot)).catch(() => undefined);
+const remove = (slot: string): Promise<unknown> => removeRow('keyrings', slot).catch(() => undefined);
 
 /** By slot; empty where a browser keeps nothing. */
-async function allOf(owner: string): Promise<ReadonlyMap<string, StoredKeyringRow>> {
-  const all = await storeRequest('keyrings', 'readonly', (keyrings) =>
-    keyrings.index('owner').getAll(owner),
-  ).catch(() => []);
-  const isOld = ({ savedAtMs }: StoredKeyringRow): boolean => Date.now() - savedAtMs > KEPT_MS;
-  const mine = all as StoredKeyringRow[];
+async function allOf(owner: string): Promise<ReadonlyMap<string, SealedRow>> {
+  const mine = await rowsOf('keyrings', owner).catch(() => []);
+  const isOld = ({ savedAtMs }: SealedRow): boolean => Date.now() - savedAtMs > KEPT_MS;
   for (const { slot } of mine.filter(isOld)) void remove(slot);
   return new Map(mine.filter((one) => !isOld(one)).map((one) => [one.slot, one]));
 }

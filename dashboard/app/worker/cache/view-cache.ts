@@ -1,5 +1,6 @@
 import { utf8 } from '#crypto';
 import type { PhrClient } from '#client/sdk';
+import { mapPerClient } from './per-client.ts';
 
 /** The node forgets after a month what nobody kept again. */
 const KEPT_AGAIN_MS = 7 * 86_400_000;
@@ -29,13 +30,7 @@ const remade = (_: string, value: { $?: keyof typeof REMADE; of: number[] } | nu
   value?.$ === undefined ? value : REMADE[value.$](value.of);
 
 /** Of this sign-in: what lies at the node is from before it. */
-const known = new WeakMap<PhrClient, Map<string, CachedView>>();
-
-function knownTo(client: PhrClient): Map<string, CachedView> {
-  const mine = known.get(client) ?? new Map<string, CachedView>();
-  known.set(client, mine);
-  return mine;
-}
+const knownTo = mapPerClient<CachedView>();
 
 /** What a page said last, here or on another device, to be shown while it is made anew. */
 export async function loadCachedView<T>(client: PhrClient, name: string): Promise<T | undefined> {

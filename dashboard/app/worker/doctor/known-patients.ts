@@ -6,6 +6,7 @@ import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/pati
 import type { WorkerContext } from '../rpc/context.ts';
 import { doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
 import { receivedShares } from '../sharing/received-shares.ts';
+import { mapPerClient } from '../cache/per-client.ts';
 
 /** Somebody whom this doctor may have to ask about, by name. */
 export interface KnownPatient {
@@ -59,11 +60,11 @@ export interface FoundPatients {
 }
 
 /** Whom this doctor has looked for by name in this sign-in, and found. */
-const searched = new WeakMap<PhrClient, Map<string, PatientIdentityView>>();
+const searched = mapPerClient<PatientIdentityView>();
 
 /** Somebody whom this doctor has found by name in this sign-in. */
 export const searchedPatient = (client: PhrClient, id: string): PatientIdentityView | undefined =>
-  searched.get(client)?.get(id);
+  searched(client).get(id);
 
 /** Under which the names of those whom she asked for are kept, sealed: a request does not say them. */
 const ASKED = 'asked 1';
@@ -94,10 +95,8 @@ export async function findPatient(
     return isThere ? [{ id: toHex(id), home: institutionDisplayName(client, person.home) }] : [];
   });
   const institutions = unchecked.map(({ institution }) => institution);
-  const known = searched.get(client) ?? new Map<string, PatientIdentityView>();
-  searched.set(client, known);
   const name = listedName(input);
-  for (const { id } of found.flat()) known.set(id, { name, born: input.birthDate });
+  for (const { id } of found.flat()) searched(client).set(id, { name, born: input.birthDate });
   return { found: found.flat(), unchecked: institutionNames(client, institutions) };
 }
 
@@ -112,6 +111,6 @@ export async function namesOfPatients(
   const [known, asked] = await Promise.all([listKnownPatients(context), askedPatients(client)]);
   // What nobody keeps again is forgotten after a month.
   if (asked.length > 0) saveCachedView(client, ASKED, asked);
-  const found = searched.get(client) ?? [];
+  const found = searched(client);
   return new Map([...asked, ...found, ...known.map(({ id, person }) => [id, person] as const), ...own]);
 }

@@ -10,12 +10,11 @@ import {
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { findHits, openHits, recordById } from '../record/find-and-open.ts';
-import { saveForm } from '../record/save-form.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
-import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
+import { saveForm, toUploadRecord, type WriteResult } from '../record/write-records.ts';
 import { patientReference } from '../record/chart-access.ts';
 import { openedResource, replaceRecord } from './entries.ts';
-import { toHex } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import { loadDisplayContext } from '../record/key-information.ts';
 import { parseRecordResource } from '../record/resource-view.ts';
 
@@ -55,17 +54,10 @@ export async function saveAppointment(
     // It is looked for in its month.
     return replaceRecord(chart, before, resource, clinicalMonthOf(resource));
   }
-  const make = () => {
+  return await saveForm(chart, entry, () => {
     const resource = appointmentResource(entry, by);
-    return [toUploadRecord(chart, { bytes: new TextEncoder().encode(JSON.stringify(resource)), resource })];
-  };
-  const [written] = await saveForm(
-    chart.client,
-    { patient: chart.patient, input: entry },
-    make,
-    chart.options,
-  );
-  return toWriteResult(chart, written);
+    return [toUploadRecord(chart, { bytes: utf8(JSON.stringify(resource)), resource })];
+  });
 }
 
 export async function cancelAppointment(

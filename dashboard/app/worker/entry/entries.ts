@@ -14,9 +14,8 @@ import {
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientReference, type ChartAccess } from '../record/chart-access.ts';
-import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
+import { saveForm, toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { openedRecordCache, recordById } from '../record/find-and-open.ts';
-import { saveForm } from '../record/save-form.ts';
 import { loadKeyInformation } from '../record/key-information.ts';
 import { isDoctor, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 
@@ -49,11 +48,10 @@ export async function hasEntries(
 
 export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<WriteResult> {
   const chart = await requireWriteAccess(context, input.patient);
-  const { client, options } = chart;
   const by = {
     id: crypto.randomUUID(),
     subject: patientReference(chart),
-    author: toHex(client.keys.id),
+    author: toHex(chart.client.keys.id),
     isProfessional: isDoctor(context),
     now: new Date().toISOString(),
   };
@@ -61,15 +59,13 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
     const before = await recordById(chart, input.record);
     return replaceRecord(chart, before, keyInformationResource(input.entry, by, openedResource(before)));
   }
-  const make = () => {
+  return await saveForm(chart, input.entry, () => {
     const resource = keyInformationResource(input.entry, by);
     // Checked by the schema of its type.
     const bytes = encodeResource(resource as unknown as Authored<'Condition'>);
     // Filed under today, when it holds: under the month of its onset, a running share would miss an allergy since 2010.
     return [toUploadRecord(chart, { bytes, resource, month: by.now.slice(0, 7) })];
-  };
-  const [written] = await saveForm(client, { patient: chart.patient, input: input.entry }, make, options);
-  return toWriteResult(chart, written);
+  });
 }
 
 /** It stays readable, and counts for nothing any more. */

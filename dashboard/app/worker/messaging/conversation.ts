@@ -19,9 +19,8 @@ import {
   type ChartAccess,
 } from '../record/chart-access.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
-import { toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
+import { saveForm, toUploadRecord, type WriteResult } from '../record/write-records.ts';
 import { openHits } from '../record/find-and-open.ts';
-import { saveForm } from '../record/save-form.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { parseRecordResource } from '../record/resource-view.ts';
 import { isDoctor } from '../record/resolve-access.ts';
@@ -129,7 +128,7 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
     throw new ClientError('input-invalid', { what: 'message' });
   if (!isOpen) throw new ClientError('no-access', { what: 'not in charge' });
   const [from, to] = await partiesOf(conversation);
-  const make = () => {
+  return await saveForm(chart, { doctor: toHex(doctor), text, answers: input.answers }, () => {
     const resource = messageResource({
       id: crypto.randomUUID(),
       subject: patientReference(chart),
@@ -142,10 +141,7 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
     const words = [messageKeyword(toHex(doctor)), ...wordsOf(text)];
     const month = resource.sent.slice(0, 7);
     return [toUploadRecord(chart, { bytes: encodeResource(resource), resource, month, words })];
-  };
-  const form = { patient: chart.patient, input: { doctor: toHex(doctor), text, answers: input.answers } };
-  const [written] = await saveForm(chart.client, form, make, chart.options);
-  return toWriteResult(chart, written);
+  });
 }
 
 /** Who writes, and to whom. */

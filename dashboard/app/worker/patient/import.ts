@@ -25,7 +25,7 @@ import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { openedRecordCache } from '../record/find-and-open.ts';
 import { tryRefreshSummary } from '../record/refresh-summary.ts';
 import { ownChartAccess, patientReference } from '../record/chart-access.ts';
-import { toUploadRecord, uploadSkippingDuplicates } from '../record/write-records.ts';
+import { toUploadRecord } from '../record/write-records.ts';
 
 /** How far a file has come. Plain data: the page keeps it and gives it back to go on. */
 export interface BrowserImportReport {
@@ -146,21 +146,23 @@ export async function importFile(context: WorkerContext, input: ImportInput): Pr
 
 async function storeFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
   const chart = ownChartAccess(context);
-  const { format, items } = await opened(input, patientReference(chart), context.signal);
+  const { client, patient } = chart;
+  const { signal } = context;
+  const { format, items } = await opened(input, patientReference(chart), signal);
   let report: BrowserImportReport =
-    input.resume ?? emptyReport(currentInstitutions(chart.client).length, { size: input.file.size, format });
+    input.resume ?? emptyReport(currentInstitutions(client).length, { size: input.file.size, format });
   let batch: UploadRecord[] = [];
   /** What the file has beside records since the last batch: it counts when that batch is stored. */
   let others: ImportItem[] = [];
   let pending: ImportItem | undefined;
   let withdrawing: ImportItem[] = [];
   const flush = async (): Promise<void> => {
+    const init = { patient, records: batch, isRestoring: input.isAgain ?? false };
+    // No progress is passed on: the page shows that of the whole file, not of a batch.
     const stored =
-      batch.length === 0 ? undefined : await uploadSkippingDuplicates(chart, batch, input.isAgain);
+      batch.length === 0 ? undefined : await client.records.uploadOnce(init, { signal, summary: 'later' });
     report = counted(report, { others, pending, ...stored });
-    const withdrawn = await withdrawImported(chart.client, chart.patient, withdrawing, {
-      signal: chart.options.signal,
-    });
+    const withdrawn = await withdrawImported(client, patient, withdrawing, { signal });
     report = { ...report, withdrawn: [...report.withdrawn, ...withdrawn.map(toHex)] };
     [batch, others, withdrawing] = [[], [], []];
     context.progress({ what: 'imported', done: report.bytesRead, total: report.bytesTotal });
@@ -173,14 +175,14 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
       pending = item;
       if (batch.length >= BATCH_RECORDS || batch.length === 0) await flush();
       // Between two batches everything is either stored or not begun.
-      if (context.signal.aborted && batch.length === 0) return report;
+      if (signal.aborted && batch.length === 0) return report;
     }
     await flush();
     if (report.taken > 0) await tryRefreshSummary(chart);
     return { ...report, isDone: true, bytesRead: report.bytesTotal };
   } catch (error) {
     // Stopped by the person: what is stored is stored, the rest comes with the next start.
-    if (context.signal.aborted) return report;
+    if (signal.aborted) return report;
     if (!(error instanceof RecordsError)) throw error;
     // A file that breaks off: what came before the break is whole, and is stored. The whole file begins anew.
     await flush();

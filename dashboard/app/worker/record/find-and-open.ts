@@ -1,9 +1,10 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError, type Hit, type OpenedRecord, type PhrClient, type SearchResult } from '#client/sdk';
+import { ClientError, type Hit, type OpenedRecord, type SearchResult } from '#client/sdk';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { searchProofView, type ProofView } from './proof.ts';
 import { parseHexId } from '../directory.ts';
+import { mapPerClient } from '../cache/per-client.ts';
 
 export interface ChartQuery {
   categories?: readonly string[];
@@ -24,13 +25,10 @@ export interface ChartQuery {
 export type ChartHits = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'gap' | 'matched'>;
 
 /** Opened once in the life of a sign-in: a record never changes, and the keys go with the worker. */
-const opened = new WeakMap<PhrClient, Map<string, OpenedRecord>>();
+const opened = mapPerClient<OpenedRecord>();
 
 export function openedRecordCache({ client, share }: ChartAccess): Map<string, OpenedRecord> {
-  if (share !== undefined) return share.opened;
-  const mine = opened.get(client) ?? new Map<string, OpenedRecord>();
-  opened.set(client, mine);
-  return mine;
+  return share?.opened ?? opened(client);
 }
 
 /** The last `count` months, this one included, and what has no month. */

@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError, isOwner, ownerResource, type OpenedRecord, type PhrClient } from '#client/sdk';
+import { ClientError, isOwner, ownerResource, type OpenedRecord } from '#client/sdk';
 import {
   buildKeyInformation,
   buildPatientBanner,
@@ -16,6 +16,7 @@ import type { ChartAccess } from './chart-access.ts';
 import { findAndOpenRecords, openedRecordCache } from './find-and-open.ts';
 import type { ProofView } from './proof.ts';
 import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
+import { mapPerClient } from '../cache/per-client.ts';
 
 /** Why a list may be silent although there is something: not shared with the reader, out of reach of her keys, it did not come, or it is on its way. */
 export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming';
@@ -42,7 +43,7 @@ export interface KeyInformationView {
   proof: ProofView | null;
 }
 
-const owners = new WeakMap<PhrClient, Map<string, Resource>>();
+const owners = mapPerClient<Resource>();
 
 /** Everything of a whole life that may hold today, opened. */
 export async function keyInformationRecords(chart: ChartAccess) {
@@ -94,19 +95,14 @@ export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInforma
   } catch (error) {
     if (!(error instanceof ClientError) || chart.options.signal.aborted) throw error;
     // A page is worth more without it than not at all, as long as it says so.
-    const displayContext = buildDisplayContext([], await patientIdentity(chart, []));
-    const { banner, sections } = buildKeyInformationView(displayContext, [], 'unread');
-    return { banner, sections, proof: null };
+    return await identityOnlyView(chart, 'unread');
   }
 }
 
-/** Who she is by her account, before anything of her record has been read. */
-export async function identityOnlyView(chart: ChartAccess): Promise<KeyInformationView> {
-  const { banner, sections } = buildKeyInformationView(
-    buildDisplayContext([], await patientIdentity(chart, [])),
-    [],
-    'coming',
-  );
+/** Who she is by her account, when nothing of her record has been read. */
+export async function identityOnlyView(chart: ChartAccess, gap: MissingReason): Promise<KeyInformationView> {
+  const displayContext = buildDisplayContext([], await patientIdentity(chart, []));
+  const { banner, sections } = buildKeyInformationView(displayContext, [], gap);
   return { banner, sections, proof: null };
 }
 
@@ -143,16 +139,14 @@ export function buildKeyInformationView(
 
 /** Who she is, for whoever may open the application: the patient, and her institution's office. Undefined for others. */
 async function identityFromAccount({ client, patient, options }: ChartAccess): Promise<Resource | undefined> {
-  const mine = owners.get(client) ?? new Map<string, Resource>();
-  owners.set(client, mine);
-  const known = mine.get(toHex(patient));
+  const known = owners(client).get(toHex(patient));
   if (known !== undefined) return known;
   try {
     const person = await client.people.find(patient, options);
     const profile = person === undefined ? undefined : await client.profiles.of(person, options);
     if (profile === undefined) return undefined;
     const owner = ownerResource(patient, profile);
-    mine.set(toHex(patient), owner);
+    owners(client).set(toHex(patient), owner);
     return owner;
   } catch {
     // Sealed to others: then the record says who she is.

@@ -1,10 +1,11 @@
 import { utf8 } from '#crypto';
-import { ClientError, OWNER_RECORD, type OpenedRecord, type PhrClient } from '#client/sdk';
+import { ClientError, OWNER_RECORD, type OpenedRecord } from '#client/sdk';
 import { buildPatientBanner } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits } from './find-and-open.ts';
 import { patientIdentity, type BannerView } from './key-information.ts';
 import { buildDisplayContext } from './resource-view.ts';
+import { mapPerClient } from '../cache/per-client.ts';
 
 /** By which a list names a patient. */
 export interface PatientIdentityView {
@@ -15,7 +16,7 @@ export interface PatientIdentityView {
 }
 
 /** Looked up once in the life of a sign-in, by the headers of the records that say it. */
-const known = new WeakMap<PhrClient, Map<string, PatientIdentityView>>();
+const identities = mapPerClient<PatientIdentityView>();
 
 /** Who she is by her account, or without a record of that by all that her whole log has. */
 export async function loadPatientIdentity(chart: ChartAccess): Promise<PatientIdentityView> {
@@ -23,8 +24,7 @@ export async function loadPatientIdentity(chart: ChartAccess): Promise<PatientId
   const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   const init = { categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
   const hits = hit === undefined ? (await findHits(chart, init)).hits : [hit];
-  const people = known.get(client) ?? new Map<string, PatientIdentityView>();
-  known.set(client, people);
+  const people = identities(client);
   const name = hits.map(({ header }) => header.toString()).join();
   const read = async (records: readonly OpenedRecord[]): Promise<Uint8Array> =>
     utf8(JSON.stringify(await personIn(chart, records)));

@@ -16,13 +16,14 @@ const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practiti
 /** The summary in a FHIR document; undefined for any other record. */
 export function patientSummaryView(record: OpenedRecord): SummaryView | undefined {
   const document = parseRecordResource(record);
-  const entries = objectsOf(document?.['entry']).flatMap(({ fullUrl, resource }) =>
+  if (document?.resourceType !== 'Bundle') return undefined;
+  const entries = objectsOf(document['entry']).flatMap(({ fullUrl, resource }) =>
     isObject(resource) && typeof resource['resourceType'] === 'string'
       ? [{ url: textOf(fullUrl) ?? '', resource: resource as Resource }]
       : [],
   );
   const composition = entries.find(({ resource }) => resource.resourceType === 'Composition')?.resource;
-  if (document?.resourceType !== 'Bundle' || composition === undefined) return undefined;
+  if (composition === undefined) return undefined;
   const urls = new Map(entries.map(({ url, resource }) => [url, resource]));
   const known = urls.get(textOf(at(composition, 'subject', 'reference')) ?? '');
   const displayContext = createRecordContext(

@@ -132,7 +132,8 @@ export async function getKeyInformation(
     chart,
     KEY_INFORMATION_CACHE_KEY,
     () => loadKeyInformation(chart),
-    async (last) => context.part(last === undefined ? await identityOnlyView(chart) : asStaleView(last)),
+    async (last) =>
+      context.part(last === undefined ? await identityOnlyView(chart, 'coming') : asStaleView(last)),
   );
   if (chart.share === undefined) refreshSummaryInBackground(chart);
   return view;

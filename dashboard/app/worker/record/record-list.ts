@@ -1,5 +1,5 @@
-import { toHex } from '#crypto';
-import type { Hit, OpenedRecord, PhrClient } from '#client/sdk';
+import { equalBytes, toHex } from '#crypto';
+import type { Hit, OpenedRecord } from '#client/sdk';
 import {
   at,
   BLOOD_PRESSURE_PANEL,
@@ -11,33 +11,19 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
-import { lookUpPeople, type Directory } from '../directory.ts';
+import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
 import { searchProofView, type ProofView } from './proof.ts';
-import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
+import { parseRecordResource, recordFacts, type RecordFacts } from './resource-view.ts';
 import { filterExactMatches, searchChart, type SpellingSuggestion } from './search.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 
-/** One record as a list shows it. Ids are hex, times Unix milliseconds. */
-export interface RecordListRow {
-  id: string;
-  header: string;
-  writer: string;
-  /** Empty when the reader may not know it. */
-  writerName: string;
-  isOwn: boolean;
+/** One record as a list shows it. */
+export interface RecordListRow extends RecordFacts {
   isByPatient: boolean;
-  height: number;
-  anchoredMs: number;
-  category: string;
-  /** `2026-11` or `all`. */
-  period: string;
-  mediaType: string;
-  /** Null when it is no FHIR resource. */
-  read: ResourceDisplayView | null;
   /** Of a row of measured values: the LOINC code under which its curve is, and how many there are. */
   series: { code: string; readings: number } | null;
 }
@@ -181,7 +167,12 @@ export async function recordRows(
 ): Promise<RecordListRow[]> {
   const writers = records.map(({ hit }) => hit.writer);
   const who = await lookUpPeople(client, writers, options);
-  const rows = records.map((record) => recordRow(client, record, displayContext, who));
+  const rows = records.map((record) => ({
+    ...recordFacts(client, record, displayContext),
+    writerName: who(record.hit.writer).name,
+    isByPatient: equalBytes(record.hit.writer, record.hit.patient),
+    series: seriesSummary(parseRecordResource(record)),
+  }));
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
 }
@@ -209,35 +200,9 @@ export async function newestRecordRows(
   return recordRows(chart, records, await loadDisplayContext(chart, records));
 }
 
-function recordRow(
-  client: PhrClient,
-  record: OpenedRecord,
-  displayContext: RecordContext,
-  who: Directory,
-): RecordListRow {
-  const { hit, mediaType } = record;
-  const resource = parseRecordResource(record);
-  const writer = toHex(hit.writer);
-  return {
-    id: toHex(hit.recordId),
-    header: hit.header.toString(),
-    writer,
-    writerName: who(writer).name,
-    isOwn: writer === toHex(client.keys.id),
-    isByPatient: writer === toHex(hit.patient),
-    height: hit.height,
-    anchoredMs: hit.timeMs,
-    category: hit.compartment.category,
-    period: hit.compartment.period,
-    mediaType,
-    read:
-      resource === undefined ? null : resourceDisplayView(resource, displayContext, hit.amendedBy !== null),
-    series: resource === undefined ? null : seriesSummary(resource),
-  };
-}
-
 /** Summarises a device's sampled measurements, which are shown as a plot instead of a row each. */
-function seriesSummary(resource: Resource): RecordListRow['series'] {
+function seriesSummary(resource: Resource | undefined): RecordListRow['series'] {
+  if (resource === undefined) return null;
   const parts = [resource, ...objectsOf(resource['component'])];
   const readings = Math.max(...parts.map(samplesOf));
   if (readings === 0) return null;

@@ -5,12 +5,7 @@ import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext, loadKeyInformation, type BannerView } from './key-information.ts';
-import {
-  parseRecordJson,
-  parseRecordResource,
-  resourceDisplayView,
-  type ResourceDisplayView,
-} from './resource-view.ts';
+import { parseRecordJson, parseRecordResource, recordFacts, type RecordFacts } from './resource-view.ts';
 import { proofAtHeight, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
 import {
@@ -23,22 +18,10 @@ import { institutionDisplayName, lookUpPerson } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
 
 /** A record in full, as the page may show it. */
-export interface RecordView {
-  id: string;
-  header: string;
+export interface RecordView extends RecordFacts {
   banner: BannerView;
-  /** Null when it is no FHIR resource. */
-  read: ResourceDisplayView | null;
-  writer: string;
-  writerName: string;
   /** Empty for somebody unknown. */
   writerRole: string;
-  isOwn: boolean;
-  height: number;
-  anchoredMs: number;
-  category: string;
-  period: string;
-  mediaType: string;
   bytes: number;
   /** The newer version of it, if there is one. */
   amendedBy: string;
@@ -78,7 +61,6 @@ export async function recordView(chart: ChartAccess, opened: OpenedRecord): Prom
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
-  const resourceHere = parseRecordResource(opened);
   const [author, proof, { banner }, attachments] = await Promise.all([
     lookUpPerson(chart.client, writer, chart.options),
     proofAtHeight(chart.client, hit.height, chart.options),
@@ -86,29 +68,15 @@ export async function recordView(chart: ChartAccess, opened: OpenedRecord): Prom
     attachmentsOf(chart, opened),
   ]);
   const displayContext = await loadDisplayContext(chart, [opened]);
-  const isSummary = resourceHere?.resourceType === 'Bundle';
-  const summary = isSummary ? patientSummaryView(opened) : undefined;
   return {
-    id: toHex(hit.recordId),
-    header: hit.header.toString(),
+    ...recordFacts(chart.client, opened, displayContext),
     banner,
-    read:
-      resourceHere === undefined
-        ? null
-        : resourceDisplayView(resourceHere, displayContext, hit.amendedBy !== null),
-    writer,
     writerName: author.name || (writer === toHex(hit.patient) ? banner.name : ''),
     writerRole: author.role,
-    isOwn: writer === toHex(chart.client.keys.id),
-    height: hit.height,
-    anchoredMs: hit.timeMs,
-    category: hit.compartment.category,
-    period: hit.compartment.period,
-    mediaType,
     bytes: resource.length,
     amendedBy: hit.amendedBy === null ? '' : toHex(hit.amendedBy),
     json: json === undefined ? null : resourceSourceText(json),
-    summary: summary ?? null,
+    summary: patientSummaryView(opened) ?? null,
     attachments,
     file:
       json === undefined

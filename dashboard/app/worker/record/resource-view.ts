@@ -1,4 +1,4 @@
-import type { OpenedRecord } from '#client/sdk';
+import type { OpenedRecord, PhrClient } from '#client/sdk';
 import {
   createRecordContext,
   displayResource,
@@ -15,6 +15,7 @@ import {
   type Resource,
   type ResultFlag,
 } from '#client/clinical';
+import { equalBytes, toHex } from '#crypto';
 
 /** A resource as a page prints it: phrases become text there, in the language of the page. */
 export interface ResourceDisplayView {
@@ -33,6 +34,24 @@ export interface ResourceDisplayView {
   struck: Phrase | null;
   /** It does not or did not take place. */
   isOff: boolean;
+}
+
+/** What both a list and a record's own page say of it. Ids are hex, times Unix milliseconds. */
+export interface RecordFacts {
+  id: string;
+  header: string;
+  writer: string;
+  /** Empty when the reader may not know it. */
+  writerName: string;
+  isOwn: boolean;
+  height: number;
+  anchoredMs: number;
+  category: string;
+  /** `2026-11` or `all`. */
+  period: string;
+  mediaType: string;
+  /** Null when it is no FHIR resource. */
+  read: ResourceDisplayView | null;
 }
 
 const parsed = new WeakMap<Uint8Array, Resource | null>();
@@ -88,6 +107,28 @@ export function resourceDisplayView(
     by: performerOf(resource, displayContext),
     struck: isVoid ? why : null,
     isOff: display.standing === 'not-done',
+  };
+}
+
+export function recordFacts(
+  client: PhrClient,
+  record: OpenedRecord,
+  displayContext: RecordContext,
+): Omit<RecordFacts, 'writerName'> {
+  const { hit, mediaType } = record;
+  const resource = parseRecordResource(record);
+  return {
+    id: toHex(hit.recordId),
+    header: hit.header.toString(),
+    writer: toHex(hit.writer),
+    isOwn: equalBytes(hit.writer, client.keys.id),
+    height: hit.height,
+    anchoredMs: hit.timeMs,
+    category: hit.compartment.category,
+    period: hit.compartment.period,
+    mediaType,
+    read:
+      resource === undefined ? null : resourceDisplayView(resource, displayContext, hit.amendedBy !== null),
   };
 }
 

@@ -9,9 +9,9 @@ import {
   measuredSignOf,
 } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
-import { saveForm } from './save-form.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, patientReference, type ChartAccess } from './chart-access.ts';
+import { mapPerClient } from '../cache/per-client.ts';
 
 /** What became of something that was written. */
 export interface WriteResult {
@@ -20,6 +20,33 @@ export interface WriteResult {
   /** Institutions that signed that they hold it, of how many; null when it was there before. */
   holders: number | null;
   institutions: number;
+}
+
+/** Forms whose records nobody has acknowledged, as long as their keys are here. */
+const openForms = mapPerClient<readonly UploadRecord[]>();
+/** Each may hold a document of 8 MB. */
+const OPEN_FORMS_MAX = 8;
+
+/**
+ * Saves what a form says. Saved again after a lost answer it is the same record, byte for byte, and so there once: made anew it
+ * would have another id and time.
+ * @param input everything that the person put in
+ */
+export async function saveForm(
+  chart: ChartAccess,
+  input: unknown,
+  make: () => readonly UploadRecord[],
+): Promise<WriteResult> {
+  const { client, patient, options } = chart;
+  const forms = openForms(client);
+  const key = JSON.stringify([patient.join(), input]);
+  const records = forms.get(key) ?? make();
+  forms.set(key, records);
+  const [oldest] = forms.keys();
+  if (forms.size > OPEN_FORMS_MAX && oldest !== undefined) forms.delete(oldest);
+  const [written] = await client.records.upload({ patient, records }, options);
+  forms.delete(key);
+  return toWriteResult(chart, written);
 }
 
 export interface MeasurementInput {
@@ -35,12 +62,10 @@ export interface MeasurementInput {
 
 export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<WriteResult> {
   const chart = ownChartAccess(context);
-  const make = (): UploadRecord[] => {
+  return await saveForm(chart, input, () => {
     const resource = measurementResource(chart, input);
     return [toUploadRecord(chart, { bytes: encodeResource(resource), resource })];
-  };
-  const [written] = await saveForm(chart.client, { patient: chart.patient, input }, make, chart.options);
-  return toWriteResult(chart, written);
+  });
 }
 
 function measurementResource(chart: ChartAccess, input: MeasurementInput) {
@@ -76,30 +101,24 @@ export async function addDocument(
   const { file, title, date } = input;
   if (!FILE_TYPES.has(file.type)) throw new ClientError('input-invalid', { what: 'type of the file' });
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const make = (): UploadRecord[] => {
-    const { reference, binary } = attach({
-      id: crypto.randomUUID(),
-      subject: patientReference(chart),
-      contentType: file.type,
-      title,
-      bytes,
-      date,
-      period: singleDayPeriod(date),
-    });
-    const month = clinicalMonthOf(reference);
-    return [
-      toUploadRecord(chart, { bytes: encodeResource(reference), resource: reference, month }),
-      toUploadRecord(chart, { bytes: encodeResource(binary), resource: binary, month }),
-    ];
-  };
+  const content = { contentType: file.type, title, bytes, date, period: singleDayPeriod(date) };
   const form = { title, date, name: file.name, size: file.size, changed: file.lastModified };
-  const [written] = await saveForm(
-    chart.client,
-    { patient: chart.patient, input: form },
-    make,
-    chart.options,
-  );
-  return toWriteResult(chart, written);
+  return await saveForm(chart, form, () => documentRecords(chart, content));
+}
+
+/** A DocumentReference and its Binary, filed under the same month. `words`: what the document is found by besides. */
+export function documentRecords(
+  chart: ChartAccess,
+  content: Omit<Parameters<typeof attach>[0], 'id' | 'subject'>,
+  words: readonly string[] = [],
+): UploadRecord[] {
+  const subject = patientReference(chart);
+  const { reference, binary } = attach({ ...content, id: crypto.randomUUID(), subject });
+  const month = clinicalMonthOf(reference);
+  return [
+    toUploadRecord(chart, { bytes: encodeResource(reference), resource: reference, month, words }),
+    toUploadRecord(chart, { bytes: encodeResource(binary), resource: binary, month }),
+  ];
 }
 
 /** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */
@@ -109,17 +128,6 @@ export function toUploadRecord(
 ): UploadRecord {
   const { bytes, resource, month, words: keywords } = init;
   return resourceRecord(resource, { bytes, month, keywords, author: toHex(chart.client.keys.id) });
-}
-
-/** Leaves out what is in the record already, byte for byte; its progress is that of the whole file, not of a batch. */
-export async function uploadSkippingDuplicates(
-  chart: ChartAccess,
-  records: readonly UploadRecord[],
-  isRestoring = false,
-): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
-  const { client, patient, options } = chart;
-  const init = { patient, records, isRestoring };
-  return await client.records.uploadOnce(init, { signal: options.signal, summary: 'later' });
 }
 
 export function toWriteResult({ client }: ChartAccess, written: UploadedRecord | undefined): WriteResult {

@@ -15,9 +15,10 @@ import type { ChartHits, ChartQuery } from '../record/find-and-open.ts';
 import type { BannerView } from '../record/key-information.ts';
 import { identityBanner } from '../record/patient-identity.ts';
 import { shareState } from './given-shares.ts';
+import { mapPerClient } from '../cache/per-client.ts';
 
 /** Of this sign-in, by share. */
-const readers = new WeakMap<PhrClient, Map<string, ShareReader>>();
+const readers = mapPerClient<ShareReader>();
 
 /** @throws ClientError `not-found`; `no-access` once the share is over: then what was opened is forgotten */
 export async function sharedChartAccess(
@@ -27,8 +28,7 @@ export async function sharedChartAccess(
   const { client } = context.signedIn();
   const options = callOptions(context);
   const received = await receivedShare(client, parseHexId(grant), options);
-  const mine = readers.get(client) ?? new Map<string, ShareReader>();
-  readers.set(client, mine);
+  const mine = readers(client);
   if (!received.parts.some((part) => shareState(part) === 'running')) {
     mine.delete(grant);
     throw new ClientError('no-access', { what: 'share is over' });

@@ -1,4 +1,5 @@
 import { ClientError, type PhrClient } from '#client/sdk';
+import { mapPerClient } from '../cache/per-client.ts';
 
 /** Compartments that one grant holds, each a category in a month. */
 const COMPARTMENTS_MAX = 64;
@@ -43,7 +44,7 @@ function chunks<T>(all: readonly T[], sizeMax: number): T[][] {
 }
 
 /** Parts of a share that stand while others are missing: who presses again does not give them twice. */
-const standing = new WeakMap<PhrClient, Map<string, Granted>>();
+const standing = mapPerClient<Granted>();
 
 /**
  * Grants one part after the other; those behind the first get to know which one that was.
@@ -56,8 +57,7 @@ export async function grantParts(
   { name, includeNew = false, ...share }: SharePart & { name: string; includeNew?: boolean },
   grant: (part: SharePart, first: Granted | undefined) => Promise<Granted>,
 ): Promise<Granted[]> {
-  const done = standing.get(client) ?? new Map<string, Granted>();
-  standing.set(client, done);
+  const done = standing(client);
   const granted: Granted[] = [];
   const keys: string[] = [];
   // A grant that follows the keys has room for all of it. Under older rules it is found too large below, and split.

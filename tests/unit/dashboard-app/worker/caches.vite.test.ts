@@ -7,18 +7,19 @@ import { draftCalls } from '../../../../dashboard/app/worker/browser-store/draft
 import type { KeyInformationView } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { DoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts';
-import type { StoredKeyringRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
+import type { SealedRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { NETWORK_START_MS, type FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { until } from '../../../until.ts';
 
-const rows = vi.hoisted(() => new Map<string, StoredKeyringRow>());
-vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', () => ({
+const rows = vi.hoisted(() => new Map<string, SealedRow>());
+vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', async (original) => ({
+  ...(await original<object>()),
   storeRequest: (_store: string, _mode: string, request: (objects: object) => unknown) =>
     Promise.resolve(
       request({
-        put: (one: StoredKeyringRow) => rows.set(one.slot, one),
+        put: (one: SealedRow) => rows.set(one.slot, one),
         delete: (slot: string) => void rows.delete(slot),
         index: () => ({ getAll: (owner: string) => [...rows.values()].filter((one) => one.owner === owner) }),
       }),
@@ -74,7 +75,7 @@ it('a doctor’s second visit opens no keyring again, and what the browser keeps
   await until(() => expect(rows.size).toBe(1));
   expect((await visit()).slice(1)).toEqual([3, 0]);
 
-  const [[slot, kept]] = [...rows] as [[string, StoredKeyringRow]];
+  const [[slot, kept]] = [...rows] as [[string, SealedRow]];
   const { seed } = first.vault.keyrings[0]!.seeds[0]!;
   expect(toHex(kept.box)).not.toContain(toHex(seed));
   // Under another account, and in the place of another box, it is none.

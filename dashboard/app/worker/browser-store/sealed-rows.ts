@@ -1,0 +1,33 @@
+/** Drafts, keyrings and read marks are stored alike: as rows that are sealed under the keys of one account. */
+
+import { draftSlot, openDraft, sealDraft, toHex, type DraftKeys } from '#crypto';
+import { storeRequest, type SealedRow, type SealedStore } from './database.ts';
+
+/** @throws CryptoError `too-large` */
+export function sealRow(keys: DraftKeys, name: string, plaintext: Uint8Array): SealedRow {
+  const slot = draftSlot(keys, name);
+  const box = sealDraft(keys, slot, plaintext);
+  return { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };
+}
+
+export const putRow = (store: SealedStore, row: SealedRow): Promise<unknown> =>
+  storeRequest(store, 'readwrite', (rows) => rows.put(row));
+
+export const removeRow = (store: SealedStore, slot: string): Promise<unknown> =>
+  storeRequest(store, 'readwrite', (rows) => rows.delete(slot));
+
+export const rowsOf = (store: SealedStore, owner: string): Promise<SealedRow[]> =>
+  storeRequest<SealedRow[]>(store, 'readonly', (rows) => rows.index('owner').getAll(owner));
+
+/** Opens a row that holds JSON; undefined when there is none. Rejects when these keys do not open it. */
+export async function openRow(
+  store: SealedStore,
+  keys: DraftKeys,
+  name: string,
+): Promise<{ value: unknown; savedAtMs: number } | undefined> {
+  const slot = draftSlot(keys, name);
+  const row = await storeRequest<SealedRow | undefined>(store, 'readonly', (rows) => rows.get(toHex(slot)));
+  if (row === undefined) return undefined;
+  const text = new TextDecoder().decode(openDraft(keys, slot, row.box));
+  return { value: JSON.parse(text), savedAtMs: row.savedAtMs };
+}
