@@ -18,10 +18,10 @@ const ofMonths = (length: number): GrantCondition => [
 ];
 
 /** Seals any content as SCHEME 5 describes it, as a dishonest holder of the seed could. */
-function sealContent(content: Uint8Array, length = content.length): Uint8Array {
+function sealContent(content: Uint8Array, length = content.length, paddedBytes = 16_384): Uint8Array {
   const salt = bytesOf('salt');
   const keys = kdf(DOMAIN.grantCondition, key.seed, [key.grantId, salt], 88);
-  const padded = new Uint8Array(16_384);
+  const padded = new Uint8Array(paddedBytes);
   padded.set(concatBytes(uint32(length), content));
   const cipher = xchacha20poly1305(keys.subarray(0, 32), keys.subarray(32, 56));
   return concatBytes(salt, keys.subarray(56), cipher.encrypt(padded));
@@ -40,6 +40,28 @@ describe('the condition of a running grant', () => {
     }
     expect(seal(condition).subarray(-64)).not.toEqual(seal(condition).subarray(-64));
     expect(() => seal(ofMonths(2100))).toThrow(expect.objectContaining({ code: 'too-large' }));
+  });
+
+  it('may fill its padding to the last byte, and no further', () => {
+    const filling = (length: number): GrantCondition => [
+      { categories: ['c'.repeat(length)], months: Array.from({ length: 2040 }, () => '2026-01') },
+    ];
+    const spare = 16_380 - encode(filling(24)).length;
+    const full = filling(24 + spare);
+    expect(encode(full)).toHaveLength(16_380);
+    expect(openCondition(key, seal(full))).toEqual(full);
+    expect(() => seal(filling(25 + spare))).toThrow(expect.objectContaining({ code: 'too-large' }));
+  });
+
+  it('opens with a category of 64 characters and a period of 16', () => {
+    const longest = [{ categories: ['c'.repeat(64)], months: ['m'.repeat(16)] }];
+    expect(openCondition(key, seal(longest))).toEqual(longest);
+  });
+
+  it('is refused when a holder of the seed padded it to another size', () => {
+    const content = encode(condition);
+    for (const paddedBytes of [16_383, 16_385])
+      expect(openCondition(key, sealContent(content, content.length, paddedBytes))).toBeUndefined();
   });
 
   it('opens with no other seed and for no other grant', () => {
