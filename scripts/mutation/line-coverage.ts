@@ -3,7 +3,7 @@
  * every offset is one of the source. Prints the lines that no test runs, exit code 1 when there are any,
  * and those with a branch that none takes: these are defaults of indexed reads, which only the type checker asks for.
  *
- *   node scripts/mutation/line-coverage.ts
+ *   node --no-lazy --no-flush-bytecode scripts/mutation/line-coverage.ts
  *     --lines          lines alone: ends with the first test after which every line has run
  *     --tests draft    only files of tests whose path contains this
  */
@@ -11,7 +11,6 @@ import { Session } from 'node:inspector/promises';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { setFlagsFromString } from 'node:v8';
 import { importAfresh, installHooks, keepGeneration } from './module-hooks.ts';
 import { readSource, ROOT, sourceFiles, stripTypes, testFiles } from './sources.ts';
 import { loadTestFile, NOT_MEASURED, runTest } from './run-test.ts';
@@ -114,13 +113,13 @@ class Coverage {
   }
 }
 
-/** What is compiled before the profiler starts gets no counters, which make Argon2 and the curves many times slower. */
+/**
+ * Counters make Argon2 and the curves many times slower, and code compiled before the profiler starts gets none.
+ * `--no-lazy` compiles the libraries on import, and `--no-flush-bytecode` keeps them compiled.
+ */
 async function compileLibraries(): Promise<void> {
   const names = sourceFiles().flatMap((file) => readSource(file).match(/(?<=')@noble\/[^']+/g) ?? []);
-  setFlagsFromString('--no-lazy');
-  setFlagsFromString('--no-flush-bytecode');
   for (const name of new Set(names)) await import(name);
-  setFlagsFromString('--lazy');
 }
 
 async function main(isLinesAlone: boolean, only: string): Promise<void> {

@@ -6,7 +6,8 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const TIMEOUT_MS = 900_000;
 
 function coverage(...args: string[]): { readonly code: number | null; readonly output: string } {
-  const command = ['--no-warnings', 'scripts/mutation/line-coverage.ts', ...args];
+  const flags = ['--no-warnings', '--no-lazy', '--no-flush-bytecode'];
+  const command = [...flags, 'scripts/mutation/line-coverage.ts', ...args];
   // Code out of the cache has no counters.
   const env = { ...process.env, NODE_DISABLE_COMPILE_CACHE: '1' };
   const done = spawnSync(process.execPath, command, {
