@@ -4,7 +4,7 @@ export { CopyCode } from './copy-code.tsx';
 export { Dialog } from './dialog.tsx';
 export { DownloadButton } from './download-button.tsx';
 export { DraftNotice } from './forms/draft-notice.tsx';
-export { ErrorSummary, fieldErrorIf, Form, type FieldError } from './forms/form.tsx';
+export { bindFields, ErrorSummary, fieldErrorIf, Form, SubmitRow, type FieldError } from './forms/form.tsx';
 export { ErrorMessage } from './error-message.tsx';
 export { CheckboxesField, RadiosField, type ChoiceOption } from './forms/choice-fields.tsx';
 export { DateField } from './forms/date-field.tsx';

@@ -1,5 +1,5 @@
 import { HintAndError, type FieldProps } from './field.tsx';
-import { findFieldError } from './form.tsx';
+import { useFieldError } from './form.tsx';
 
 export interface ChoiceOption<V extends string> {
   value: V;
@@ -19,8 +19,8 @@ function Group<V extends string>(
     choose: (value: V) => void;
   },
 ) {
-  const { name, label, choices, type, problems } = props;
-  const isWrong = findFieldError(problems, name) !== undefined;
+  const { name, label, choices, type } = props;
+  const isWrong = useFieldError(props) !== undefined;
   return (
     <fieldset
       class={isWrong ? 'field is-wrong' : 'field'}

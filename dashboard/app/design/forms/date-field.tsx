@@ -1,5 +1,5 @@
 import { dateText, minuteText } from '../../i18n/format.ts';
-import { fieldAriaProps, FieldWrapper, type FieldProps } from './field.tsx';
+import { useFieldAria, FieldWrapper, type FieldProps } from './field.tsx';
 
 /** A day as it was typed, with its month in letters: a browser shows the field in an order of its own. */
 function longDateText(value: string, withTime: boolean): string {
@@ -23,7 +23,7 @@ export function DateField(
     <FieldWrapper {...props}>
       <div class="input-row">
         <input
-          {...fieldAriaProps(props)}
+          {...useFieldAria(props)}
           type={props.withTime === true ? 'datetime-local' : 'date'}
           class="input is-medium"
           value={props.value}

@@ -1,13 +1,14 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
-import { findFieldError, type FieldError } from './form.tsx';
+import { useFieldError, type FieldError } from './form.tsx';
 
 export interface FieldProps {
   /** Also the id: a problem of this name is shown here. */
   name: string;
   label: string;
   hint?: string;
+  /** For a field outside a form, or one that is checked apart from it. */
   problems?: readonly FieldError[];
   isOptional?: boolean;
 }
@@ -19,8 +20,9 @@ interface FieldAriaProps {
   'aria-invalid': boolean;
 }
 
-export function fieldAriaProps({ name, hint, problems }: FieldProps): FieldAriaProps {
-  const isWrong = findFieldError(problems, name) !== undefined;
+export function useFieldAria(props: FieldProps): FieldAriaProps {
+  const { name, hint } = props;
+  const isWrong = useFieldError(props) !== undefined;
   const ids = [...(hint === undefined ? [] : [`${name}-hint`]), ...(isWrong ? [`${name}-error`] : [])];
   return {
     id: name,
@@ -31,8 +33,9 @@ export function fieldAriaProps({ name, hint, problems }: FieldProps): FieldAriaP
 }
 
 /** Hint and problem of a field, in the order in which they are read. */
-export function HintAndError({ name, hint, problems }: FieldProps) {
-  const problem = findFieldError(problems, name);
+export function HintAndError(props: FieldProps) {
+  const { name, hint } = props;
+  const problem = useFieldError(props);
   return (
     <>
       {hint === undefined ? null : (
@@ -51,7 +54,7 @@ export function HintAndError({ name, hint, problems }: FieldProps) {
 }
 
 export function FieldWrapper(props: FieldProps & { children: ComponentChildren }) {
-  const isWrong = findFieldError(props.problems, props.name) !== undefined;
+  const isWrong = useFieldError(props) !== undefined;
   return (
     <div class={isWrong ? 'field is-wrong' : 'field'}>
       <label for={props.name}>
@@ -89,7 +92,7 @@ export function TextField(props: TextProps) {
         <input
           // Not the element of the field that stood here before: a limit of its length stays with it.
           key={props.name}
-          {...fieldAriaProps(props)}
+          {...useFieldAria(props)}
           // The typings know an input by its type; every one of ours takes these attributes.
           type={(isShown ? 'text' : type) as 'text'}
           class={`input is-${props.width ?? 'full'}`}
@@ -123,7 +126,7 @@ export function TextArea(
     <FieldWrapper {...props}>
       <textarea
         key={props.name}
-        {...fieldAriaProps(props)}
+        {...useFieldAria(props)}
         class="input"
         rows={props.rows ?? 4}
         value={props.value}
@@ -144,7 +147,7 @@ export function SelectField<V extends string>(
   return (
     <FieldWrapper {...props}>
       <select
-        {...fieldAriaProps(props)}
+        {...useFieldAria(props)}
         class="input"
         value={props.value}
         onChange={(event) => props.onChange(event.currentTarget.value as V)}
@@ -165,7 +168,7 @@ export function FileField(
   return (
     <FieldWrapper {...props}>
       <input
-        {...fieldAriaProps(props)}
+        {...useFieldAria(props)}
         type="file"
         class="input is-file"
         accept={props.accept}

@@ -1,6 +1,7 @@
-import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { createContext, type ComponentChildren, type ComponentProps } from 'preact';
+import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
+import { Button } from '../button.tsx';
 
 /** What is wrong with one field; `field` is its name. */
 export interface FieldError {
@@ -12,21 +13,43 @@ export interface FieldError {
 export const fieldErrorIf = (isWrong: boolean, field: string, text: string): FieldError[] =>
   isWrong ? [{ field, text }] : [];
 
-/** A form that checks itself and is sent nowhere by the browser; what is wrong stands at its top. */
+/** The problems of the enclosing form, which its fields show. */
+export const FormProblems = createContext<readonly FieldError[]>([]);
+
+/** A form that checks itself and is sent nowhere by the browser; what is wrong stands at its top, and at each field. */
 export function Form(props: {
   onSubmit: () => unknown;
   problems?: readonly FieldError[];
+  /** Without the usual gaps between its parts. */
+  isCompact?: boolean;
   children: ComponentChildren;
 }) {
+  const { problems = [] } = props;
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     props.onSubmit();
   };
   return (
-    <form class="stack" noValidate onSubmit={submit}>
-      <ErrorSummary problems={props.problems ?? []} />
-      {props.children}
+    <form class={props.isCompact === true ? undefined : 'stack'} noValidate onSubmit={submit}>
+      <ErrorSummary problems={problems} />
+      <FormProblems.Provider value={problems}>{props.children}</FormProblems.Provider>
     </form>
+  );
+}
+
+/** The last row of a form: its submit button, then any other buttons. */
+export function SubmitRow({
+  label,
+  children,
+  ...button
+}: Pick<ComponentProps<typeof Button>, 'kind' | 'isBusy'> & { label: string; children?: ComponentChildren }) {
+  return (
+    <div class="actions">
+      <Button type="submit" {...button}>
+        {label}
+      </Button>
+      {children}
+    </div>
   );
 }
 
@@ -59,9 +82,22 @@ export function ErrorSummary({ problems }: { problems: readonly FieldError[] }) 
   );
 }
 
-export function findFieldError(
-  problems: readonly FieldError[] | undefined,
-  field: string,
-): string | undefined {
-  return problems?.find((problem) => problem.field === field)?.text;
+/** What is wrong with a field: among its own `problems` where it has them, otherwise among those of its form. */
+export function useFieldError(field: { name: string; problems?: readonly FieldError[] }): string | undefined {
+  const ofForm = useContext(FormProblems);
+  return (field.problems ?? ofForm).find((problem) => problem.field === field.name)?.text;
 }
+
+/** The names of the values that can be any text. */
+export type TextKey<V> = { [K in keyof V]: string extends V[K] ? K : never }[keyof V] & string;
+
+/** The props that tie a text field to the value of the same name. */
+export type FieldBinder<Name> = (name: Name) => {
+  name: string;
+  value: string;
+  onInput: (text: string) => void;
+};
+
+export const bindFields =
+  <V,>(values: V, set: (part: Partial<V>) => void): FieldBinder<TextKey<V>> =>
+  (name) => ({ name, value: values[name] as string, onInput: (text) => set({ [name]: text } as Partial<V>) });

@@ -2,14 +2,25 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
-import { ErrorSummary, type FieldError } from './form.tsx';
+import {
+  bindFields,
+  ErrorSummary,
+  FormProblems,
+  SubmitRow,
+  type FieldBinder,
+  type FieldError,
+  type TextKey,
+} from './form.tsx';
 import { SummaryList, type SummaryRow } from '../summary-list.tsx';
 
 /** One question of a wizard. */
 export interface WizardStep<V> {
-  id: string;
   title: string;
-  fields: (values: V, set: (part: Partial<V>) => void, problems: readonly FieldError[]) => ComponentChildren;
+  fields: (form: {
+    values: V;
+    set: (part: Partial<V>) => void;
+    bind: FieldBinder<TextKey<V>>;
+  }) => ComponentChildren;
   /** What is wrong with the answer; empty when one may go on. May have to fetch what it compares with. */
   check: (values: V) => FieldError[] | Promise<FieldError[]>;
   /** The answer as it stands among the answers to check. */
@@ -80,14 +91,16 @@ export function FormWizard<V>(props: {
       {step === undefined ? (
         <CheckAnswers {...props} values={values} onChange={go} />
       ) : (
-        step.fields(values, set, problems)
+        <FormProblems.Provider value={problems}>
+          {step.fields({ values, set, bind: bindFields(values, set) })}
+        </FormProblems.Provider>
       )}
-      <div class="actions">
-        <Button type="submit" isBusy={isLooking || (props.isBusy ?? false)}>
-          {step === undefined ? props.submitLabel : t('design.continue')}
-        </Button>
+      <SubmitRow
+        label={step === undefined ? props.submitLabel : t('design.continue')}
+        isBusy={isLooking || (props.isBusy ?? false)}
+      >
         <Others {...props} at={at} onBack={() => go(at - 1)} />
-      </div>
+      </SubmitRow>
     </form>
   );
 }

@@ -3,10 +3,12 @@ import {
   Button,
   CheckboxesField,
   ErrorMessage,
+  fieldErrorIf,
   Form,
   Literal,
   Notice,
   Panel,
+  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -88,7 +90,6 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
         value={address}
         onInput={setAddress}
         autocomplete="email"
-        problems={problems}
         lengthMax={254}
       />
       <CheckboxesField
@@ -106,10 +107,11 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
       <div role="status">
         {state === 'saved' ? <Notice tone="good" title={t('account.mail.saved')} /> : null}
       </div>
-      <div class="actions">
-        <Button type="submit" kind="secondary" isBusy={choose.isRunning}>
-          {t(address.trim() === known ? 'account.mail.save' : 'account.mail.start')}
-        </Button>
+      <SubmitRow
+        label={t(address.trim() === known ? 'account.mail.save' : 'account.mail.start')}
+        kind="secondary"
+        isBusy={choose.isRunning}
+      >
         {known === undefined ? null : (
           <Button
             kind="quiet"
@@ -119,7 +121,7 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
             {t('account.mail.stop')}
           </Button>
         )}
-      </div>
+      </SubmitRow>
     </Form>
   );
 }
@@ -135,7 +137,7 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
     setWrong(isRight === false);
     if (isRight === true) props.onConfirmed();
   };
-  const problems = isWrong ? [{ field: 'mail-code', text: t('account.mail.code.wrong') }] : [];
+  const problems = fieldErrorIf(isWrong, 'mail-code', t('account.mail.code.wrong'));
   return (
     <Form onSubmit={submit} problems={problems}>
       <p>
@@ -150,18 +152,14 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
         inputMode="numeric"
         autocomplete="one-time-code"
         width="short"
-        problems={problems}
         lengthMax={12}
       />
       <ErrorMessage error={confirm.error} />
-      <div class="actions">
-        <Button type="submit" isBusy={confirm.isRunning}>
-          {t('account.mail.confirm')}
-        </Button>
+      <SubmitRow label={t('account.mail.confirm')} isBusy={confirm.isRunning}>
         <Button kind="quiet" onClick={props.onBack}>
           {t('account.mail.other')}
         </Button>
-      </div>
+      </SubmitRow>
     </Form>
   );
 }

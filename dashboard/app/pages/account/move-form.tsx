@@ -1,9 +1,8 @@
 import {
-  ErrorMessage,
+  fieldErrorIf,
   FormWizard,
   Literal,
   Notice,
-  ProgressBar,
   RadiosField,
   type WizardStep,
 } from '../../design/index.ts';
@@ -16,6 +15,7 @@ import {
   registrationProfile,
   type RegistrationValues,
 } from '../public/register-steps.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 type View = OutputOf<'patient.institution'>;
 type MoveRequest = RegistrationValues & { home: string };
@@ -48,12 +48,7 @@ export function MoveForm({
           <p>{t('ties.moving.sees', { name: institutionLabel(view.others, home) })}</p>
         </Notice>
       )}
-      outcome={
-        <>
-          {move.isRunning ? <ProgressBar step={move.step} label={t('ties.moving.working')} /> : null}
-          <ErrorMessage error={move.error} />
-        </>
-      }
+      outcome={<ActionStatus of={move} working={t('ties.moving.working')} />}
     />
   );
 }
@@ -62,19 +57,17 @@ const institutionLabel = (others: View['others'], home: string): string =>
   others.find(({ id }) => id === home)?.name ?? '';
 
 const homeStep = (others: View['others']): WizardStep<MoveRequest> => ({
-  id: 'home',
   title: t('ties.moving.choose'),
-  fields: ({ home }, set, problems) => (
+  fields: ({ values: { home }, set }) => (
     <RadiosField
       name="home"
       label={t('ties.moving.choose')}
       value={home === '' ? undefined : home}
       onChange={(next) => set({ home: next })}
       choices={others.map(({ id, name }) => ({ value: id, label: name }))}
-      problems={problems}
     />
   ),
-  check: ({ home }) => (home === '' ? [{ field: 'home', text: t('ties.moving.choose.missing') }] : []),
+  check: ({ home }) => fieldErrorIf(home === '', 'home', t('ties.moving.choose.missing')),
   answers: ({ home }) => [
     { label: t('ties.moving.choose'), value: <Literal>{institutionLabel(others, home)}</Literal> },
   ],

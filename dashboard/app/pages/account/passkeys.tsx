@@ -4,12 +4,13 @@ import {
   Dialog,
   EmptyState,
   ErrorMessage,
+  fieldErrorIf,
   Form,
   Link,
   Literal,
-  Notice,
   PageLayout,
   Panel,
+  SubmitRow,
   Table,
   TextField,
   Time,
@@ -23,6 +24,7 @@ import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { createPasskey, supportsPasskeys } from './webauthn.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { PasskeyTrouble } from '../public/passkey-trouble.tsx';
 
 type Wrap = OutputOf<'account.wraps'>[number];
 
@@ -111,13 +113,7 @@ function AddPanel(props: {
   accountName: string;
 }) {
   const { step, onStep, onAdded, accountName } = props;
-  if (!supportsPasskeys()) {
-    return (
-      <Notice tone="wait">
-        <p>{t('public.passkey.unsupported')}</p>
-      </Notice>
-    );
-  }
+  if (!supportsPasskeys()) return <PasskeyTrouble trouble="unsupported" />;
   return (
     <Panel title={t('account.passkeys.add')}>
       {step === 'no' ? (
@@ -169,20 +165,12 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
         value={label}
         onInput={setLabel}
         lengthMax={80}
-        problems={isMissing ? [{ field: 'passkey-label', text: t('account.passkeys.label.missing') }] : []}
+        problems={fieldErrorIf(isMissing, 'passkey-label', t('account.passkeys.label.missing'))}
       />
       <ErrorMessage error={add.error} />
-      {trouble === undefined ? null : (
-        <Notice tone="wait">
-          <p>{t(`public.passkey.${trouble}`)}</p>
-        </Notice>
-      )}
+      <PasskeyTrouble trouble={trouble} />
       <p role="status">{isAdded ? t('account.passkeys.added') : ''}</p>
-      <div class="actions">
-        <Button type="submit" isBusy={add.isRunning}>
-          {t('account.passkeys.add')}
-        </Button>
-      </div>
+      <SubmitRow label={t('account.passkeys.add')} isBusy={add.isRunning} />
     </Form>
   );
 }

@@ -7,6 +7,7 @@ import {
   Loading,
   Notice,
   PageLayout,
+  SubmitRow,
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -75,23 +76,16 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
   }
   return (
     <Form onSubmit={submit} problems={problems}>
-      <PassphraseFields
-        values={values}
-        set={(part) => setValues((before) => ({ ...before, ...part }))}
-        problems={problems}
-      />
+      <PassphraseFields values={values} set={(part) => setValues((before) => ({ ...before, ...part }))} />
       {change.isRunning ? <Loading what={t('account.passphrase.working')} /> : null}
       <ErrorMessage error={change.error} />
-      <div class="actions">
-        <Button type="submit" isBusy={change.isRunning}>
-          {t('account.passphrase.action')}
-        </Button>
+      <SubmitRow label={t('account.passphrase.action')} isBusy={change.isRunning}>
         {props.onDone === undefined ? null : (
           <Button kind="quiet" onClick={props.onDone}>
             {t('public.recover.later')}
           </Button>
         )}
-      </div>
+      </SubmitRow>
     </Form>
   );
 }

@@ -2,15 +2,17 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   ErrorMessage,
+  fieldErrorIf,
   Form,
   Loading,
-  Notice,
+  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys, usePasskey } from './webauthn.ts';
+import { PasskeyTrouble } from '../public/passkey-trouble.tsx';
 
 interface ReauthenticateProps {
   name: string;
@@ -18,8 +20,11 @@ interface ReauthenticateProps {
   onConfirmed: () => void;
 }
 
-/** What was typed, and what came of it. */
-function useReauthentication(props: ReauthenticateProps) {
+/**
+ * Asks for a credential again before credentials are changed or shown, because an open window proves nothing.
+ * `name` is the account name, if known.
+ */
+export function Reauthenticate(props: ReauthenticateProps) {
   const [typed, setName] = useState('');
   // It may become known after the form is shown.
   const name = props.name || typed;
@@ -34,38 +39,16 @@ function useReauthentication(props: ReauthenticateProps) {
   };
   const submit = async (): Promise<void> => {
     const isMissing = passphrase === '' || name.trim() === '';
-    setProblems(isMissing ? [{ field: 'current', text: t('account.confirm.missing') }] : []);
+    setProblems(fieldErrorIf(isMissing, 'current', t('account.confirm.missing')));
     if (!isMissing) settle(await confirm.run({ kind: 'passphrase', name, passphrase }));
   };
   const byPasskey = async (): Promise<void> => {
     setProblems([]);
     await passkey.ask(async (prf) => settle(await confirm.run({ kind: 'passkey', prf })));
   };
-  const error = confirm.error ?? passkey.error;
-  const isRunning = confirm.isRunning;
-  return {
-    name,
-    setName,
-    passphrase,
-    setPassphrase,
-    problems,
-    trouble: passkey.trouble,
-    error,
-    isRunning,
-    submit,
-    byPasskey,
-  };
-}
-
-/**
- * Asks for a credential again before credentials are changed or shown, because an open window proves nothing.
- * `name` is the account name, if known.
- */
-export function Reauthenticate(props: ReauthenticateProps) {
-  const asked = useReauthentication(props);
-  const { name, setName, passphrase, setPassphrase, problems, trouble, error, isRunning } = asked;
+  const { isRunning } = confirm;
   return (
-    <Form onSubmit={asked.submit} problems={problems}>
+    <Form onSubmit={submit} problems={problems}>
       <p>{props.why}</p>
       {props.name === '' ? (
         <TextField
@@ -83,26 +66,18 @@ export function Reauthenticate(props: ReauthenticateProps) {
         value={passphrase}
         onInput={setPassphrase}
         autocomplete="current-password"
-        problems={problems}
         lengthMax={256}
       />
       {isRunning ? <Loading what={t('account.confirm.working')} /> : null}
-      <ErrorMessage error={error} />
-      {trouble === undefined ? null : (
-        <Notice tone="wait">
-          <p>{t(`public.passkey.${trouble}`)}</p>
-        </Notice>
-      )}
-      <div class="actions">
-        <Button type="submit" isBusy={isRunning}>
-          {t('account.confirm.action')}
-        </Button>
+      <ErrorMessage error={confirm.error ?? passkey.error} />
+      <PasskeyTrouble trouble={passkey.trouble} />
+      <SubmitRow label={t('account.confirm.action')} isBusy={isRunning}>
         {supportsPasskeys() ? (
-          <Button kind="secondary" isBusy={isRunning} onClick={() => void asked.byPasskey()}>
+          <Button kind="secondary" isBusy={isRunning} onClick={() => void byPasskey()}>
             {t('account.confirm.passkey')}
           </Button>
         ) : null}
-      </div>
+      </SubmitRow>
     </Form>
   );
 }

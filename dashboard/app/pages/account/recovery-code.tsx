@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import {
-  Button,
   ErrorMessage,
   FocusOnMount,
   Form,
@@ -8,6 +7,7 @@ import {
   Notice,
   PageLayout,
   Panel,
+  SubmitRow,
   TextField,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -83,11 +83,11 @@ function Practice() {
             </Notice>
           )}
         </div>
-        <div class="actions">
-          <Button type="submit" kind="secondary" isBusy={practise.isRunning}>
-            {t('account.recovery.practise.action')}
-          </Button>
-        </div>
+        <SubmitRow
+          label={t('account.recovery.practise.action')}
+          kind="secondary"
+          isBusy={practise.isRunning}
+        />
       </Form>
     </Panel>
   );

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
+  fieldErrorIf,
   FocusOnMount,
   Form,
   Link,
@@ -8,6 +9,7 @@ import {
   Notice,
   PageLayout,
   ProgressBar,
+  SubmitRow,
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -102,7 +104,7 @@ function PassphraseForm(props: {
   };
   const { error, step } = replace;
   const isReused = error?.facts['what'] === 'passphrase-used';
-  const shown = isReused ? [{ field: 'new-passphrase', text: t('keys.passphrase.used') }] : [];
+  const shown = fieldErrorIf(isReused, 'new-passphrase', t('keys.passphrase.used'));
   const all = problems.length > 0 ? problems : shown;
   const working =
     step === undefined
@@ -110,11 +112,7 @@ function PassphraseForm(props: {
       : t('keys.working.patients', { done: step.done, total: step.total });
   return (
     <Form onSubmit={submit} problems={all}>
-      <PassphraseFields
-        values={values}
-        set={(part) => setValues((before) => ({ ...before, ...part }))}
-        problems={all}
-      />
+      <PassphraseFields values={values} set={(part) => setValues((before) => ({ ...before, ...part }))} />
       {replace.isRunning ? <ProgressBar step={step} label={working} /> : null}
       {error === undefined || isReused ? null : (
         <div role="alert">
@@ -126,11 +124,7 @@ function PassphraseForm(props: {
           </Notice>
         </div>
       )}
-      <div class="actions">
-        <Button type="submit" isBusy={replace.isRunning}>
-          {t('keys.action')}
-        </Button>
-      </div>
+      <SubmitRow label={t('keys.action')} isBusy={replace.isRunning} />
     </Form>
   );
 }

@@ -1,15 +1,16 @@
 import { useState } from 'preact/hooks';
 import {
-  Button,
   CommitStatus,
   EmptyState,
   ErrorMessage,
+  fieldErrorIf,
   FocusOnMount,
   Form,
   Link,
   Notice,
   PageLayout,
   RadiosField,
+  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -94,7 +95,7 @@ function Choice({
     );
   }
   const submit = (): void => {
-    setProblems(doctor === undefined ? [{ field: 'doctor', text: t('administrator.assign.missing') }] : []);
+    setProblems(fieldErrorIf(doctor === undefined, 'doctor', t('administrator.assign.missing')));
     if (doctor === undefined) return;
     void act.run({ patient: detail.id, doctor }).then((done) => {
       if (done === undefined) return;
@@ -113,14 +114,10 @@ function Choice({
           </Notice>
         </FocusOnMount>
       )}
-      <DoctorFields free={free} doctor={doctor} onChoose={setDoctor} problems={problems} />
+      <DoctorFields free={free} doctor={doctor} onChoose={setDoctor} />
       <ErrorMessage error={act.error} />
       <p class="soft">{t('administrator.assign.consent')}</p>
-      <div class="actions">
-        <Button type="submit" isBusy={act.isRunning}>
-          {t('administrator.assign.submit')}
-        </Button>
-      </div>
+      <SubmitRow label={t('administrator.assign.submit')} isBusy={act.isRunning} />
     </Form>
   );
 }
@@ -129,9 +126,8 @@ function DoctorFields(props: {
   free: readonly Doctor[];
   doctor: string | undefined;
   onChoose: (doctor: string) => void;
-  problems: readonly FieldError[];
 }) {
-  const { free, doctor, problems } = props;
+  const { free, doctor } = props;
   const [text, setText] = useState('');
   const about = ({ profile, home }: Doctor): string =>
     listText(
@@ -164,7 +160,6 @@ function DoctorFields(props: {
         label={t('shell.role.doctor')}
         value={doctor}
         onChange={props.onChoose}
-        problems={problems}
         choices={shown
           .filter((one, at) => at < SHOWN_MAX || one.id === doctor)
           .map((one) => ({ value: one.id, label: actorLabel(one), hint: about(one) }))}

@@ -7,6 +7,7 @@ import {
   Notice,
   Panel,
   ProgressBar,
+  SubmitRow,
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -82,11 +83,7 @@ export function DuplicateCheck({
           {action.isRunning ? (
             <ProgressBar step={action.step} label={t('administrator.move.looking')} />
           ) : null}
-          <div class="actions">
-            <Button type="submit" kind="secondary" isBusy={action.isRunning}>
-              {t('administrator.move.look')}
-            </Button>
-          </div>
+          <SubmitRow label={t('administrator.move.look')} kind="secondary" isBusy={action.isRunning} />
         </Form>
         {found === undefined ? null : <Answer found={found} isMove={onUnavailable !== undefined} />}
         {action.error === undefined ? null : (

@@ -1,12 +1,13 @@
 import { useState } from 'preact/hooks';
 import {
-  Button,
+  bindFields,
   DateField,
   ErrorMessage,
   fieldErrorIf,
   Form,
   Panel,
   SelectField,
+  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -72,6 +73,12 @@ export function ProposeGuardian({
     until: dayAfter(365),
   });
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
+  const set = (part: Partial<Proposal>): void => setValues({ ...values, ...part });
+  const bind = bindFields(values, set);
+  const options = patients
+    .map((one) => ({ value: one.id, label: actorLabel({ ...one, role: 'patient' }) }))
+    .toSorted((a, b) => a.label.localeCompare(b.label));
+  const none = { value: '', label: t('ties.guardian.office.choose') };
   const sign = async (): Promise<void> => {
     const untilMs = Date.parse(values.until);
     const done = await act.run({
@@ -93,72 +100,38 @@ export function ProposeGuardian({
     <Panel title={t('ties.guardian.office.propose')}>
       <p class="soft">{t('ties.guardian.office.propose.text')}</p>
       <Form onSubmit={submit} problems={problems}>
-        <Fields
-          values={values}
-          set={(part) => setValues({ ...values, ...part })}
-          {...{ patients, problems }}
+        <SelectField
+          name="patient"
+          label={t('ties.guardian.office.patient')}
+          value={values.patient}
+          onChange={(patient) => set({ patient })}
+          options={[none, ...options]}
+        />
+        <SelectField
+          name="guardian"
+          label={t('ties.guardian.office.guardian')}
+          value={values.chosen}
+          onChange={(chosen) => set({ chosen })}
+          options={[none, ...options, { value: ELSEWHERE, label: t('ties.guardian.office.elsewhere') }]}
+        />
+        {values.chosen === ELSEWHERE ? (
+          <TextField
+            {...bind('number')}
+            label={t('ties.guardian.office.number')}
+            hint={t('ties.guardian.office.number.hint')}
+            lengthMax={SCANNED_LENGTH_MAX}
+          />
+        ) : null}
+        <DateField
+          {...bind('until')}
+          label={t('ties.guardian.office.until')}
+          hint={t('ties.guardian.office.until.hint')}
+          min={dayAfter(1)}
+          max={dayAfter(DAYS_MAX)}
         />
         <ErrorMessage error={act.error} />
-        <div class="actions">
-          <Button type="submit" isBusy={act.isRunning}>
-            {t('ties.guardian.office.submit')}
-          </Button>
-        </div>
+        <SubmitRow label={t('ties.guardian.office.submit')} isBusy={act.isRunning} />
       </Form>
     </Panel>
-  );
-}
-
-function Fields(props: {
-  values: Proposal;
-  set: (part: Partial<Proposal>) => void;
-  patients: Patients;
-  problems: readonly FieldError[];
-}) {
-  const { values, set, patients, problems } = props;
-  const options = patients
-    .map((one) => ({ value: one.id, label: actorLabel({ ...one, role: 'patient' }) }))
-    .toSorted((a, b) => a.label.localeCompare(b.label));
-  const none = { value: '', label: t('ties.guardian.office.choose') };
-  return (
-    <>
-      <SelectField
-        name="patient"
-        label={t('ties.guardian.office.patient')}
-        value={values.patient}
-        onChange={(patient) => set({ patient })}
-        options={[none, ...options]}
-        problems={problems}
-      />
-      <SelectField
-        name="guardian"
-        label={t('ties.guardian.office.guardian')}
-        value={values.chosen}
-        onChange={(chosen) => set({ chosen })}
-        options={[none, ...options, { value: ELSEWHERE, label: t('ties.guardian.office.elsewhere') }]}
-        problems={problems}
-      />
-      {values.chosen === ELSEWHERE ? (
-        <TextField
-          name="number"
-          label={t('ties.guardian.office.number')}
-          hint={t('ties.guardian.office.number.hint')}
-          value={values.number}
-          onInput={(number) => set({ number })}
-          problems={problems}
-          lengthMax={SCANNED_LENGTH_MAX}
-        />
-      ) : null}
-      <DateField
-        name="until"
-        label={t('ties.guardian.office.until')}
-        hint={t('ties.guardian.office.until.hint')}
-        value={values.until}
-        onInput={(until) => set({ until })}
-        min={dayAfter(1)}
-        max={dayAfter(DAYS_MAX)}
-        problems={problems}
-      />
-    </>
   );
 }

@@ -3,6 +3,7 @@ import {
   Button,
   CommitStatus,
   ErrorMessage,
+  fieldErrorIf,
   FileField,
   FocusOnMount,
   Literal,
@@ -64,9 +65,7 @@ function Start({ onStarted }: { onStarted: () => void }) {
         label={t('administrator.recovery.file')}
         hint={t('administrator.recovery.file.hint')}
         accept=".json,application/json"
-        problems={
-          isTooLarge ? [{ field: 'recovery-file', text: t('administrator.recovery.file.large') }] : []
-        }
+        problems={fieldErrorIf(isTooLarge, 'recovery-file', t('administrator.recovery.file.large'))}
         onChoose={(files) => void choose(files)}
       />
       <ErrorMessage error={read.error} />

@@ -1,7 +1,6 @@
 import '../common/common.css';
 import { useState } from 'preact/hooks';
 import {
-  Button,
   CommitStatus,
   ErrorMessage,
   fieldErrorIf,
@@ -12,6 +11,7 @@ import {
   PageLayout,
   Panel,
   RadiosField,
+  SubmitRow,
   SummaryList,
   TextArea,
   type FieldError,
@@ -180,71 +180,42 @@ function VoteForm({
         {isDecidedByMe ? t('administrator.decide.given') : null}
       </p>
       <Form onSubmit={submit} problems={problems}>
-        <Fields
-          choice={choice}
-          onChoose={setChoice}
-          reason={reason}
-          onReason={setReason}
-          problems={problems}
-          isDecidedByMe={isDecidedByMe}
+        <RadiosField
+          name="choice"
+          label={t('administrator.decide.choice')}
+          value={choice}
+          onChange={setChoice}
+          choices={[
+            {
+              value: 'approve',
+              label: t('administrator.decide.approve'),
+              hint: t('administrator.decide.approve.hint'),
+              disabled: isDecidedByMe,
+            },
+            {
+              value: 'refuse',
+              label: t('administrator.decide.refuse'),
+              hint: t('administrator.decide.refuse.hint'),
+            },
+          ]}
         />
+        {choice === 'refuse' ? (
+          <TextArea
+            name="reason"
+            label={t('administrator.decide.reason')}
+            hint={t('administrator.decide.reason.hint')}
+            value={reason}
+            onInput={setReason}
+            lengthMax={REASON_LENGTH_MAX}
+          />
+        ) : null}
         <ErrorMessage error={act.error} />
-        <div class="actions">
-          <Button
-            type="submit"
-            kind={choice === 'refuse' ? 'danger' : 'primary'}
-            isBusy={act.isRunning || duplicateCheck?.action.isRunning === true}
-          >
-            {t('administrator.decide.submit')}
-          </Button>
-        </div>
+        <SubmitRow
+          label={t('administrator.decide.submit')}
+          kind={choice === 'refuse' ? 'danger' : 'primary'}
+          isBusy={act.isRunning || duplicateCheck?.action.isRunning === true}
+        />
       </Form>
     </Panel>
-  );
-}
-
-function Fields(props: {
-  choice: Choice | undefined;
-  onChoose: (choice: Choice) => void;
-  reason: string;
-  onReason: (reason: string) => void;
-  problems: readonly FieldError[];
-  isDecidedByMe: boolean;
-}) {
-  const { choice, reason, problems } = props;
-  return (
-    <>
-      <RadiosField
-        name="choice"
-        label={t('administrator.decide.choice')}
-        value={choice}
-        onChange={props.onChoose}
-        problems={problems}
-        choices={[
-          {
-            value: 'approve',
-            label: t('administrator.decide.approve'),
-            hint: t('administrator.decide.approve.hint'),
-            disabled: props.isDecidedByMe,
-          },
-          {
-            value: 'refuse',
-            label: t('administrator.decide.refuse'),
-            hint: t('administrator.decide.refuse.hint'),
-          },
-        ]}
-      />
-      {choice === 'refuse' ? (
-        <TextArea
-          name="reason"
-          label={t('administrator.decide.reason')}
-          hint={t('administrator.decide.reason.hint')}
-          value={reason}
-          onInput={props.onReason}
-          problems={problems}
-          lengthMax={REASON_LENGTH_MAX}
-        />
-      ) : null}
-    </>
   );
 }

@@ -1,12 +1,5 @@
 import { useState } from 'preact/hooks';
-import {
-  DownloadButton,
-  ErrorMessage,
-  PageLayout,
-  Panel,
-  ProgressBar,
-  TextField,
-} from '../../design/index.ts';
+import { DownloadButton, PageLayout, Panel, TextField } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
@@ -15,6 +8,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { takeStashedFilterForm, toEventFilter } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { EventCount } from './event-count.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 type Made = OutputOf<'auditor.export'>;
 type Wanted = InputOf<'auditor.export'>;
@@ -73,8 +67,7 @@ export function Page() {
           </DownloadButton>
         </div>
       </Panel>
-      {make.isRunning ? <ProgressBar step={make.step} label={t('auditor.export.making')} /> : null}
-      <ErrorMessage error={make.error} />
+      <ActionStatus of={make} working={t('auditor.export.making')} />
       {made === undefined ? null : (
         <p role="status">
           {t('auditor.export.made', { name: made.name, count: made.count, height: made.height })}

@@ -1,5 +1,12 @@
 import '../common/common.css';
-import { CheckboxesField, DateField, RadiosField, SelectField, TextField } from '../../design/index.ts';
+import {
+  bindFields,
+  CheckboxesField,
+  DateField,
+  RadiosField,
+  SelectField,
+  TextField,
+} from '../../design/index.ts';
 import { networkStatus } from '../../state/network.ts';
 import { t } from '../../i18n/translate.ts';
 import { FILTER_GROUPS, type FilterForm } from './filter.ts';
@@ -10,6 +17,7 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
   const { form } = props;
   const institutions = (networkStatus.value?.validators ?? []).map(({ name }) => name).toSorted();
   const set = (part: Partial<FilterForm>): void => props.onChange({ ...form, ...part });
+  const bind = bindFields(form, set);
   return (
     <>
       <div class="filters" role="search">
@@ -30,13 +38,8 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
             ...institutions.map((name) => ({ value: name, label: name })),
           ]}
         />
-        <DateField
-          name="from"
-          label={t('auditor.filter.from')}
-          value={form.from}
-          onInput={(from) => set({ from })}
-        />
-        <DateField name="to" label={t('auditor.filter.to')} value={form.to} onInput={(to) => set({ to })} />
+        <DateField {...bind('from')} label={t('auditor.filter.from')} />
+        <DateField {...bind('to')} label={t('auditor.filter.to')} />
       </div>
       <TextField
         name="concerning"

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { ComponentChildren } from 'preact';
-import { Button, DraftNotice, ErrorSummary, type ButtonKind, type FieldError } from '../../design/index.ts';
+import { DraftNotice, Form, SubmitRow, type ButtonKind, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
@@ -25,7 +25,7 @@ interface DraftFormProps<N extends CallName, V extends DraftValues> {
   working: string;
   /** Beside that button. */
   more?: ComponentChildren;
-  children: (problems: readonly FieldError[]) => ComponentChildren;
+  children: ComponentChildren;
 }
 
 /**
@@ -37,8 +37,7 @@ export function DraftForm<N extends CallName, V extends DraftValues>(props: Draf
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const send = useAction(props.call);
   const draft = useDraft(props.draft, props.typed, restore);
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const found = props.check();
     setProblems(found);
     if (found.length > 0) return;
@@ -53,17 +52,13 @@ export function DraftForm<N extends CallName, V extends DraftValues>(props: Draf
     draft.drop();
   };
   return (
-    <form noValidate onSubmit={(event) => void submit(event)}>
-      <ErrorSummary problems={problems} />
+    <Form isCompact onSubmit={submit} problems={problems}>
       <DraftNotice restored={draft.restored} onDiscard={discard} />
-      {props.children(problems)}
+      {props.children}
       <ActionStatus of={send} working={props.working} />
-      <div class="actions">
-        <Button type="submit" kind={props.kind ?? 'primary'} isBusy={send.isRunning}>
-          {props.action}
-        </Button>
+      <SubmitRow label={props.action} kind={props.kind ?? 'primary'} isBusy={send.isRunning}>
         {props.more}
-      </div>
-    </form>
+      </SubmitRow>
+    </Form>
   );
 }

@@ -1,19 +1,12 @@
 import './common.css';
 import { useRef, useState } from 'preact/hooks';
-import {
-  Button,
-  EmptyState,
-  ErrorMessage,
-  Literal,
-  Panel,
-  ProgressBar,
-  type FieldError,
-} from '../../design/index.ts';
+import { Button, EmptyState, Literal, Panel, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { IdentityFields, missingIdentityErrors, type IdentityValues } from './identity-fields.tsx';
+import { ActionStatus } from './action-status.tsx';
 
 /** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
 export function PatientSearch({ onFound }: { onFound: (patient: { id: string; name: string }) => void }) {
@@ -68,10 +61,7 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
               {t('doctor.find.action')}
             </Button>
           </div>
-          {findPatient.isRunning ? (
-            <ProgressBar step={findPatient.step} label={t('doctor.find.looking')} />
-          ) : null}
-          <ErrorMessage error={findPatient.error} />
+          <ActionStatus of={findPatient} working={t('doctor.find.looking')} />
           {answer === undefined ? null : <Answer answer={answer} name={name} onFound={onFound} />}
         </div>
       </Panel>

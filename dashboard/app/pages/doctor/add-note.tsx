@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CommitStatus,
+  fieldErrorIf,
   Link,
   Notice,
   PageLayout,
@@ -51,8 +52,8 @@ function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written
   const [title, setTitle] = useState('');
   const [text, setText] = useState('');
   const check = (): FieldError[] => [
-    ...(title.trim() === '' ? [{ field: 'note-title', text: t('doctor.note.name.missing') }] : []),
-    ...(text.trim() === '' ? [{ field: 'note-text', text: t('doctor.note.text.missing') }] : []),
+    ...fieldErrorIf(title.trim() === '', 'note-title', t('doctor.note.name.missing')),
+    ...fieldErrorIf(text.trim() === '', 'note-text', t('doctor.note.text.missing')),
   ];
   return (
     <DraftForm
@@ -74,27 +75,21 @@ function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written
         </Button>
       }
     >
-      {(problems) => (
-        <>
-          <TextField
-            name="note-title"
-            label={t('doctor.note.name')}
-            value={title}
-            onInput={setTitle}
-            problems={problems}
-            lengthMax={120}
-          />
-          <TextArea
-            name="note-text"
-            label={t('doctor.note.text')}
-            value={text}
-            onInput={setText}
-            rows={10}
-            problems={problems}
-            lengthMax={20_000}
-          />
-        </>
-      )}
+      <TextField
+        name="note-title"
+        label={t('doctor.note.name')}
+        value={title}
+        onInput={setTitle}
+        lengthMax={120}
+      />
+      <TextArea
+        name="note-text"
+        label={t('doctor.note.text')}
+        value={text}
+        onInput={setText}
+        rows={10}
+        lengthMax={20_000}
+      />
     </DraftForm>
   );
 }

@@ -2,6 +2,7 @@ import { useMemo, useState } from 'preact/hooks';
 import {
   CommitStatus,
   EmptyState,
+  fieldErrorIf,
   FormWizard,
   Link,
   Literal,
@@ -112,15 +113,12 @@ function Wizard({
 function patientStep(patients: readonly PatientRow[]): WizardStep<Values> {
   const textOf = ({ person, id }: PatientRow): string => patientNameText(person, id);
   return {
-    id: 'patient',
     title: t('doctor.delegate.patient'),
-    check: ({ patient }) =>
-      patient === '' ? [{ field: 'patient', text: t('doctor.delegate.patient.missing') }] : [],
-    fields: ({ patient }, set, problems) => (
+    check: ({ patient }) => fieldErrorIf(patient === '', 'patient', t('doctor.delegate.patient.missing')),
+    fields: ({ values: { patient }, set }) => (
       <SelectField
         name="patient"
         label={t('doctor.column.patient')}
-        problems={problems}
         value={patient}
         onChange={(next) => set({ patient: next })}
         options={[

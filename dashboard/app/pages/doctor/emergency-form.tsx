@@ -1,13 +1,15 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  ErrorSummary,
+  fieldErrorIf,
   FocusOnMount as Focused,
+  Form,
   Literal,
   Notice,
   Panel,
   RadiosField,
   SelectField,
+  SubmitRow,
   SummaryList,
   TextArea,
   type FieldError,
@@ -81,9 +83,9 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
 
 function problemsOf({ patient, reason, text }: Values): FieldError[] {
   return [
-    ...(patient === '' ? [{ field: 'patient', text: t('doctor.request.patient.wrong') }] : []),
-    ...(reason === undefined ? [{ field: 'reason', text: t('doctor.emergency.reason.missing') }] : []),
-    ...(text.trim().length < 10 ? [{ field: 'text', text: t('doctor.emergency.text.missing') }] : []),
+    ...fieldErrorIf(patient === '', 'patient', t('doctor.request.patient.wrong')),
+    ...fieldErrorIf(reason === undefined, 'reason', t('doctor.emergency.reason.missing')),
+    ...fieldErrorIf(text.trim().length < 10, 'text', t('doctor.emergency.text.missing')),
   ];
 }
 
@@ -102,8 +104,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
     setProblems((now) => now.filter(({ field }) => !(field in part)));
     onChange({ ...values, ...part });
   };
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const found = problemsOf(values);
     setProblems(found);
     setAbsent(false);
@@ -114,8 +115,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
     setAbsent(availability?.isShared === false);
   };
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
-      <ErrorSummary problems={problems} />
+    <Form onSubmit={submit} problems={problems}>
       {isAbsent ? (
         <Notice tone="halt" title={t('doctor.emergency.absent')}>
           <p>{t('doctor.emergency.absent.text')}</p>
@@ -124,7 +124,6 @@ function Questions({ values, onChange, onChecked }: Asked) {
       <PatientPicker
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}
-        problems={problems}
         naming={{ value: values.name, onInput: (name) => set({ name }), hint }}
       />
       <RadiosField
@@ -133,7 +132,6 @@ function Questions({ values, onChange, onChecked }: Asked) {
         value={values.reason}
         onChange={(reason) => set({ reason })}
         choices={REASONS.map((value) => ({ value, label: reasonText(value) }))}
-        problems={problems}
       />
       <TextArea
         name="text"
@@ -141,7 +139,6 @@ function Questions({ values, onChange, onChecked }: Asked) {
         hint={t('doctor.emergency.text.hint')}
         value={values.text}
         onInput={(text) => set({ text })}
-        problems={problems}
         lengthMax={1800}
       />
       <SelectField
@@ -155,12 +152,8 @@ function Questions({ values, onChange, onChecked }: Asked) {
         }))}
       />
       <ActionStatus of={checkAvailability} />
-      <div class="actions">
-        <Button type="submit" isBusy={checkAvailability.isRunning}>
-          {t('design.continue')}
-        </Button>
-      </div>
-    </form>
+      <SubmitRow label={t('design.continue')} isBusy={checkAvailability.isRunning} />
+    </Form>
   );
 }
 

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import {
   CommitStatus,
   EmptyState,
+  fieldErrorIf,
   Link,
   Notice,
   PageLayout,
@@ -69,8 +70,8 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
   const [message, setMessage] = useState('');
   if (props.asked.length === 0) return <EmptyState title={t('doctor.request.nobody')} />;
   const check = (): FieldError[] => [
-    ...(to === undefined ? [{ field: 'to', text: t('doctor.request.to.missing') }] : []),
-    ...(message.trim() === '' ? [{ field: 'message', text: t('doctor.request.message.missing') }] : []),
+    ...fieldErrorIf(to === undefined, 'to', t('doctor.request.to.missing')),
+    ...fieldErrorIf(message.trim() === '', 'message', t('doctor.request.message.missing')),
   ];
   return (
     <DraftForm
@@ -84,34 +85,28 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
       action={t('doctor.request.action')}
       working={t('design.commit.waiting')}
     >
-      {(problems) => (
-        <>
-          <RadiosField
-            name="to"
-            label={t('doctor.request.to')}
-            value={to}
-            onChange={setTo}
-            problems={problems}
-            choices={props.asked.map(({ id, name, kind, home, speciality }) => ({
-              value: id,
-              label:
-                kind === 'patient'
-                  ? t('doctor.request.to.patient', { home })
-                  : t('doctor.request.to.doctor', { name: personNameText(name, id), home }),
-              ...(speciality === '' ? {} : { hint: currentLocale().speciality(speciality) }),
-            }))}
-          />
-          <TextArea
-            name="message"
-            label={t('doctor.request.message')}
-            hint={t('doctor.request.message.hint')}
-            value={message}
-            onInput={setMessage}
-            problems={problems}
-            lengthMax={2000}
-          />
-        </>
-      )}
+      <RadiosField
+        name="to"
+        label={t('doctor.request.to')}
+        value={to}
+        onChange={setTo}
+        choices={props.asked.map(({ id, name, kind, home, speciality }) => ({
+          value: id,
+          label:
+            kind === 'patient'
+              ? t('doctor.request.to.patient', { home })
+              : t('doctor.request.to.doctor', { name: personNameText(name, id), home }),
+          ...(speciality === '' ? {} : { hint: currentLocale().speciality(speciality) }),
+        }))}
+      />
+      <TextArea
+        name="message"
+        label={t('doctor.request.message')}
+        hint={t('doctor.request.message.hint')}
+        value={message}
+        onInput={setMessage}
+        lengthMax={2000}
+      />
     </DraftForm>
   );
 }

@@ -1,6 +1,6 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Button, Literal, TextField, type FieldError } from '../../design/index.ts';
+import { Button, Literal, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -17,11 +17,10 @@ const SHOWN_MAX = 6;
 export function PatientPicker(props: {
   patient: string;
   onChange: (patient: string) => void;
-  problems?: readonly FieldError[];
   /** The field below a card of somebody whose name is not known. */
   naming: { value: string; onInput: (name: string) => void; hint: string };
 }) {
-  const { patient, onChange, problems = [] } = props;
+  const { patient, onChange } = props;
   const state = useCall('doctor.known-patients', undefined);
   const [text, setText] = useState(patient);
   const known = state.kind === 'ready' ? state.value : [];
@@ -41,7 +40,6 @@ export function PatientPicker(props: {
           setText(next);
           onChange(parseAccountNumber(next));
         }}
-        problems={problems}
         lengthMax={SCANNED_LENGTH_MAX}
       />
       {patient !== '' && chosen === undefined && state.kind !== 'loading' ? (

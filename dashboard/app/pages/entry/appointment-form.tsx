@@ -1,5 +1,12 @@
 import { useState } from 'preact/hooks';
-import { DateField, TextArea, TextField, type FieldError } from '../../design/index.ts';
+import {
+  bindFields,
+  DateField,
+  fieldErrorIf,
+  TextArea,
+  TextField,
+  type FieldError,
+} from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
@@ -54,10 +61,8 @@ function problemsOf({ what, start, minutes }: Typed, before: string): FieldError
   // What has taken place can still be put right.
   const isAhead = startMs > Date.now() || start === before;
   return [
-    ...(what.trim() === '' ? [{ field: 'what', text: t('entry.appointment.what.missing') }] : []),
-    ...(Number.isNaN(startMs) || !isAhead
-      ? [{ field: 'start', text: t('entry.appointment.start.wrong') }]
-      : []),
+    ...fieldErrorIf(what.trim() === '', 'what', t('entry.appointment.what.missing')),
+    ...fieldErrorIf(Number.isNaN(startMs) || !isAhead, 'start', t('entry.appointment.start.wrong')),
     ...(Number.isInteger(length) && length > 0 && length <= MINUTES_MAX
       ? []
       : [{ field: 'minutes', text: t('entry.appointment.minutes.wrong') }]),
@@ -72,6 +77,7 @@ function Form({
   onWritten,
 }: AppointmentFormProps & { initial: Typed; stored?: string }) {
   const [typed, setTyped] = useState(initial);
+  const bind = bindFields(typed, (part) => setTyped((before) => ({ ...before, ...part })));
   const isTyped = Object.entries(initial).some(([field, text]) => typed[field as keyof Typed] !== text);
   const input = () => {
     const isMoved = stored === undefined || typed.start !== initial.start;
@@ -90,78 +96,30 @@ function Form({
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >
-      {(problems) => (
-        <Fields
-          typed={typed}
-          set={(part) => setTyped((before) => ({ ...before, ...part }))}
-          problems={problems}
-        />
-      )}
-    </DraftForm>
-  );
-}
-
-function Fields(props: {
-  typed: Typed;
-  set: (part: Partial<Typed>) => void;
-  problems: readonly FieldError[];
-}) {
-  const { typed, set, problems } = props;
-  return (
-    <>
       <TextField
-        name="what"
+        {...bind('what')}
         label={t('entry.appointment.what')}
         hint={t('entry.appointment.what.hint')}
-        value={typed.what}
-        onInput={(what) => set({ what })}
-        problems={problems}
         lengthMax={200}
       />
-      <DateField
-        name="start"
-        label={t('entry.appointment.start')}
-        value={typed.start}
-        onInput={(start) => set({ start })}
-        problems={problems}
-        withTime
-      />
+      <DateField {...bind('start')} label={t('entry.appointment.start')} withTime />
       <TextField
-        name="minutes"
+        {...bind('minutes')}
         label={t('entry.appointment.minutes')}
-        value={typed.minutes}
-        onInput={(minutes) => set({ minutes })}
-        problems={problems}
         inputMode="numeric"
         width="short"
         lengthMax={4}
       />
-      <TextField
-        name="who"
-        label={t('entry.appointment.who')}
-        value={typed.who}
-        onInput={(who) => set({ who })}
-        isOptional
-        lengthMax={200}
-      />
-      <TextField
-        name="place"
-        label={t('entry.appointment.place')}
-        value={typed.place}
-        onInput={(place) => set({ place })}
-        isOptional
-        lengthMax={200}
-      />
+      <TextField {...bind('who')} label={t('entry.appointment.who')} isOptional lengthMax={200} />
+      <TextField {...bind('place')} label={t('entry.appointment.place')} isOptional lengthMax={200} />
       <TextArea
-        name="note"
+        {...bind('note')}
         label={t('entry.appointment.note')}
         hint={t('entry.appointment.note.hint')}
-        value={typed.note}
-        onInput={(note) => set({ note })}
         rows={3}
         isOptional
         lengthMax={1000}
       />
-    </>
+    </DraftForm>
   );
 }

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import {
+  bindFields,
   CheckboxesField,
   CommitStatus,
   Link,
@@ -137,14 +138,10 @@ function Form(props: { locator: EntryLocator; initial: Entry; onWritten: (writte
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >
-      {(problems) => (
-        <>
-          {entry.isNone ? null : <Fields entry={entry} set={set} problems={problems} />}
-          {locator.record === '' && !isTyped ? (
-            <NoneKnown patient={locator.patient} entry={entry} set={set} />
-          ) : null}
-        </>
-      )}
+      {entry.isNone ? null : <Fields entry={entry} set={set} />}
+      {locator.record === '' && !isTyped ? (
+        <NoneKnown patient={locator.patient} entry={entry} set={set} />
+      ) : null}
     </DraftForm>
   );
 }
@@ -166,31 +163,23 @@ function NoneKnown(props: { patient: string; entry: Entry; set: (part: Partial<E
   );
 }
 
-function Fields(props: {
-  entry: Entry;
-  set: (part: Partial<Entry>) => void;
-  problems: readonly FieldError[];
-}) {
-  const { entry, set, problems } = props;
+function Fields(props: { entry: Entry; set: (part: Partial<Entry>) => void }) {
+  const { entry, set } = props;
+  const bind = bindFields(entry, set);
   const { kind } = entry;
   return (
     <>
       <TextField
-        name="name"
+        {...bind('name')}
         label={t(`entry.${kind}.name`)}
         hint={t(`entry.${kind}.name.hint`)}
-        value={entry.name}
-        onInput={(name) => set({ name })}
-        problems={problems}
         lengthMax={200}
       />
       {kind === 'condition' ? null : (
         <TextField
-          name="detail"
+          {...bind('detail')}
           label={t(`entry.${kind}.detail`)}
           hint={t(`entry.${kind}.detail.hint`)}
-          value={entry.detail}
-          onInput={(detail) => set({ detail })}
           isOptional
           lengthMax={400}
         />
@@ -208,12 +197,9 @@ function Fields(props: {
         />
       ) : null}
       <TextField
-        name="since"
+        {...bind('since')}
         label={t('entry.since')}
         hint={t('entry.since.hint')}
-        value={entry.since}
-        onInput={(since) => set({ since })}
-        problems={problems}
         width="short"
         isOptional
         lengthMax={10}
@@ -225,15 +211,7 @@ function Fields(props: {
         onChange={(chosen) => set({ isOver: chosen.length > 0 })}
         choices={[{ value: 'over', label: t(`entry.${kind}.over`) }]}
       />
-      <TextArea
-        name="note"
-        label={t('entry.note')}
-        value={entry.note}
-        onInput={(note) => set({ note })}
-        rows={3}
-        isOptional
-        lengthMax={1000}
-      />
+      <TextArea {...bind('note')} label={t('entry.note')} rows={3} isOptional lengthMax={1000} />
     </>
   );
 }

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, Tag, TextArea } from '../../design/index.ts';
+import { Button, fieldErrorIf, Tag, TextArea } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { minuteText } from '../../i18n/format.ts';
@@ -85,7 +85,7 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
       draft={`advice:${grant}`}
       typed={{ text }}
       restore={(typed) => setText(typed.text ?? '')}
-      check={() => (text.trim() === '' ? [{ field, text: t('contact.text.missing') }] : [])}
+      check={() => fieldErrorIf(text.trim() === '', field, t('contact.text.missing'))}
       input={() => ({ grant, text, after })}
       onSent={() => {
         setText('');
@@ -96,18 +96,15 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
       working={t('contact.sending')}
       more={<span role="status">{isSent && text === '' ? t('contact.advice.sent') : null}</span>}
     >
-      {(problems) => (
-        <TextArea
-          name={field}
-          label={t('contact.advice.text', { name })}
-          hint={t('contact.advice.readers')}
-          value={text}
-          onInput={setText}
-          rows={3}
-          problems={problems}
-          lengthMax={LENGTH_MAX}
-        />
-      )}
+      <TextArea
+        name={field}
+        label={t('contact.advice.text', { name })}
+        hint={t('contact.advice.readers')}
+        value={text}
+        onInput={setText}
+        rows={3}
+        lengthMax={LENGTH_MAX}
+      />
     </DraftForm>
   );
 }

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { CommitNotice, TextArea } from '../../design/index.ts';
+import { CommitNotice, fieldErrorIf, TextArea } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 
@@ -28,7 +28,7 @@ export function MessageForm(props: {
         draft={`message:${person}`}
         typed={{ text }}
         restore={(typed) => setText(typed.text ?? '')}
-        check={() => (text.trim() === '' ? [{ field: 'message', text: t('contact.text.missing') }] : [])}
+        check={() => fieldErrorIf(text.trim() === '', 'message', t('contact.text.missing'))}
         input={() => ({ person, text, answers })}
         onSent={(sent) => {
           setText('');
@@ -38,18 +38,15 @@ export function MessageForm(props: {
         action={t('contact.send')}
         working={t('contact.sending')}
       >
-        {(problems) => (
-          <TextArea
-            name="message"
-            label={t('contact.text')}
-            hint={t(`contact.readers.${role}`)}
-            value={text}
-            onInput={type}
-            rows={4}
-            problems={problems}
-            lengthMax={LENGTH_MAX}
-          />
-        )}
+        <TextArea
+          name="message"
+          label={t('contact.text')}
+          hint={t(`contact.readers.${role}`)}
+          value={text}
+          onInput={type}
+          rows={4}
+          lengthMax={LENGTH_MAX}
+        />
       </DraftForm>
       <CommitNotice height={height} what={t('contact.sent')} />
     </>

@@ -1,9 +1,10 @@
 import { useRef, useState } from 'preact/hooks';
 import {
-  Button,
   DateField,
   ErrorSummary,
+  fieldErrorIf,
   FileField,
+  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -49,9 +50,9 @@ export function AddDocument() {
     const found = [
       ...(isGood ? [] : [{ field: 'file', text: t('patient.document.wrong.file') }]),
       ...titles.flatMap((title, i) =>
-        title.trim() === '' ? [{ field: fieldOf(i), text: t('patient.document.wrong.name') }] : [],
+        fieldErrorIf(title.trim() === '', fieldOf(i), t('patient.document.wrong.name')),
       ),
-      ...(date === '' ? [{ field: 'date', text: t('patient.document.wrong.date') }] : []),
+      ...fieldErrorIf(date === '', 'date', t('patient.document.wrong.date')),
     ];
     setProblems(found);
     if (found.length > 0) return;
@@ -80,9 +81,7 @@ export function AddDocument() {
         onInput={setDate}
         problems={problems}
       />
-      <div class="actions">
-        <Button type="submit">{t('patient.document.add')}</Button>
-      </div>
+      <SubmitRow label={t('patient.document.add')} />
       <UploadList />
     </form>
   );

@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks';
 import {
+  bindFields,
   CommitStatus,
   DateField,
   Link,
   Notice,
   SelectField,
   TextField,
-  type FieldError,
 } from '../../design/index.ts';
 import type { WriteResult } from '../../worker/record/write-records.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
@@ -25,7 +25,14 @@ export function AddMeasurement() {
   }));
   const [written, setWritten] = useState<WriteResult>();
   const set = (part: Partial<MeasurementForm>): void => setForm((before) => ({ ...before, ...part }));
+  const edit = (part: Partial<MeasurementForm>): void => {
+    // What was added stands there until something else is typed.
+    setWritten(undefined);
+    set(part);
+  };
+  const bind = bindFields(form, edit);
   const isPressure = form.code === '85354-9';
+  const unit = currentLocale().unit(MANUAL_MEASURES.find(({ code }) => code === form.code)?.unit ?? '');
   const isTyped = form.value !== '' || form.second !== '';
   const restore = ({ code, ...typed }: Partial<Record<keyof MeasurementForm, string>>): void => {
     const measure = MANUAL_MEASURES.find((each) => each.code === code);
@@ -55,17 +62,30 @@ export function AddMeasurement() {
         action={t('patient.reading.add')}
         working={t('design.commit.waiting')}
       >
-        {(problems) => (
-          <Fields
-            form={form}
-            set={(part) => {
-              // What was added stands there until something else is typed.
-              setWritten(undefined);
-              set(part);
-            }}
-            problems={problems}
+        <SelectField
+          name="code"
+          label={t('patient.reading.sign')}
+          value={form.code}
+          onChange={(code) => edit({ code })}
+          options={MANUAL_MEASURES.map(({ code }) => ({ value: code, label: measurementName(code) }))}
+        />
+        <TextField
+          {...bind('value')}
+          label={t(isPressure ? 'patient.reading.systolic' : 'patient.reading.value')}
+          inputMode="decimal"
+          width="short"
+          suffix={unit}
+        />
+        {isPressure ? (
+          <TextField
+            {...bind('second')}
+            label={t('patient.reading.diastolic')}
+            inputMode="decimal"
+            width="short"
+            suffix={unit}
           />
-        )}
+        ) : null}
+        <DateField {...bind('when')} label={t('patient.reading.when')} withTime />
       </DraftForm>
       <div role="status">
         {written === undefined ? null : (
@@ -78,56 +98,5 @@ export function AddMeasurement() {
         )}
       </div>
     </div>
-  );
-}
-
-function Fields(props: {
-  form: MeasurementForm;
-  set: (part: Partial<MeasurementForm>) => void;
-  problems: readonly FieldError[];
-}) {
-  const { form, set, problems } = props;
-  const isPressure = form.code === '85354-9';
-  const unit = currentLocale().unit(MANUAL_MEASURES.find(({ code }) => code === form.code)?.unit ?? '');
-  return (
-    <>
-      <SelectField
-        name="code"
-        label={t('patient.reading.sign')}
-        value={form.code}
-        onChange={(code) => set({ code })}
-        options={MANUAL_MEASURES.map(({ code }) => ({ value: code, label: measurementName(code) }))}
-      />
-      <TextField
-        name="value"
-        label={t(isPressure ? 'patient.reading.systolic' : 'patient.reading.value')}
-        value={form.value}
-        onInput={(value) => set({ value })}
-        problems={problems}
-        inputMode="decimal"
-        width="short"
-        suffix={unit}
-      />
-      {isPressure ? (
-        <TextField
-          name="second"
-          label={t('patient.reading.diastolic')}
-          value={form.second}
-          onInput={(second) => set({ second })}
-          problems={problems}
-          inputMode="decimal"
-          width="short"
-          suffix={unit}
-        />
-      ) : null}
-      <DateField
-        name="when"
-        label={t('patient.reading.when')}
-        value={form.when}
-        onInput={(when) => set({ when })}
-        problems={problems}
-        withTime
-      />
-    </>
   );
 }

@@ -5,9 +5,11 @@ import {
   CommitNotice,
   CopyCode,
   ErrorSummary,
+  fieldErrorIf,
   Panel,
   QrCode,
   SelectField,
+  SubmitRow,
   TextArea,
   type FieldError,
 } from '../../design/index.ts';
@@ -64,8 +66,8 @@ function Answer({ onDone }: { onDone: (height: number) => void }) {
   const send = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const found = [
-      ...(answer.trim() === '' ? [{ field: 'answer', text: t('patient.devices.answer.wrong') }] : []),
-      ...(categories.length === 0 ? [{ field: 'writes', text: t('patient.devices.categories.wrong') }] : []),
+      ...fieldErrorIf(answer.trim() === '', 'answer', t('patient.devices.answer.wrong')),
+      ...fieldErrorIf(categories.length === 0, 'writes', t('patient.devices.categories.wrong')),
     ];
     setProblems(found);
     if (found.length > 0) return;
@@ -102,11 +104,7 @@ function Answer({ onDone }: { onDone: (height: number) => void }) {
         }))}
       />
       <ActionStatus of={enrol} working={t('design.commit.waiting')} />
-      <div class="actions">
-        <Button type="submit" isBusy={enrol.isRunning}>
-          {t('patient.devices.add')}
-        </Button>
-      </div>
+      <SubmitRow label={t('patient.devices.add')} isBusy={enrol.isRunning} />
     </form>
   );
 }

@@ -2,6 +2,7 @@ import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
   CommitNotice,
+  fieldErrorIf,
   Link,
   Literal,
   PageLayout,
@@ -91,7 +92,7 @@ function Facts({ request }: { request: RequestView }) {
 function Answer({ request, onRefused }: { request: RequestView; onRefused: (height: number) => void }) {
   const [reason, setReason] = useState('');
   const check = (): FieldError[] =>
-    reason.trim() === '' ? [{ field: 'reason', text: t('sharing.request.reason.wrong') }] : [];
+    fieldErrorIf(reason.trim() === '', 'reason', t('sharing.request.reason.wrong'));
   return (
     <>
       <div class="actions">
@@ -112,17 +113,14 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: (heig
           kind="danger"
           working={t('design.commit.waiting')}
         >
-          {(problems) => (
-            <TextArea
-              name="reason"
-              label={t('sharing.request.reason')}
-              hint={t('sharing.request.reason.hint')}
-              problems={problems}
-              value={reason}
-              onInput={setReason}
-              lengthMax={1000}
-            />
-          )}
+          <TextArea
+            name="reason"
+            label={t('sharing.request.reason')}
+            hint={t('sharing.request.reason.hint')}
+            value={reason}
+            onInput={setReason}
+            lengthMax={1000}
+          />
         </DraftForm>
       </Panel>
     </>

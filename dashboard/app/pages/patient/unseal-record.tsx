@@ -3,11 +3,13 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CommitStatus,
+  Form,
   Link,
   Literal,
   Notice,
   PageLayout,
   Panel,
+  SubmitRow,
   TextField,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -109,14 +111,13 @@ function Helpers({ view, onRefresh }: { view: SealedView; onRefresh: () => void 
 function OldCode({ onDone }: { onDone: Done }) {
   const [code, setCode] = useState('');
   const unseal = useAction('patient.unseal-code');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const done = await unseal.run({ code });
     if (done !== undefined) onDone(done.height);
   };
   return (
     <Panel title={t('sealed.code')}>
-      <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
+      <Form onSubmit={submit}>
         <TextField
           name="former-code"
           label={t('sealed.code.label')}
@@ -126,12 +127,8 @@ function OldCode({ onDone }: { onDone: Done }) {
           lengthMax={100}
         />
         <ActionStatus of={unseal} working={t('sealed.working')} />
-        <div class="actions">
-          <Button type="submit" kind="secondary" isBusy={unseal.isRunning}>
-            {t('sealed.code.action')}
-          </Button>
-        </div>
-      </form>
+        <SubmitRow label={t('sealed.code.action')} kind="secondary" isBusy={unseal.isRunning} />
+      </Form>
     </Panel>
   );
 }
@@ -139,15 +136,14 @@ function OldCode({ onDone }: { onDone: Done }) {
 function Deposit({ onDone }: { onDone: Done }) {
   const [passphrase, setPassphrase] = useState('');
   const unseal = useAction('patient.unseal-deposit');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const done = await unseal.run({ passphrase });
     if (done !== undefined) onDone(done.height);
   };
   return (
     <Panel title={t('sealed.deposit')}>
       <p>{t('sealed.deposit.text')}</p>
-      <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
+      <Form onSubmit={submit}>
         <TextField
           name="deposit-passphrase"
           label={t('sealed.deposit.label')}
@@ -158,12 +154,8 @@ function Deposit({ onDone }: { onDone: Done }) {
           lengthMax={256}
         />
         <ActionStatus of={unseal} working={t('sealed.working')} />
-        <div class="actions">
-          <Button type="submit" isBusy={unseal.isRunning}>
-            {t('sealed.deposit.action')}
-          </Button>
-        </div>
-      </form>
+        <SubmitRow label={t('sealed.deposit.action')} isBusy={unseal.isRunning} />
+      </Form>
     </Panel>
   );
 }

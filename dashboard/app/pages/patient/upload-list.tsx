@@ -4,6 +4,7 @@ import {
   CommitStatus,
   Dialog,
   ErrorMessage,
+  fieldErrorIf,
   FileField,
   Link,
   Literal,
@@ -102,9 +103,7 @@ function ChooseAgain({ upload: { id, name, size } }: { upload: DocumentUpload })
       name={field}
       label={t('patient.upload.again')}
       hint={t('patient.upload.again.hint', { name, size: fileSizeText(size) })}
-      problems={
-        isOther ? [{ field, text: t('patient.upload.again.other', { size: fileSizeText(size) }) }] : []
-      }
+      problems={fieldErrorIf(isOther, field, t('patient.upload.again.other', { size: fileSizeText(size) }))}
       onChoose={([file]) => {
         if (file !== undefined) setOther(!resumeUploadWithFile(id, file));
       }}

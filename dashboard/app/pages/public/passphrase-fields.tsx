@@ -1,4 +1,4 @@
-import { TextField, type FieldError } from '../../design/index.ts';
+import { fieldErrorIf, TextField, type FieldError } from '../../design/index.ts';
 import { networkStatus } from '../../state/network.ts';
 import { t } from '../../i18n/translate.ts';
 import { passphraseProblem } from './passphrase-quality.ts';
@@ -14,10 +14,9 @@ export interface NewAccountValues {
 export function PassphraseFields(props: {
   values: NewAccountValues;
   set: (part: Partial<NewAccountValues>) => void;
-  problems: readonly FieldError[];
   nameHint?: string;
 }) {
-  const { values, set, problems, nameHint } = props;
+  const { values, set, nameHint } = props;
   return (
     <>
       <TextField
@@ -27,7 +26,6 @@ export function PassphraseFields(props: {
         value={values.name}
         onInput={(name) => set({ name })}
         autocomplete="username"
-        problems={problems}
         lengthMax={64}
       />
       <TextField
@@ -38,7 +36,6 @@ export function PassphraseFields(props: {
         value={values.passphrase}
         onInput={(passphrase) => set({ passphrase })}
         autocomplete="new-password"
-        problems={problems}
         lengthMax={256}
       />
       <TextField
@@ -48,7 +45,6 @@ export function PassphraseFields(props: {
         value={values.again}
         onInput={(again) => set({ again })}
         autocomplete="new-password"
-        problems={problems}
         lengthMax={256}
       />
     </>
@@ -61,8 +57,7 @@ export async function newAccountProblems({
   passphrase,
   again,
 }: NewAccountValues): Promise<FieldError[]> {
-  const missing =
-    name.trim() === '' ? [{ field: 'new-account-name', text: t('public.sign-in.name.missing') }] : [];
+  const missing = fieldErrorIf(name.trim() === '', 'new-account-name', t('public.sign-in.name.missing'));
   const institutionNames = [networkStatus.value?.name ?? ''];
   const problem =
     passphraseProblem(passphrase, name, institutionNames) ??

@@ -1,10 +1,10 @@
 import '../common/link-cards.css';
 import { useEffect, useState } from 'preact/hooks';
 import {
-  Button,
   DownloadButton,
   ErrorMessage,
   ErrorSummary,
+  fieldErrorIf,
   FocusOnMount,
   Form,
   Heading,
@@ -12,6 +12,7 @@ import {
   Loading,
   Notice,
   PageLayout,
+  SubmitRow,
   SummaryList,
   TextField,
   type FieldError,
@@ -65,7 +66,7 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
   const submit = async (): Promise<void> => {
     const number = linked || parseAccountNumber(person);
     const isWrong = number === '';
-    setProblems(isWrong ? [{ field: 'number', text: t('public.recover.number.wrong') }] : []);
+    setProblems(fieldErrorIf(isWrong, 'number', t('public.recover.number.wrong')));
     if (!isWrong) onMade(await request.run({ person: number }));
   };
   return (
@@ -77,7 +78,6 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
           hint={t('public.recover.clinic.number')}
           value={person}
           onInput={setPerson}
-          problems={problems}
           lengthMax={SCANNED_LENGTH_MAX}
         />
       ) : (
@@ -85,11 +85,7 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
       )}
       {request.isRunning ? <Loading /> : null}
       <ErrorMessage error={request.error} />
-      <div class="actions">
-        <Button type="submit" isBusy={request.isRunning}>
-          {t('public.recover.clinic.action')}
-        </Button>
-      </div>
+      <SubmitRow label={t('public.recover.clinic.action')} isBusy={request.isRunning} />
     </Form>
   );
 }

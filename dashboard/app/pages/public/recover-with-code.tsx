@@ -8,6 +8,7 @@ import {
   Loading,
   Notice,
   PageLayout,
+  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -79,7 +80,6 @@ function CodeForm({
         hint={t('public.recover.code.hint')}
         value={code}
         onInput={setCode}
-        problems={problems}
         lengthMax={120}
       />
       {/* Only where the institution does not know to whom a recovery gave these keys. */}
@@ -91,7 +91,6 @@ function CodeForm({
           value={person}
           onInput={setPerson}
           isOptional
-          problems={problems}
           lengthMax={SCANNED_LENGTH_MAX}
         />
       )}
@@ -102,14 +101,11 @@ function CodeForm({
           <p>{t(result.kind === 'closed' ? 'public.recover.closed.text' : 'public.recover.unknown.text')}</p>
         </Notice>
       )}
-      <div class="actions">
-        <Button type="submit" isBusy={unlock.isRunning}>
-          {t('public.recover.action')}
-        </Button>
+      <SubmitRow label={t('public.recover.action')} isBusy={unlock.isRunning}>
         <Button kind="quiet" onClick={() => navigate('/recover')}>
           {t('design.cancel')}
         </Button>
-      </div>
+      </SubmitRow>
     </Form>
   );
 }

@@ -51,9 +51,8 @@ export const registrationSteps = (kind: RegistrationKind): WizardStep<Registrati
 const given = (text: string) => (text === '' ? t('public.register.not-given') : <Literal>{text}</Literal>);
 
 const roleStep = (): WizardStep<RegistrationValues> => ({
-  id: 'role',
   title: t('public.register.role'),
-  fields: ({ role }, set, problems) => (
+  fields: ({ values: { role }, set }) => (
     <RadiosField
       name="role"
       label={t('public.register.role.label')}
@@ -64,7 +63,6 @@ const roleStep = (): WizardStep<RegistrationValues> => ({
         label: t(`shell.role.${each}`),
         hint: t(`public.register.role.${each}`),
       }))}
-      problems={problems}
     />
   ),
   check: ({ role }) => fieldErrorIf(role === '', 'role', t('public.register.role.missing')),
@@ -74,26 +72,19 @@ const roleStep = (): WizardStep<RegistrationValues> => ({
 });
 
 const nameStep = (): WizardStep<RegistrationValues> => ({
-  id: 'name',
   title: t('public.register.name'),
-  fields: (values, set, problems) => (
+  fields: ({ bind }) => (
     <>
       <TextField
-        name="family"
+        {...bind('family')}
         label={t('public.register.family')}
-        value={values.family}
-        onInput={(family) => set({ family })}
         autocomplete="family-name"
-        problems={problems}
         lengthMax={80}
       />
       <TextField
-        name="given"
+        {...bind('given')}
         label={t('public.register.given')}
-        value={values.given}
-        onInput={(next) => set({ given: next })}
         autocomplete="given-name"
-        problems={problems}
         lengthMax={80}
       />
     </>
@@ -114,9 +105,8 @@ const isBirthDate = (day: string): boolean =>
   /^\d{4}-\d{2}-\d{2}$/.test(day) && day >= '1880' && day <= today();
 
 const birthStep = (): WizardStep<RegistrationValues> => ({
-  id: 'birth',
   title: t('public.register.birth'),
-  fields: (values, set, problems) => (
+  fields: ({ values, set }) => (
     <>
       <DateField
         name="birth-date"
@@ -125,7 +115,6 @@ const birthStep = (): WizardStep<RegistrationValues> => ({
         onInput={(birthDate) => set({ birthDate })}
         min="1880-01-01"
         max={today()}
-        problems={problems}
       />
       <RadiosField
         name="sex"
@@ -133,7 +122,6 @@ const birthStep = (): WizardStep<RegistrationValues> => ({
         value={values.sex === '' ? undefined : values.sex}
         onChange={(sex) => set({ sex })}
         choices={SEXES.map((each) => ({ value: each, label: t(`public.register.sex.${each}`) }))}
-        problems={problems}
       />
     </>
   ),
@@ -156,25 +144,14 @@ const birthStep = (): WizardStep<RegistrationValues> => ({
 });
 
 const workStep = (): WizardStep<RegistrationValues> => ({
-  id: 'work',
   title: t('public.register.work'),
-  fields: (values, set, problems) => (
+  fields: ({ bind }) => (
     <>
+      <TextField {...bind('speciality')} label={t('public.register.speciality')} lengthMax={120} />
       <TextField
-        name="speciality"
-        label={t('public.register.speciality')}
-        value={values.speciality}
-        onInput={(speciality) => set({ speciality })}
-        problems={problems}
-        lengthMax={120}
-      />
-      <TextField
-        name="number"
+        {...bind('number')}
         label={t('public.register.licence')}
         hint={t('public.register.licence.hint')}
-        value={values.number}
-        onInput={(number) => set({ number })}
-        problems={problems}
         lengthMax={60}
       />
     </>
@@ -190,29 +167,17 @@ const workStep = (): WizardStep<RegistrationValues> => ({
 });
 
 const contactStep = (): WizardStep<RegistrationValues> => ({
-  id: 'contact',
   title: t('public.register.contact'),
-  fields: (values, set, problems) => (
+  fields: ({ bind }) => (
     <>
       <TextField
-        name="contact"
+        {...bind('contact')}
         label={t('public.register.reach')}
         hint={t('public.register.reach.hint')}
-        value={values.contact}
-        onInput={(contact) => set({ contact })}
         isOptional
-        problems={problems}
         lengthMax={120}
       />
-      <TextArea
-        name="message"
-        label={t('public.register.message')}
-        value={values.message}
-        onInput={(message) => set({ message })}
-        problems={problems}
-        isOptional
-        lengthMax={1000}
-      />
+      <TextArea {...bind('message')} label={t('public.register.message')} isOptional lengthMax={1000} />
     </>
   ),
   check: () => [],
@@ -223,15 +188,9 @@ const contactStep = (): WizardStep<RegistrationValues> => ({
 });
 
 const accountStep = (): WizardStep<RegistrationValues> => ({
-  id: 'account',
   title: t('public.register.account'),
-  fields: (values, set, problems) => (
-    <PassphraseFields
-      values={values}
-      set={set}
-      problems={problems}
-      nameHint={t('public.register.account.hint')}
-    />
+  fields: ({ values, set }) => (
+    <PassphraseFields values={values} set={set} nameHint={t('public.register.account.hint')} />
   ),
   check: newAccountProblems,
   answers: ({ name }) => [

@@ -8,7 +8,6 @@ import {
   Loading,
   Notice,
   PageLayout,
-  ProgressBar,
 } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { session } from '../../state/session.ts';
@@ -30,6 +29,7 @@ import {
   type RegistrationValues,
 } from './register-steps.tsx';
 import { RecoverySheet } from '../account/recovery-sheet.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
 
 export type RegistrationKind = 'patient' | 'professional';
 type NodeInfo = OutputOf<'account.place'>;
@@ -119,14 +119,7 @@ function Questions({
               <p>{t(`public.register.${kind}.who-sees`, { name: node.name })}</p>
             </Notice>
           )}
-          outcome={
-            <>
-              {register.isRunning ? (
-                <ProgressBar step={register.step} label={t('public.register.working')} />
-              ) : null}
-              <ErrorMessage error={register.error} />
-            </>
-          }
+          outcome={<ActionStatus of={register} working={t('public.register.working')} />}
         />
         <p class="soft">
           {t('public.register.at')} <Literal>{node.name}</Literal>

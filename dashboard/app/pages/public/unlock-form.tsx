@@ -2,10 +2,11 @@ import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
   ErrorMessage,
-  ErrorSummary,
   fieldErrorIf,
+  Form,
   Loading,
   Notice,
+  SubmitRow,
   TextField,
   type FieldError,
 } from '../../design/index.ts';
@@ -14,11 +15,13 @@ import { startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys, usePasskey } from '../account/webauthn.ts';
+import { PasskeyTrouble } from './passkey-trouble.tsx';
 
 export type UnlockFormResult = OutputOf<'account.unlock'>;
 
-/** The state of the sign-in form: the credential that was entered, and the result. */
-function useUnlock(name: string, onResult: (result: UnlockFormResult) => void) {
+/** Account name and passphrase, or a passkey. */
+export function UnlockForm(props: { onResult: (result: UnlockFormResult) => void; submitLabel?: string }) {
+  const [name, setName] = useState('');
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [result, setResult] = useState<UnlockFormResult>();
@@ -27,10 +30,9 @@ function useUnlock(name: string, onResult: (result: UnlockFormResult) => void) {
   const done = (next: UnlockFormResult | undefined): void => {
     setPassphrase('');
     setResult(next);
-    if (next !== undefined) onResult(next);
+    if (next !== undefined) props.onResult(next);
   };
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const found = [
       ...fieldErrorIf(name.trim() === '', 'account-name', t('public.sign-in.name.missing')),
       ...fieldErrorIf(passphrase === '', 'passphrase', t('public.sign-in.passphrase.missing')),
@@ -43,28 +45,17 @@ function useUnlock(name: string, onResult: (result: UnlockFormResult) => void) {
     setProblems([]);
     await passkey.ask(async (prf) => done(await unlock.run({ kind: 'passkey', prf })));
   };
-  const passkeyTrouble = passkey.trouble;
-  const error = unlock.error ?? passkey.error;
-  return { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, result, submit, byPasskey };
-}
 
-/** Account name and passphrase, or a passkey. */
-export function UnlockForm(props: { onResult: (result: UnlockFormResult) => void; submitLabel?: string }) {
-  const [name, setName] = useState('');
-  const { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, result, submit, byPasskey } =
-    useUnlock(name, props.onResult);
   // The worker loads while the person types, after the form has been painted.
   useEffect(() => void startWorker(), []);
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
-      <ErrorSummary problems={problems} />
+    <Form onSubmit={submit} problems={problems}>
       <TextField
         name="account-name"
         label={t('public.sign-in.name')}
         value={name}
         onInput={setName}
         autocomplete="username"
-        problems={problems}
         lengthMax={64}
       />
       <TextField
@@ -74,28 +65,20 @@ export function UnlockForm(props: { onResult: (result: UnlockFormResult) => void
         value={passphrase}
         onInput={setPassphrase}
         autocomplete="current-password"
-        problems={problems}
         lengthMax={256}
       />
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
-      <ErrorMessage error={error} />
+      <ErrorMessage error={unlock.error ?? passkey.error} />
       {result === undefined ? null : <Closed result={result} />}
-      {passkeyTrouble === undefined ? null : (
-        <Notice tone="wait">
-          <p>{t(`public.passkey.${passkeyTrouble}`)}</p>
-        </Notice>
-      )}
-      <div class="actions">
-        <Button type="submit" isBusy={unlock.isRunning}>
-          {props.submitLabel ?? t('public.sign-in.action')}
-        </Button>
+      <PasskeyTrouble trouble={passkey.trouble} />
+      <SubmitRow label={props.submitLabel ?? t('public.sign-in.action')} isBusy={unlock.isRunning}>
         {supportsPasskeys() ? (
           <Button kind="secondary" isBusy={unlock.isRunning} onClick={() => void byPasskey()}>
             {t('public.sign-in.passkey')}
           </Button>
         ) : null}
-      </div>
-    </form>
+      </SubmitRow>
+    </Form>
   );
 }
 

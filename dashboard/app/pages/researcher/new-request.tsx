@@ -79,29 +79,18 @@ const answer = (text: string) =>
   text.trim() === '' ? t('design.unknown') : <Literal>{text.trim()}</Literal>;
 
 const studyStep = (known: readonly Study[]): WizardStep<RequestValues> => ({
-  id: 'study',
   title: t('researcher.ask.study'),
-  fields: ({ protocol, title }, set, problems) => (
+  fields: ({ values: { protocol, title }, set, bind }) => (
     <>
       <KnownStudy known={known} study={{ protocol, title }} onChoose={set} />
       <TextField
-        name="protocol"
+        {...bind('protocol')}
         label={t('researcher.study.protocol')}
         hint={t('researcher.ask.protocol.hint')}
         width="medium"
-        value={protocol}
-        onInput={(next) => set({ protocol: next })}
-        problems={problems}
         lengthMax={40}
       />
-      <TextField
-        name="title"
-        label={t('researcher.study.name')}
-        value={title}
-        onInput={(next) => set({ title: next })}
-        problems={problems}
-        lengthMax={80}
-      />
+      <TextField {...bind('title')} label={t('researcher.study.name')} lengthMax={80} />
     </>
   ),
   check: ({ protocol, title }) => [
@@ -137,9 +126,8 @@ function KnownStudy(props: { known: readonly Study[]; study: Study; onChoose: (s
 }
 
 const whoStep = (): WizardStep<RequestValues> => ({
-  id: 'who',
   title: t('researcher.ask.who'),
-  fields: ({ cards, doctor }, set, problems) => {
+  fields: ({ values: { cards, doctor }, set }) => {
     const { patients } = parseScannedCards(cards);
     return (
       <>
@@ -150,7 +138,6 @@ const whoStep = (): WizardStep<RequestValues> => ({
           rows={6}
           value={cards}
           onInput={(next) => set({ cards: next, doctor: undefined })}
-          problems={problems}
           lengthMax={CARDS_MAX * SCANNED_LENGTH_MAX}
         />
         <p role="status">{t('researcher.study.patients.text', { count: patients.length })}</p>
@@ -219,16 +206,12 @@ function RecipientFields(props: {
 }
 
 const whyStep = (): WizardStep<RequestValues> => ({
-  id: 'why',
   title: t('researcher.ask.message'),
-  fields: ({ message }, set, problems) => (
+  fields: ({ bind }) => (
     <TextArea
-      name="message"
+      {...bind('message')}
       label={t('researcher.ask.message')}
       hint={t('researcher.ask.message.hint')}
-      value={message}
-      onInput={(next) => set({ message: next })}
-      problems={problems}
       lengthMax={2000}
     />
   ),

@@ -67,15 +67,13 @@ export function recipientText({ name, id, speciality, home, role }: ShareRecipie
 
 function whoStep(recipients: readonly ShareRecipient[]): WizardStep<ShareValues> {
   return {
-    id: 'who',
     title: t('sharing.new.who'),
     check: ({ delegate }) => (delegate === '' ? problem('delegate', t('sharing.new.who.wrong')) : []),
-    fields: (values, set, problems) => (
+    fields: ({ values, set }) => (
       <SelectField
         name="delegate"
         label={t('sharing.new.who.label')}
         hint={t('sharing.new.who.hint')}
-        problems={problems}
         value={values.delegate}
         onChange={(delegate) => set(withRecipient(recipients, delegate))}
         options={[
@@ -97,7 +95,6 @@ function whatStep(nowMs: number): WizardStep<ShareValues> {
     label: partialDateText(value),
   }));
   return {
-    id: 'what',
     title: t('sharing.new.what'),
     check: (values) => {
       if (values.categories.length === 0) return problem('categories', t('sharing.new.what.wrong'));
@@ -106,13 +103,12 @@ function whatStep(nowMs: number): WizardStep<ShareValues> {
         ? problem('categories', t('sharing.new.what.many'))
         : [];
     },
-    fields: (values, set, problems) => (
+    fields: ({ values, set }) => (
       <>
         <CheckboxesField
           name="categories"
           label={t('sharing.new.what.label')}
           hint={t('sharing.new.what.hint')}
-          problems={problems}
           values={values.categories}
           onChange={(categories) => set({ categories })}
           choices={SHARED.map((value) => ({ value: value as string, label: categoryName(value) }))}
@@ -121,7 +117,6 @@ function whatStep(nowMs: number): WizardStep<ShareValues> {
           name="from"
           label={t('sharing.new.from')}
           hint={t('sharing.new.from.hint')}
-          problems={problems}
           value={values.from}
           onChange={(from) => set({ from })}
           options={months}
@@ -129,7 +124,6 @@ function whatStep(nowMs: number): WizardStep<ShareValues> {
         <SelectField
           name="to"
           label={t('sharing.new.to')}
-          problems={problems}
           value={values.to}
           onChange={(to) => set({ to })}
           options={months}
@@ -156,11 +150,10 @@ function whatStep(nowMs: number): WizardStep<ShareValues> {
 function whyStep(nowMs: number): WizardStep<ShareValues> {
   const day = (days: number): string => new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);
   return {
-    id: 'why',
     title: t('sharing.new.why'),
     check: ({ until }) =>
       until >= day(1) && until <= day(366) ? [] : problem('until', t('sharing.new.until.wrong')),
-    fields: (values, set, problems) => (
+    fields: ({ values, set, bind }) => (
       <>
         <RadiosField
           name="purpose"
@@ -170,14 +163,11 @@ function whyStep(nowMs: number): WizardStep<ShareValues> {
           choices={PURPOSES.map((value) => ({ value: value as string, label: purposeName(value) }))}
         />
         <DateField
-          name="until"
+          {...bind('until')}
           label={t('sharing.new.until')}
           hint={t('sharing.new.until.hint')}
-          problems={problems}
-          value={values.until}
           min={day(1)}
           max={day(366)}
-          onInput={(until) => set({ until })}
         />
         {includesCurrentMonth(values, nowMs) ? (
           <CheckboxesField
@@ -190,11 +180,9 @@ function whyStep(nowMs: number): WizardStep<ShareValues> {
           />
         ) : null}
         <TextArea
-          name="message"
+          {...bind('message')}
           label={t('sharing.new.message')}
           hint={t('sharing.new.message.hint')}
-          value={values.message}
-          onInput={(message) => set({ message })}
           rows={4}
           lengthMax={MESSAGE_LENGTH_MAX}
         />

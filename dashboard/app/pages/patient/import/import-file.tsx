@@ -5,9 +5,10 @@ import {
   Button,
   CommitNotice,
   ErrorMessage,
-  ErrorSummary,
+  fieldErrorIf,
   FileField,
   FocusOnMount,
+  Form,
   ProgressBar,
   type FieldError,
 } from '../../../design/index.ts';
@@ -69,22 +70,17 @@ export function ImportFile() {
   const one = useImport();
   const { preview, take, undo, file, overview, report } = one;
   const [problems, setProblems] = useState<FieldError[]>([]);
+  const submit = (): void => {
+    setProblems(fieldErrorIf(file === undefined, 'import', t('patient.import.wrong.file')));
+    // Enter in a field sends a form also while its button is not there.
+    if (file !== undefined && isReady(one)) void one.store(file);
+  };
   return (
-    <form
-      noValidate
-      onSubmit={(event) => {
-        event.preventDefault();
-        setProblems(file === undefined ? [{ field: 'import', text: t('patient.import.wrong.file') }] : []);
-        // Enter in a field sends a form also while its button is not there.
-        if (file !== undefined && isReady(one)) void one.store(file);
-      }}
-    >
-      <ErrorSummary problems={problems} />
+    <Form isCompact onSubmit={submit} problems={problems}>
       <FileField
         name="import"
         label={t('patient.import.file')}
         hint={t('patient.import.file.hint')}
-        problems={problems}
         accept=".json,.ndjson,.jsonl,.xml,.csv,.tsv,.txt,.xlsx,.zip,.gz"
         onChoose={(files) => one.choose(files[0])}
       />
@@ -110,7 +106,7 @@ export function ImportFile() {
       <Buttons one={one} />
       {file === undefined || preview.error !== undefined || overview?.records === 0 ? <Example /> : null}
       {file === undefined ? <UndoLastImport /> : null}
-    </form>
+    </Form>
   );
 }
 

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CheckboxesField,
+  fieldErrorIf,
   RadiosField,
   SelectField,
   TextField,
@@ -112,8 +113,8 @@ function problemsOf(open: OpenQuestions, values: FormAnswers): FieldError[] {
   const isNobody = open.people.length > 0 && values.people.length === 0;
   const isNoZone = open.zone && resolveTimeZoneInput(values.zone) === undefined;
   return [
-    ...(isNoZone ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []),
-    ...(isNobody ? [{ field: 'import-people', text: t('patient.import.wrong.people') }] : []),
+    ...fieldErrorIf(isNoZone, 'import-zone', t('patient.import.wrong.zone')),
+    ...fieldErrorIf(isNobody, 'import-people', t('patient.import.wrong.people')),
   ];
 }
 
