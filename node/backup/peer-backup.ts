@@ -13,6 +13,7 @@ import {
   PEER_BACKUP_PAGES,
   type PeerBackupRequest,
 } from './peer-backup-messages.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** node | page -> u64 revision | box: what this node keeps for another. */
 const ROW_NAMESPACE = 'kept-for';
@@ -40,17 +41,16 @@ export interface PeerBackupInit {
 /** Backs up data that only this node has to the other institutions, sealed to its own key, and stores their backups in turn. */
 export class PeerBackup {
   readonly #init: PeerBackupInit;
+  readonly #task: BackgroundTask;
   /** Signed by this node itself: another can give an older page, and none that it made. */
   readonly #boxes: SelfSealer;
-  readonly #stopping = new AbortController();
   #source: PeerBackupSource | undefined;
   #isSettled = false;
   #hasRestored = false;
-  #cancel: (() => void) | undefined;
-  #round: Promise<void> = Promise.resolve();
 
   constructor(init: PeerBackupInit) {
     this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
     this.#boxes = createSelfSealer(init);
   }
 
@@ -67,9 +67,7 @@ export class PeerBackup {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort();
-    this.#cancel?.();
-    await this.#round;
+    await this.#task.stop();
   }
 
   /** Answers a member. @throws NetworkError `malformed` */
@@ -97,17 +95,13 @@ export class PeerBackup {
   }
 
   #after(ms: number): void {
-    if (this.#stopping.signal.aborted) return;
-    this.#cancel?.();
-    this.#cancel = this.#init.clock.setTimeout(() => {
-      this.#round = this.#round.then(() => this.#work());
-    }, ms);
+    this.#task.schedule(ms, () => this.#work());
   }
 
   async #work(): Promise<void> {
     const { connected, othersNeeded } = this.#init;
     const asked = await Promise.all(connected().map(async (node) => this.#compare(node)));
-    if (this.#stopping.signal.aborted) return;
+    if (this.#task.isStopped) return;
     if (!this.#isSettled && asked.filter(Boolean).length >= othersNeeded()) {
       this.#isSettled = true;
       this.#source?.settle();
@@ -118,7 +112,7 @@ export class PeerBackup {
   /** Brings what is newer here to one other, and takes what is newer there. Gives whether it has answered. */
   async #compare(node: Uint8Array): Promise<boolean> {
     const { ask, logger } = this.#init;
-    const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(ASK_TIMEOUT_MS)]);
+    const signal = this.#task.deadline(ASK_TIMEOUT_MS);
     try {
       const theirs = decodeRevisions(await ask(node, { kind: 'revisions' }, signal));
       let taken = 0;
@@ -146,7 +140,7 @@ export class PeerBackup {
       if (taken > 0) logger.warn({ peer: toHex(node), pages: taken }, 'accounts-restored');
       return true;
     } catch (error) {
-      if (this.#stopping.signal.aborted) return false;
+      if (this.#task.isStopped) return false;
       // An earlier release keeps nothing for others.
       if (error instanceof NetworkError && error.code === 'refused') return true;
       logger.warn({ peer: toHex(node), code: errorCode(error) }, 'accounts-wait');

@@ -42,6 +42,7 @@ import {
 } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { ShareStore } from './share-store.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** Grants and deposits worked on at a time: a block holds few deals, so that none takes long to check. */
 export const RESHARE_CONCURRENCY = 8;
@@ -87,8 +88,8 @@ export interface ResharerInit {
  */
 export class Resharer {
   readonly #init: ResharerInit;
+  readonly #task: BackgroundTask;
   readonly #shareStore: ShareStore;
-  readonly #aborter = new AbortController();
   /** Grants and deposits whose holders are to change, by hex id. */
   readonly #due = new Map<string, Uint8Array>();
   /** When this node tries again to open its shares of one. */
@@ -97,11 +98,10 @@ export class Resharer {
   readonly #judged = new Map<string, boolean>();
   /** Epoch and place in the list of what is held up to which it were looked at. */
   #scanned = { epoch: 0, position: 0 };
-  #work: Promise<void> = Promise.resolve();
-  #cancel: (() => void) | undefined;
 
   constructor(init: ResharerInit) {
     this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
     this.#shareStore = new ShareStore({ ...init, state: () => init.head().state });
   }
 
@@ -110,20 +110,13 @@ export class Resharer {
   }
 
   async stop(): Promise<void> {
-    this.#cancel?.();
-    this.#aborter.abort();
-    await this.#work;
+    await this.#task.stop();
   }
 
   /** Something was committed. */
   wake(): void {
     if (this.#isIdle()) return;
     this.#schedule(0);
-  }
-
-  /** How many grants and deposits wait for new holders, as far as this node has looked. */
-  get waiting(): number {
-    return this.#due.size;
   }
 
   #isIdle(): boolean {
@@ -165,16 +158,12 @@ export class Resharer {
   }
 
   #schedule(delayMs: number): void {
-    if (this.#aborter.signal.aborted) return;
-    this.#cancel?.();
-    this.#cancel = this.#init.clock.setTimeout(() => {
-      this.#work = this.#work.then(() => this.#round());
-    }, delayMs);
+    this.#task.schedule(delayMs, () => this.#round());
   }
 
   async #round(): Promise<void> {
-    if (this.#aborter.signal.aborted) return;
-    const signal = AbortSignal.any([this.#aborter.signal, AbortSignal.timeout(ROUND_TIMEOUT_MS)]);
+    if (this.#task.isStopped) return;
+    const signal = this.#task.deadline(ROUND_TIMEOUT_MS);
     try {
       await this.step(signal);
     } catch (error) {

@@ -2,6 +2,7 @@ import { concatBytes, parseLink, utf8, type CID } from '#crypto';
 import type { LedgerStore } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
 
 const ROW_NAMESPACE = 'wanted-attachments';
 const NONE = new Uint8Array(0);
@@ -31,15 +32,14 @@ export interface AttachmentFetcherInit {
  */
 export class AttachmentFetcher {
   readonly #init: AttachmentFetcherInit;
-  readonly #aborter = new AbortController();
-  #round: Promise<void> = Promise.resolve();
-  #cancel: (() => void) | undefined;
+  readonly #task: BackgroundTask;
   #delayMs = RETRY_MS;
   /** Where the next round begins: what nobody has must not hold up the rest. */
   #from: Uint8Array = NONE;
 
   constructor(init: AttachmentFetcherInit) {
     this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
   }
 
   start(): void {
@@ -47,9 +47,7 @@ export class AttachmentFetcher {
   }
 
   async stop(): Promise<void> {
-    this.#cancel?.();
-    this.#aborter.abort();
-    await this.#round;
+    await this.#task.stop();
   }
 
   /** Called with the attachments of a committed block, before it counts as gone through; again after a crash. */
@@ -66,11 +64,7 @@ export class AttachmentFetcher {
   }
 
   #schedule(delayMs: number): void {
-    if (this.#aborter.signal.aborted) return;
-    this.#cancel?.();
-    this.#cancel = this.#init.clock.setTimeout(() => {
-      this.#round = this.#round.then(() => this.#work());
-    }, delayMs);
+    this.#task.schedule(delayMs, () => this.#work());
   }
 
   async #work(): Promise<void> {
@@ -85,7 +79,7 @@ export class AttachmentFetcher {
       for (const key of open) if (await this.#bring(key)) brought.push(key);
     };
     await Promise.all(Array.from({ length: CONCURRENCY }, worker));
-    if (this.#aborter.signal.aborted) return;
+    if (this.#task.isStopped) return;
     // Lost with a power cut, the row is looked at again and the block found here.
     if (brought.length > 0) store.writeSoon(brought.map((key) => [ROW_NAMESPACE, key, null]));
     if (isWhole && wanted.length === 0) return;
@@ -95,11 +89,11 @@ export class AttachmentFetcher {
   }
 
   async #bring(key: Uint8Array): Promise<boolean> {
-    if (this.#aborter.signal.aborted) return false;
+    if (this.#task.isStopped) return false;
     try {
       const cid = parseLink(new TextDecoder().decode(key));
       if (this.#init.isErased(cid) || (await this.#init.has(cid))) return true;
-      const signal = AbortSignal.any([this.#aborter.signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)]);
+      const signal = this.#task.deadline(FETCH_TIMEOUT_MS);
       await this.#init.fetch(cid, signal);
       return true;
     } catch (error) {

@@ -2,6 +2,7 @@ import { concatBytes, uint32, utf8, type CID } from '#crypto';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { LedgerStore } from '#storage';
+import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** What is read at most, in bytes a second, so that people do not feel it. */
 export const SCRUB_BYTES_PER_SECOND = 2 * 1024 * 1024;
@@ -42,15 +43,14 @@ export interface ScrubInit {
  */
 export class Scrub {
   readonly #init: ScrubInit;
-  #cancel: (() => void) | undefined;
-  #step: Promise<void> = Promise.resolve();
-  #isStopped = false;
+  readonly #task: BackgroundTask;
   /** Part and place; empty at the beginning. */
   #position: Uint8Array;
   #notedAtMs = 0;
 
   constructor(init: ScrubInit) {
     this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
     this.#position = init.rows.get(ROW_NAMESPACE, POSITION) ?? NONE;
   }
 
@@ -59,19 +59,16 @@ export class Scrub {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#cancel?.();
-    await this.#step;
+    await this.#task.stop();
   }
 
   #after(ms: number, step: () => Promise<void>): void {
-    if (this.#isStopped) return;
-    this.#cancel = this.#init.clock.setTimeout(() => {
-      this.#step = step().catch((error: unknown) => {
+    this.#task.schedule(ms, () =>
+      step().catch((error: unknown) => {
         this.#init.logger.warn({ code: errorCode(error) }, 'scrub-waits');
         this.#after(RETRY_MS, () => this.#read());
-      });
-    }, ms);
+      }),
+    );
   }
 
   async #look(from: Uint8Array): Promise<void> {

@@ -6,6 +6,7 @@ import { createTimeSlicer, startTimeSlice, yieldToEventLoop, type Clock } from '
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { decodeBlockCached, type ChainReaderStore } from '../ledger/block-cache.ts';
 import { listResharingDeals, retentionEffects, type RetentionEffect } from './retention-rules.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** The height up to which the chain was gone through. */
 const PROGRESS = 'retention-progress';
@@ -64,9 +65,7 @@ export interface BlockRetentionInit {
  */
 export class BlockRetention {
   readonly #init: BlockRetentionInit;
-  #work: Promise<void> = Promise.resolve();
-  #cancel: (() => void) | undefined;
-  #stopped = false;
+  readonly #task: BackgroundTask;
   /** Gone through since the start, and of that what the store knows. */
   #reached: number | undefined;
   #written = 0;
@@ -81,6 +80,7 @@ export class BlockRetention {
 
   constructor(init: BlockRetentionInit) {
     this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
   }
 
   start(): void {
@@ -88,9 +88,7 @@ export class BlockRetention {
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    this.#cancel?.();
-    await this.#work;
+    await this.#task.stop();
     if (this.#unreadFrom === undefined) this.#init.store.writeSoon([[ALL_READ, HEIGHT, NONE]]);
   }
 
@@ -112,18 +110,14 @@ export class BlockRetention {
   }
 
   #schedule(delayMs: number): void {
-    if (this.#stopped) return;
-    this.#cancel?.();
-    this.#cancel = this.#init.clock.setTimeout(() => {
-      this.#work = this.#work.then(() => this.#round());
-    }, delayMs);
+    this.#task.schedule(delayMs, () => this.#round());
   }
 
   async #round(): Promise<void> {
     const { height, logger, clock } = this.#init;
     try {
       this.#recall();
-      while (!this.#stopped && this.#through() < height() && (await this.#walk()))
+      while (!this.#task.isStopped && this.#through() < height() && (await this.#walk()))
         await yieldToEventLoop(clock);
       await this.#leave();
     } catch (error) {
@@ -312,7 +306,7 @@ export class BlockRetention {
   /** Deletes what only `owner` keeps, and then every row about it. */
   async #let(owner: Uint8Array, person: Uint8Array): Promise<void> {
     const { store, onRelease, logger } = this.#init;
-    if (this.#stopped) throw new Error('stopped');
+    if (this.#task.isStopped) throw new Error('stopped');
     // Its body may have come after the record was agreed on.
     await this.#readAll([owner]);
     const going = this.#init.references.goingWith(owner);

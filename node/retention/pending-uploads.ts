@@ -3,6 +3,7 @@ import type { LedgerStore, PrivateRow } from '#storage';
 import type { BlockReferences } from './block-references.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** digest -> person | u64 time | u32 bytes: stored, and named by no committed transaction yet. */
 const UNFINISHED = 'unfinished-blocks';
@@ -29,7 +30,6 @@ export interface PendingUploadsInit {
   isSettled(): boolean;
   delete(cid: CID): Promise<void>;
   bytesMax?: number;
-  keptMs?: number;
 }
 
 interface Row {
@@ -46,8 +46,8 @@ interface Row {
  */
 export class PendingUploads {
   readonly #init: PendingUploadsInit;
+  readonly #task: BackgroundTask;
   readonly #bytesMax: number;
-  readonly #keptMs: number;
   /** By person, hex. */
   readonly #bytes = new Map<string, number>();
   /** Digests noted or dropped since the store last wrote rows: whether the disk had nothing of them then. */
@@ -55,25 +55,25 @@ export class PendingUploads {
   #timesWritten = -1;
   #promising = 0;
   #deleting: Promise<unknown> = Promise.resolve();
-  #sweeping: Promise<void> = Promise.resolve();
-  #cancel: (() => void) | undefined;
-  #stopped = false;
 
   constructor(init: PendingUploadsInit) {
     this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
     this.#bytesMax = init.bytesMax ?? PENDING_UPLOAD_BYTES_MAX;
-    this.#keptMs = init.keptMs ?? PENDING_UPLOAD_TTL_MS;
     for (const row of this.#rows()) this.#count(row.person, row.bytes);
   }
 
   start(): void {
-    this.#schedule();
+    this.#task.schedule(SWEEP_MS, async () => {
+      await this.sweep().catch((error: unknown) =>
+        this.#init.logger.warn({ code: errorCode(error) }, 'sweep-waits'),
+      );
+      this.start();
+    });
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    this.#cancel?.();
-    await this.#sweeping;
+    await this.#task.stop();
   }
 
   /**
@@ -143,7 +143,7 @@ export class PendingUploads {
     const { store, references, clock, isSettled, logger } = this.#init;
     const finished = [...this.#rows()].filter(({ digest }) => references.isLinked(digest));
     this.#drop(finished);
-    const oldMs = clock.now() - this.#keptMs;
+    const oldMs = clock.now() - PENDING_UPLOAD_TTL_MS;
     let deleted = 0;
     for (const row of [...this.#rows()].filter(({ timeMs }) => timeMs <= oldMs)) {
       const isKept = (): boolean =>
@@ -151,7 +151,7 @@ export class PendingUploads {
         store.get(PROMISED, row.digest) !== undefined ||
         // It may have come again since.
         (this.#row(row.digest)?.timeMs ?? Number.POSITIVE_INFINITY) > oldMs;
-      if (this.#stopped || this.#promising > 0 || !isSettled()) break;
+      if (this.#task.isStopped || this.#promising > 0 || !isSettled()) break;
       if (isKept()) continue;
       const gone = this.#init.delete(linkOfDigest('raw', row.digest));
       this.#deleting = gone.catch(() => undefined);
@@ -177,19 +177,6 @@ export class PendingUploads {
     if (this.#timesWritten !== timesWritten) this.#unwritten.clear();
     this.#timesWritten = timesWritten;
     return this.#unwritten;
-  }
-
-  #schedule(): void {
-    if (this.#stopped) return;
-    this.#cancel = this.#init.clock.setTimeout(() => {
-      this.#sweeping = this.sweep().then(
-        () => this.#schedule(),
-        (error: unknown) => {
-          this.#init.logger.warn({ code: errorCode(error) }, 'sweep-waits');
-          this.#schedule();
-        },
-      );
-    }, SWEEP_MS);
   }
 
   /** What of a person's has been committed counts no longer. */

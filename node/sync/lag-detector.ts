@@ -6,6 +6,7 @@ import type { SnapshotOffer, SnapshotSync } from './snapshot-sync.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { SNAPSHOT_PIECE_WEIGHT_MAX } from './snapshot-server.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
 
 const WATCH_MS = 500;
 /** After a look that led to nothing; twice as long each time. */
@@ -59,30 +60,26 @@ interface Listeners {
  */
 export class LagDetector {
   readonly #init: LagDetectorInit;
+  readonly #task: BackgroundTask;
   readonly #costs: typeof COSTS;
-  #cancel: (() => void) | undefined;
-  #work: Promise<void> = Promise.resolve();
-  #isStopped = false;
   #retryMs = RETRY_MS;
   /** An attempt, also one before this start, may have left a part of a state on the disk. */
   #mayHaveStaged = true;
 
   constructor(init: LagDetectorInit) {
     this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
     this.#costs = { ...COSTS, ...init.costs };
   }
 
   start(listeners: Listeners, delayMs = WATCH_MS): void {
-    if (this.#isStopped) return;
-    this.#cancel = this.#init.clock.setTimeout(() => {
-      this.#work = this.#watch(listeners).then((ms) => this.start(listeners, ms), listeners.onFailure);
-    }, delayMs);
+    this.#task.schedule(delayMs, () =>
+      this.#watch(listeners).then((ms) => this.start(listeners, ms), listeners.onFailure),
+    );
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#cancel?.();
-    await this.#work;
+    await this.#task.stop();
   }
 
   /** Gives the time until the next look. */
@@ -112,7 +109,7 @@ export class LagDetector {
     const { snapshotSync, whilePaused } = this.#init;
     const outcome = { isTaken: false };
     for (const offer of await snapshotSync.findOffers()) {
-      if (this.#isStopped || !(await this.#isWorth(offer))) continue;
+      if (this.#task.isStopped || !(await this.#isWorth(offer))) continue;
       this.#mayHaveStaged = true;
       await whilePaused(async () => void (outcome.isTaken = await snapshotSync.install(offer)));
       if (outcome.isTaken) break;
@@ -161,7 +158,7 @@ export class LagDetector {
 
   #tidy(): void {
     // After a stop the next start may have use for it.
-    if (!this.#mayHaveStaged || this.#isStopped) return;
+    if (!this.#mayHaveStaged || this.#task.isStopped) return;
     this.#mayHaveStaged = false;
     try {
       this.#init.store.stagedSnapshot.drop();

@@ -1,0 +1,36 @@
+import type { Clock } from './clock.ts';
+
+/** Work that runs after a delay, one run at a time, until it is stopped. The work handles its own errors. */
+export class BackgroundTask {
+  readonly #clock: Pick<Clock, 'setTimeout'>;
+  readonly #stopping = new AbortController();
+  #running: Promise<void> = Promise.resolve();
+  #cancel: (() => void) | undefined;
+
+  constructor(clock: Pick<Clock, 'setTimeout'>) {
+    this.#clock = clock;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopping.signal.aborted;
+  }
+
+  /** A signal that aborts when the task is stopped, or after `timeoutMs`. */
+  deadline(timeoutMs: number): AbortSignal {
+    return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(timeoutMs)]);
+  }
+
+  /** Replaces the run that is scheduled, if any. A run that is under way finishes first. */
+  schedule(delayMs: number, work: () => Promise<void>): void {
+    if (this.isStopped) return;
+    this.#cancel?.();
+    this.#cancel = this.#clock.setTimeout(() => void (this.#running = this.#running.then(work)), delayMs);
+  }
+
+  /** Resolves when the run that is under way has ended. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    this.#cancel?.();
+    await this.#running;
+  }
+}
