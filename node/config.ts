@@ -18,6 +18,7 @@ const ALLOWED_ORIGINS_MAX = 64;
 
 const port = z.number().int().min(1).max(65_535);
 const path = z.string().min(1).max(4096);
+const ipAddress = z.string().refine((text) => isIP(text) !== 0, { message: 'expected an IP address' });
 const count = (min: number, max: number) => z.number().int().min(min).max(max);
 
 /** A listen address for peers. TCP is the only transport. */
@@ -39,18 +40,12 @@ const allowedOrigin = z
 const tlsSchema = z.strictObject({
   certificate: path.describe('PEM file of the certificate with its chain, for TLS without a proxy'),
   key: path.describe('PEM file of its key, readable by the node; both are read again when they change'),
-  host: z
-    .string()
-    .refine((text) => isIP(text) !== 0, { message: 'expected an IP address' })
-    .default('0.0.0.0')
-    .describe('Address on which the node speaks TLS'),
+  host: ipAddress.default('0.0.0.0').describe('Address on which the node speaks TLS'),
   port: port.default(443).describe('Port of it'),
 });
 
 const apiSchema = z.strictObject({
-  host: z
-    .string()
-    .refine((text) => isIP(text) !== 0, { message: 'expected an IP address' })
+  host: ipAddress
     .default('127.0.0.1')
     .describe('Address of the HTTP API and the pages; the default is reachable from this machine only'),
   port: port.describe('Port of the HTTP API and the pages'),
@@ -84,9 +79,7 @@ const apiSchema = z.strictObject({
 });
 
 const monitorSchema = z.strictObject({
-  host: z
-    .string()
-    .refine((text) => isIP(text) !== 0, { message: 'expected an IP address' })
+  host: ipAddress
     .default('127.0.0.1')
     .describe('Address of `/healthz`, `/readyz` and `/metrics`, which hold nothing of people'),
   port: port.describe('Port of them'),

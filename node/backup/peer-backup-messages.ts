@@ -1,5 +1,5 @@
 import { decode, encode, expectBytes, expectBytesUpTo, expectInteger, expectMap } from '#crypto';
-import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
+import { decodeOrMalformed, kindOf, NetworkError } from '../network/network-error.ts';
 
 /** How institutions keep for each other what only one of them has. */
 export const PEER_BACKUP_PROTOCOL = '/phr/safekeeping/1.0.0';
@@ -25,7 +25,7 @@ export function encodePeerBackupMessage(
 export function decodePeerBackupRequest(bytes: Uint8Array): PeerBackupRequest {
   return decodeOrMalformed(() => {
     const value = decode(bytes, PEER_BACKUP_MESSAGE_BYTES_MAX);
-    const kind = typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
+    const kind = kindOf(value);
     switch (kind) {
       case 'revisions':
         expectMap(value, ['kind'], 'revisions');

@@ -3,6 +3,7 @@ import type { LedgerStore, SubmissionLog } from '#storage';
 import { TransactionForwarder, type TransactionForwarderInit } from './transaction-forwarder.ts';
 import type { MempoolAdmission } from './mempool.ts';
 import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
+import { sleep } from '../runtime/clock.ts';
 
 export const TRANSACTIONS_TOPIC = 'phr/transactions/1';
 /** What is not in a block by then is sent around again, in bytes that no seen-cache knows. */
@@ -127,7 +128,7 @@ export class TransactionRelay {
         const isEverywhere = !this.#isRepeating && this.#init.reachesAll();
         const batch = encodeBatch({ transactions: takeBatch(this.#queue), isEverywhere }, this.#attempt);
         await this.#init.publish(batch).catch(() => undefined);
-        await new Promise<void>((resolve) => this.#init.clock.setTimeout(resolve, BATCH_DELAY_MS));
+        await sleep(this.#init.clock, BATCH_DELAY_MS);
       }
       this.#isRepeating = false;
     } finally {

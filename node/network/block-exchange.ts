@@ -7,7 +7,7 @@ import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { NetworkInit, NodeId } from './network.ts';
 import type { RequestResponse } from './request-response.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorName, type Logger } from '../runtime/logger.ts';
 
 export const BLOCK_PROTOCOL = '/phr/block/1.0.0';
 /** Longest CID accepted in a request, in bytes: version, codec and a SHA-256 multihash need 36. */
@@ -20,7 +20,6 @@ export interface BlockExchangeInit {
   readonly limits: NetworkLimits;
   readonly logger: Logger;
   readonly authorizeBlock: NetworkInit['authorizeBlock'];
-  readonly holdersFirst: NetworkInit['holdersFirst'];
   readonly isConnected: (member: KnownMember) => boolean;
 }
 
@@ -68,7 +67,7 @@ export class BlockExchange implements BlockBroker {
       } catch (error) {
         options.signal?.throwIfAborted();
         this.#init.logger.debug(
-          { peer: member.key, cid: cid.toString(), error: nameOf(error) },
+          { peer: member.key, cid: cid.toString(), error: errorName(error) },
           'holder-failed',
         );
         errors.push(error);
@@ -82,15 +81,14 @@ export class BlockExchange implements BlockBroker {
 
   /** Hinted holders, then connected members, then the rest, the latter two in rendezvous order. */
   #holders(cid: CID, providers: BlockRetrievalOptions['providers']): KnownMember[] {
-    const { membership, holdersFirst, isConnected } = this.#init;
+    const { membership, isConnected } = this.#init;
     const order = holderOrder(membership, cid.multihash.bytes);
     const hinted = (providers ?? []).flatMap((provider) => {
       const peer = CID.asCID(provider)?.toString();
       return order.find((member) => member.peer.toCID().toString() === peer) ?? [];
     });
-    const first = (holdersFirst?.(cid) ?? []).flatMap((node: NodeId) => membership.ofNode(node) ?? []);
     const [near, far] = [order.filter(isConnected), order.filter((member) => !isConnected(member))];
-    const byKey = new Map([...hinted, ...first, ...near, ...far].map((member) => [member.key, member]));
+    const byKey = new Map([...hinted, ...near, ...far].map((member) => [member.key, member]));
     return [...byKey.values()];
   }
 
@@ -100,7 +98,7 @@ export class BlockExchange implements BlockBroker {
     try {
       return await this.#init.blockstore.read(cid);
     } catch (error) {
-      if (nameOf(error) === 'NotFoundError') throw new BlockRefusal('not-found');
+      if (errorName(error) === 'NotFoundError') throw new BlockRefusal('not-found');
       throw error;
     }
   }
@@ -109,7 +107,7 @@ export class BlockExchange implements BlockBroker {
     try {
       return (await this.#init.authorizeBlock(from, cid)) === true;
     } catch (error) {
-      this.#init.logger.warn({ cid: cid.toString(), error: nameOf(error) }, 'authorize-failed');
+      this.#init.logger.warn({ cid: cid.toString(), error: errorName(error) }, 'authorize-failed');
       return false;
     }
   }
@@ -121,8 +119,4 @@ function decodeCid(bytes: Uint8Array): CID {
   } catch {
     throw new BlockRefusal('malformed');
   }
-}
-
-function nameOf(error: unknown): string {
-  return error instanceof Error ? error.name : 'unknown';
 }

@@ -71,7 +71,6 @@ class MemberNetwork implements Network {
         requests: this.#requests,
         blockstore,
         authorizeBlock: init.authorizeBlock,
-        holdersFirst: init.holdersFirst,
         isConnected: (member) => this.#started().libp2p.getConnections(member.peer).length > 0,
       }),
     );

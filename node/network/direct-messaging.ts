@@ -1,12 +1,12 @@
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
-import { equalBytes } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { DirectChannel } from './direct-channel.ts';
 import { FrameStream } from './frame-stream.ts';
-import { nodeIdHex, type KnownMember, type Membership } from './membership.ts';
+import type { KnownMember, Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { DirectBacklog, DirectHandler, NetworkDirect, NodeId, ProtocolId } from './network.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorName, type Logger } from '../runtime/logger.ts';
 
 /** Streams a peer may have open on one connection: the one in use and those whose reset is still under way. */
 const STREAMS_PER_CONNECTION_MAX = 8;
@@ -64,14 +64,14 @@ export class DirectMessaging implements NetworkDirect {
 
   /** A connection came or went. */
   peerChanged(node: NodeId, state: 'up' | 'down'): void {
-    const channel = this.#channels.get(nodeIdHex(node));
+    const channel = this.#channels.get(toHex(node));
     if (state === 'up') return channel?.kick();
-    this.#speakers.delete(nodeIdHex(node));
+    this.#speakers.delete(toHex(node));
     channel?.reset();
   }
 
   reaches(node: NodeId): boolean {
-    return this.#speakers.has(nodeIdHex(node)) && this.#membership.ofNode(node) !== undefined;
+    return this.#speakers.has(toHex(node)) && this.#membership.ofNode(node) !== undefined;
   }
 
   /** Whether a message of this member has come since this was last asked. */
@@ -107,7 +107,7 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   backlog(to: NodeId): DirectBacklog {
-    return this.#channels.get(nodeIdHex(to))?.backlog ?? NO_BACKLOG;
+    return this.#channels.get(toHex(to))?.backlog ?? NO_BACKLOG;
   }
 
   #channel(member: KnownMember): DirectChannel {
@@ -169,8 +169,7 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   #failed(member: KnownMember, error: unknown): void {
-    const name = error instanceof Error ? error.name : 'unknown';
-    this.#logger.warn({ peer: member.key, error: name }, 'direct-handler-failed');
+    this.#logger.warn({ peer: member.key, error: errorName(error) }, 'direct-handler-failed');
   }
 
   #assertSize(bytes: Uint8Array): void {

@@ -179,17 +179,13 @@ export class FrameStream {
   }
 
   async #progress(signal: AbortSignal): Promise<void> {
-    if (signal.aborted) throw abortCause(signal);
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const { promise, resolve } = Promise.withResolvers<void>();
     const onProgress = (): void => resolve();
-    const onAbort = (): void => reject(abortCause(signal));
     for (const event of PROGRESS_EVENTS) this.#stream.addEventListener(event, onProgress);
-    signal.addEventListener('abort', onAbort);
     try {
-      await promise;
+      await untilAborted(promise, signal);
     } finally {
       for (const event of PROGRESS_EVENTS) this.#stream.removeEventListener(event, onProgress);
-      signal.removeEventListener('abort', onAbort);
     }
   }
 }
@@ -205,4 +201,17 @@ export function abortCause(signal: AbortSignal): NetworkError {
   const reason: unknown = signal.reason;
   const isTimeout = reason instanceof Error && reason.name === 'TimeoutError';
   return new NetworkError(isTimeout ? 'timeout' : 'aborted');
+}
+
+/** Waits for `work`, but no longer than the signal allows. @throws NetworkError `aborted` | `timeout` */
+export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  if (signal.aborted) throw abortCause(signal);
+  const { promise, reject } = Promise.withResolvers<never>();
+  const onAbort = (): void => reject(abortCause(signal));
+  signal.addEventListener('abort', onAbort, { once: true });
+  try {
+    return await Promise.race([work, promise]);
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
 }

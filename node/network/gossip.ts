@@ -4,7 +4,7 @@ import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { GossipValidator, GossipVerdict, NetworkGossip } from './network.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorName, type Logger } from '../runtime/logger.ts';
 
 const RESULT: Record<GossipVerdict, TopicValidatorResult> = {
   accept: TopicValidatorResult.Accept,
@@ -76,7 +76,7 @@ export class MemberGossip implements NetworkGossip {
       return RESULT[verdict];
     } catch (error) {
       // Our fault or a message nobody foresaw: not forwarded, and not held against the neighbour.
-      this.#logger.warn({ topic, peer: member.key, error: nameOf(error) }, 'gossip-validator-failed');
+      this.#logger.warn({ topic, peer: member.key, error: errorName(error) }, 'gossip-validator-failed');
       return TopicValidatorResult.Ignore;
     }
   }
@@ -84,8 +84,4 @@ export class MemberGossip implements NetworkGossip {
   #assertTopic(topic: string): void {
     if (!this.#topics.has(topic)) throw new NetworkError('topic-unknown', { facts: { topic } });
   }
-}
-
-function nameOf(error: unknown): string {
-  return error instanceof Error ? error.name : 'unknown';
 }

@@ -4,6 +4,7 @@ import type { Libp2pHost } from './libp2p-host.ts';
 import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkBlocks, NodeId } from './network.ts';
+import { errorName } from '../runtime/logger.ts';
 
 /** A fetch without a caller's signal ends after this long: the caller cannot hang on a net that does not answer. */
 const FETCH_MS_MAX = 60_000;
@@ -50,7 +51,7 @@ export class HeliaBlocks implements NetworkBlocks {
     try {
       return await this.#store.read(cid);
     } catch (error) {
-      if (isNotFound(error)) return undefined;
+      if (errorName(error) === 'NotFoundError') return undefined;
       throw unavailable(error);
     }
   }
@@ -72,10 +73,6 @@ export class HeliaBlocks implements NetworkBlocks {
     for await (const chunk of this.#host().blockstore.get(cid, options)) chunks.push(chunk);
     return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : new Uint8Array(Buffer.concat(chunks));
   }
-}
-
-function isNotFound(error: unknown): boolean {
-  return error instanceof Error && error.name === 'NotFoundError';
 }
 
 function unavailable(error: unknown): NetworkError {

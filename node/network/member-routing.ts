@@ -7,7 +7,8 @@ import {
   type PeerRouting,
 } from '@libp2p/interface';
 import { placement } from '#storage';
-import { nodeIdHex, type KnownMember, type Membership } from './membership.ts';
+import type { KnownMember, Membership } from './membership.ts';
+import { toHex } from '#crypto';
 
 /**
  * libp2p's routing, answered from the member list: no DHT and no discovery. Without a content router Helia refuses
@@ -55,5 +56,5 @@ export function holderOrder(membership: Membership, key: Uint8Array): KnownMembe
     others.map((member) => member.node),
     others.length,
   );
-  return order.flatMap((node) => byKey.get(nodeIdHex(node)) ?? []);
+  return order.flatMap((node) => byKey.get(toHex(node)) ?? []);
 }

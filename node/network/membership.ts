@@ -27,7 +27,7 @@ export class Membership {
 
   constructor(members: () => readonly NetworkMember[], self: NodeId) {
     this.#members = members;
-    this.#self = nodeIdHex(self);
+    this.#self = toHex(self);
   }
 
   /** The member behind a peer id, self excluded; undefined for strangers and for those removed. */
@@ -39,7 +39,7 @@ export class Membership {
   /** The member with this node id, self excluded. */
   ofNode(node: NodeId): KnownMember | undefined {
     this.#refresh();
-    return this.#byNode.get(nodeIdHex(node));
+    return this.#byNode.get(toHex(node));
   }
 
   /** Every member but self. */
@@ -64,16 +64,11 @@ export class Membership {
   }
 }
 
-/** Hex of a node id. */
-export function nodeIdHex(node: NodeId): string {
-  return toHex(node);
-}
-
 function parse(member: NetworkMember): KnownMember | undefined {
   try {
     return {
       node: member.id,
-      key: nodeIdHex(member.id),
+      key: toHex(member.id),
       peer: peerIdFromString(member.peerId),
       addresses: member.addresses.map((address) => multiaddr(address)),
     };

@@ -72,3 +72,8 @@ export function decodeOrMalformed<T>(decode: () => T): T {
     throw error instanceof NetworkError ? error : new NetworkError('malformed', { cause: error });
   }
 }
+
+/** The `kind` of a decoded message, if it has one. */
+export function kindOf(value: unknown): unknown {
+  return typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
+}

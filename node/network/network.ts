@@ -31,8 +31,6 @@ export interface NetworkInit {
   readonly logger: Logger;
   /** Whether a member may fetch a block from here. Anything but `true`, a throw included, refuses. */
   readonly authorizeBlock: (node: NodeId, cid: CID) => boolean | Promise<boolean>;
-  /** Nodes to ask first for a block, best first; all other members follow in rendezvous order. */
-  readonly holdersFirst?: (cid: CID) => readonly NodeId[];
   readonly limits?: Partial<NetworkLimits>;
 }
 

@@ -4,7 +4,7 @@ import type { Libp2pServices } from './libp2p-host.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { NodeId } from './network.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorName, type Logger } from '../runtime/logger.ts';
 
 /** Addresses that a peer tells of itself and that are tried in one round. */
 const ADVERTISED_ADDRESSES_MAX = 8;
@@ -131,7 +131,7 @@ export class Reconnector {
     this.#init.logger.warn({ peerId: peer.toString() }, 'non-member-hung-up');
     const signal = AbortSignal.timeout(this.#init.limits.dialTimeoutMs);
     this.#init.libp2p.hangUp(peer, { signal }).catch((error: unknown) => {
-      this.#init.logger.debug({ peerId: peer.toString(), error: nameOf(error) }, 'hang-up-failed');
+      this.#init.logger.debug({ peerId: peer.toString(), error: errorName(error) }, 'hang-up-failed');
     });
   }
 
@@ -167,7 +167,7 @@ export class Reconnector {
       await libp2p.peerStore.merge(member.peer, { multiaddrs: [...member.addresses] });
       await this.#reach(member, member.peer, ADVERTISED_ADDRESSES_MAX);
     } catch (error) {
-      logger.debug({ peer: member.key, error: nameOf(error) }, 'dial-failed');
+      logger.debug({ peer: member.key, error: errorName(error) }, 'dial-failed');
     } finally {
       this.#dialling.delete(member.key);
     }
@@ -181,12 +181,8 @@ export class Reconnector {
       await libp2p.dial(to, { signal: AbortSignal.any([this.#stopping.signal, limit]) });
       return true;
     } catch (error) {
-      logger.debug({ peer: member.key, error: nameOf(error) }, 'dial-failed');
+      logger.debug({ peer: member.key, error: errorName(error) }, 'dial-failed');
       return this.#stopping.signal.aborted;
     }
   }
-}
-
-function nameOf(error: unknown): string {
-  return error instanceof Error ? error.name : 'unknown';
 }

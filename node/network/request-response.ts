@@ -1,11 +1,11 @@
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import { Deadline } from './deadline.ts';
-import { abortCause, FrameStream } from './frame-stream.ts';
+import { abortCause, FrameStream, untilAborted } from './frame-stream.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { HandleOptions, NodeId, ProtocolId, RequestHandler, RequestOptions } from './network.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorName, type Logger } from '../runtime/logger.ts';
 
 /** First byte of an answer: what follows is the answer itself, or the code of an error. */
 const STATUS = { ok: 0, failed: 1, busy: 2 } as const;
@@ -50,7 +50,7 @@ export class RequestResponse {
     this.#served.set(protocol, served);
     if (this.#libp2p === undefined) return;
     this.#register(this.#libp2p, served).catch((error: unknown) => {
-      this.#logger.error({ protocol, error: nameOf(error) }, 'protocol-not-registered');
+      this.#logger.error({ protocol, error: errorName(error) }, 'protocol-not-registered');
     });
   }
 
@@ -206,26 +206,10 @@ function prefixed(status: number, payload: Uint8Array): Uint8Array {
   return frame;
 }
 
-async function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  if (signal.aborted) throw abortCause(signal);
-  const { promise, reject } = Promise.withResolvers<never>();
-  const onAbort = (): void => reject(abortCause(signal));
-  signal.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await Promise.race([work, promise]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
-  }
-}
-
 /** The stable code of an error of ours; any other error is `internal`, so that no text leaves the node. */
 function codeOf(error: unknown): string {
   const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined;
   return typeof code === 'string' && CODE.test(code) ? code : 'internal';
-}
-
-function nameOf(error: unknown): string {
-  return error instanceof Error ? error.name : 'unknown';
 }
 
 /** Counts requests under way: a bound for all peers together, and half of it (at least one) for any single peer. */
@@ -238,10 +222,6 @@ class RequestLimiter {
   constructor(max: number) {
     this.#max = max;
     this.#maxOfPeer = Math.max(1, Math.ceil(max / 2));
-  }
-
-  get taken(): number {
-    return this.#taken;
   }
 
   /** A release function, or undefined when the bound is reached. */

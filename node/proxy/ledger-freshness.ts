@@ -1,5 +1,6 @@
 import type { LedgerState } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
+import { sleep, type Clock } from '../runtime/clock.ts';
 
 /** How long a proxy waits to learn that its view is the newest. */
 const FRESH_WAIT_MS = 3_000;
@@ -13,7 +14,7 @@ export interface CommittedView {
   fresh(): boolean;
   /** Two certified blocks of one height were seen: what the ledger says grants nothing any more. */
   isForked?(): boolean;
-  clock: { now(): number; setTimeout(fn: () => void, ms: number): () => void };
+  clock: Clock;
 }
 
 /**
@@ -29,6 +30,6 @@ export async function waitForFreshView(
   while (!fresh()) {
     signal.throwIfAborted();
     if (clock.now() >= deadline) throw new ProxyRefusal('stale-view');
-    await new Promise<void>((resolve) => clock.setTimeout(resolve, FRESH_POLL_MS));
+    await sleep(clock, FRESH_POLL_MS);
   }
 }

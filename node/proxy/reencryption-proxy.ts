@@ -13,7 +13,6 @@ import { isServed, readAccess, readGrant, readPerson, type Access, type Grant } 
 import {
   decodeReleaseRequest,
   encodeProxyAnswer,
-  encodeReleaseRequest,
   RELEASE_REQUEST_BYTES_MAX,
   type ProxyAnswerItem,
   type ReleaseRequest,
@@ -66,11 +65,6 @@ export class ReencryptionProxy {
   /** Bytes of a request for the conversions of one access. */
   static request(access: Uint8Array): Uint8Array {
     return encode({ access });
-  }
-
-  /** Bytes of a request for this node's part of a shared key. */
-  static releaseRequest(request: ReleaseRequest): Uint8Array {
-    return encodeReleaseRequest(request);
   }
 
   /** Answers a request from a member: canonical `{ answer }` signed by this node, or `{ refused: code }`. */

@@ -43,6 +43,8 @@ import {
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { ShareStore } from './share-store.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
+import { errorName } from '../runtime/logger.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 /** Grants and deposits worked on at a time: a block holds few deals, so that none takes long to check. */
 export const RESHARE_CONCURRENCY = 8;
@@ -77,7 +79,7 @@ export interface ResharerInit {
   spread(boxes: readonly Box[], signal: AbortSignal): Promise<void>;
   /** Resolves when the transaction is in a block or refused, or `signal` aborts. */
   submit(wire: Uint8Array, signal: AbortSignal): Promise<void>;
-  clock: { now(): number; setTimeout(fn: () => void, ms: number): () => void };
+  clock: Clock;
   logger: { info(facts: Record<string, unknown>, event: string): void };
 }
 
@@ -167,7 +169,7 @@ export class Resharer {
     try {
       await this.step(signal);
     } catch (error) {
-      this.#init.logger.info({ code: error instanceof Error ? error.name : 'unknown' }, 'reshare-waits');
+      this.#init.logger.info({ code: errorName(error) }, 'reshare-waits');
     }
     if (this.#isIdle()) return;
     this.#schedule(this.#isScanned() ? RETRY_MS : 0);
@@ -279,8 +281,7 @@ export class Resharer {
       return await this.#shareStore.partOf(held, signal);
     } catch (error) {
       signal.throwIfAborted();
-      const { name } = error instanceof Error ? error : { name: 'unknown' };
-      const code = error instanceof ProxyRefusal ? error.code : name;
+      const code = error instanceof ProxyRefusal ? error.code : errorName(error);
       this.#init.logger.info({ owner: toHex(held.id), code }, 'reshare-no-share');
       return undefined;
     }

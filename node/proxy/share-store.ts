@@ -62,7 +62,7 @@ export class ShareStore {
     if (known?.since === held.sharesHeight) return known.part;
     // What was held before a re-sharing is of no use, and not kept.
     this.forget(key);
-    const part = await this.#unseal(held, signal);
+    const part = await (held.dealers.length === 0 ? this.#issued(held, signal) : this.#dealt(held, signal));
     if (this.#open.size >= OPEN_MAX) {
       const oldest = this.#open.keys().next();
       if (!oldest.done) this.forget(oldest.value);
@@ -76,10 +76,6 @@ export class ShareStore {
     const part = this.#open.get(name)?.part;
     for (const bytes of part === undefined ? [] : [...part.shares, part.lock]) bytes.fill(0);
     this.#open.delete(name);
-  }
-
-  async #unseal(held: Held, signal: AbortSignal): Promise<HeldPart> {
-    return held.dealers.length === 0 ? await this.#issued(held, signal) : await this.#dealt(held, signal);
   }
 
   async #dealt(held: Held, signal: AbortSignal): Promise<HeldPart> {

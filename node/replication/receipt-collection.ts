@@ -1,7 +1,8 @@
-import { abortCause } from '../network/frame-stream.ts';
+import { toHex } from '#crypto';
+import { abortCause, untilAborted } from '../network/frame-stream.ts';
 import { NetworkError } from '../network/network-error.ts';
 import type { NodeId } from '../network/network.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { errorName, type Logger } from '../runtime/logger.ts';
 
 export interface ReplicaReceipt {
   readonly node: NodeId;
@@ -56,23 +57,20 @@ export async function collectReplicaReceipts(init: ReceiptCollectionInit): Promi
     try {
       receipts.push(await init.ask(node));
     } catch (error) {
-      init.logger.warn({ peer: Buffer.from(node).toString('hex'), error: codeOf(error) }, 'holder-replaced');
+      init.logger.warn({ peer: toHex(node), error: codeOf(error) }, 'holder-replaced');
     }
     busy -= 1;
     settle();
   };
-  const onAbort = (): void => reject(abortCause(signal));
-  signal.addEventListener('abort', onAbort, { once: true });
   settle();
   try {
-    return await promise;
+    return await untilAborted(promise, signal);
   } finally {
     clearTimeout(straggling);
-    signal.removeEventListener('abort', onAbort);
   }
 }
 
 function codeOf(error: unknown): string {
   if (error instanceof NetworkError) return error.remoteCode ?? error.code;
-  return error instanceof Error ? error.name : 'unknown';
+  return errorName(error);
 }

@@ -8,7 +8,7 @@ import {
   expectMap,
   type CID,
 } from '#crypto';
-import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
+import { decodeOrMalformed, kindOf, NetworkError } from '../network/network-error.ts';
 import { SECTION_RECORDS } from './record-bitmap.ts';
 
 /** What nodes ask each other about the records that they hold. */
@@ -48,7 +48,7 @@ export interface PossessionProof {
 export function decodeRepairRequest(bytes: Uint8Array): RepairRequest {
   return decodeOrMalformed(() => {
     const value = decode(bytes, REPAIR_REQUEST_BYTES_MAX);
-    const kind = typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
+    const kind = kindOf(value);
     switch (kind) {
       case 'summary':
         expectMap(value, ['kind'], 'summary');

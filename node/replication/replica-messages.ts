@@ -9,7 +9,7 @@ import {
   type CID,
 } from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
-import { decodeOrMalformed, NetworkError } from '../network/network-error.ts';
+import { decodeOrMalformed, kindOf, NetworkError } from '../network/network-error.ts';
 
 export const REPLICA_PROTOCOL = '/phr/replica/1.0.0';
 /** Block bytes in one `store` request; a larger batch goes in several. */
@@ -98,10 +98,6 @@ export function decodeReplicaResponse(bytes: Uint8Array): ReplicaResponse {
     if (kind !== 'receipt') throw new NetworkError('malformed');
     return { kind, signature: expectBytes(signature, 64, 'signature') };
   });
-}
-
-function kindOf(value: unknown): unknown {
-  return typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
 }
 
 function block(value: unknown): ReplicaBlock {

@@ -1,4 +1,5 @@
-import type { CID } from '#crypto';
+import { toHex, type CID } from '#crypto';
+import { faultBound } from '#consensus';
 import { placement } from '#storage';
 import { abortCause } from '../network/frame-stream.ts';
 import { NetworkError } from '../network/network-error.ts';
@@ -51,45 +52,8 @@ export interface ReplicationInit extends ReplicaHolderInit {
   readonly logger: Logger;
 }
 
-export interface Replication {
-  /**
-   * Brings the records to their holders and collects what these sign.
-   *
-   * Holders are the first `replicaCount` nodes of the placement of the stored hash, this node among them when placed;
-   * one that fails is replaced by the next. Once `receiptsNeeded` have signed, stragglers get two seconds more and then
-   * finish in the background.
-   *
-   * @returns between `receiptsNeeded` and `replicaCount` verified receipts, each of another node
-   * @throws NetworkError `not-enough-holders` (facts `given`, `needed`) | `block-unavailable` | `malformed` | `aborted`
-   */
-  collectReceipts(
-    args: { patient: Uint8Array; headers: readonly CID[] },
-    options: { signal: AbortSignal },
-  ): Promise<ReplicaReceipt[]>;
-  /**
-   * Brings small sealed blocks that a transaction links to every member in reach, before the transaction goes out:
-   * what the ledger names must not hang on one disk.
-   *
-   * @returns when `receiptsNeeded` nodes hold all of them, this one included; the others finish in the background
-   * @throws NetworkError `not-enough-holders` | `block-unavailable` | `aborted`
-   */
-  spread(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
-  /**
-   * Brings records to one member, until it has signed that it holds them. What lacks here is fetched.
-   *
-   * @returns bytes of the blocks that it lacked
-   * @throws NetworkError `receipt-refused` | `block-unavailable` | `malformed` | `aborted`, and those of a request
-   */
-  copy(
-    node: NodeId,
-    args: { patient: Uint8Array; headers: readonly CID[] },
-    options: { signal: AbortSignal },
-  ): Promise<number>;
-  /** Which of these blocks a member lacks. @throws NetworkError as a request */
-  lacking(node: NodeId, cids: readonly CID[], options: { signal: AbortSignal }): Promise<readonly CID[]>;
-}
-
-class RecordReplication implements Replication {
+/** The uploading side of replication. It also registers the replica protocol, so create it before `network.start`. */
+export class Replication {
   readonly #init: ReplicationInit;
   readonly #holder: ReplicaHolder;
 
@@ -104,6 +68,16 @@ class RecordReplication implements Replication {
     });
   }
 
+  /**
+   * Brings the records to their holders and collects what these sign.
+   *
+   * Holders are the first `replicaCount` nodes of the placement of the stored hash, this node among them when placed;
+   * one that fails is replaced by the next. Once `receiptsNeeded` have signed, stragglers get two seconds more and then
+   * finish in the background.
+   *
+   * @returns between `receiptsNeeded` and `replicaCount` verified receipts, each of another node
+   * @throws NetworkError `not-enough-holders` (facts `given`, `needed`) | `block-unavailable` | `malformed` | `aborted`
+   */
   async collectReceipts(
     args: { patient: Uint8Array; headers: readonly CID[] },
     options: { signal: AbortSignal },
@@ -128,6 +102,12 @@ class RecordReplication implements Replication {
     });
   }
 
+  /**
+   * Brings records to one member, until it has signed that it holds them. What lacks here is fetched.
+   *
+   * @returns bytes of the blocks that it lacked
+   * @throws NetworkError `receipt-refused` | `block-unavailable` | `malformed` | `aborted`, and those of a request
+   */
   async copy(
     node: NodeId,
     { patient, headers }: { patient: Uint8Array; headers: readonly CID[] },
@@ -139,6 +119,7 @@ class RecordReplication implements Replication {
     return (await this.#receiptOf(node, { patient, headers, cids, storedHash }, signal)).sent;
   }
 
+  /** Which of these blocks a member lacks. @throws NetworkError as a request */
   async lacking(
     node: NodeId,
     cids: readonly CID[],
@@ -148,6 +129,13 @@ class RecordReplication implements Replication {
     return answer.kind === 'missing' ? answer.cids : [];
   }
 
+  /**
+   * Brings small sealed blocks that a transaction links to every member in reach, before the transaction goes out:
+   * what the ledger names must not hang on one disk.
+   *
+   * @returns when `receiptsNeeded` nodes hold all of them, this one included; the others finish in the background
+   * @throws NetworkError `not-enough-holders` | `block-unavailable` | `aborted`
+   */
   async spread(cids: readonly CID[], { signal }: { signal: AbortSignal }): Promise<void> {
     const { network, logger } = this.#init;
     for (const cid of cids) {
@@ -164,7 +152,7 @@ class RecordReplication implements Replication {
         if (answer.kind === 'missing') await this.#push(node, answer.cids, ours, own);
       } catch (error) {
         logger.warn(
-          { peer: keyOf(node), error: error instanceof NetworkError ? error.code : 'unknown' },
+          { peer: toHex(node), error: error instanceof NetworkError ? error.code : 'unknown' },
           'not-spread',
         );
         throw error;
@@ -175,11 +163,11 @@ class RecordReplication implements Replication {
   /** Placement order, with nodes that are out of reach at the end: they are tried last, not waited for. */
   #candidates(storedHash: Uint8Array, nodes: readonly NodeId[]): NodeId[] {
     const { network, self } = this.#init;
-    const near = new Set([self, ...network.connected()].map(keyOf));
+    const near = new Set([self, ...network.connected()].map(toHex));
     const order = placement(storedHash, nodes, nodes.length);
     return [
-      ...order.filter((node) => near.has(keyOf(node))),
-      ...order.filter((node) => !near.has(keyOf(node))),
+      ...order.filter((node) => near.has(toHex(node))),
+      ...order.filter((node) => !near.has(toHex(node))),
     ];
   }
 
@@ -209,7 +197,7 @@ class RecordReplication implements Replication {
     const { chainId, self, verifyReceipt } = this.#init;
     const { headers, patient } = job;
     let sent = 0;
-    const isSelf = keyOf(node) === keyOf(self);
+    const isSelf = toHex(node) === toHex(self);
     let answer: ReplicaResponse = isSelf
       ? await this.#holder.receipt(patient, headers)
       : await this.#ask(node, { kind: 'have', cids: job.cids }, signal);
@@ -265,11 +253,6 @@ class RecordReplication implements Replication {
   }
 }
 
-/** Registers the replica protocol on `network` and returns the uploading side. Call before `network.start`. */
-export function createReplication(init: ReplicationInit): Replication {
-  return new RecordReplication(init);
-}
-
 /** Works on all at once and resolves when `needed` succeeded. @throws NetworkError `not-enough-holders` | `aborted` */
 async function enough(
   nodes: readonly NodeId[],
@@ -299,12 +282,4 @@ async function enough(
   } finally {
     signal.removeEventListener('abort', onAbort);
   }
-}
-
-function faultBound(nodes: number): number {
-  return Math.floor((nodes - 1) / 3);
-}
-
-function keyOf(node: NodeId): string {
-  return Buffer.from(node).toString('hex');
 }

@@ -15,12 +15,16 @@ export const systemClock: Clock = {
   },
 };
 
+export function sleep(clock: Clock, ms: number): Promise<void> {
+  return new Promise((resolve) => void clock.setTimeout(resolve, ms));
+}
+
 /**
  * Lets everything else have its turn between the steps of a long work: of a chain that is caught up with the next block is
  * here already, and without this no request would be answered before the last.
  */
 export function yieldToEventLoop(clock: Clock): Promise<void> {
-  return new Promise((resolve) => void clock.setTimeout(resolve, 0));
+  return sleep(clock, 0);
 }
 
 /** How long work in the background keeps the processor before others have their turn. */

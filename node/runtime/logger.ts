@@ -39,9 +39,10 @@ export function createLogger(
 
 /** The code or name of a thrown value: what of an unknown error is fit for a log line. */
 export function errorCode(error: unknown): string {
-  if (error instanceof Error) {
-    const code: unknown = 'code' in error ? error.code : undefined;
-    return typeof code === 'string' ? code : error.name;
-  }
-  return 'unknown';
+  const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined;
+  return typeof code === 'string' ? code : errorName(error);
+}
+
+export function errorName(error: unknown): string {
+  return error instanceof Error ? error.name : 'unknown';
 }

@@ -8,7 +8,7 @@ import {
   type EmergencySharing,
   type LedgerState,
 } from '#consensus/ledger';
-import type { ReleaseRequest } from '#node/api';
+import { encodeReleaseRequest, type ReleaseRequest } from '#node/api';
 import {
   decodeProxyReply,
   PROXY_PROTOCOL,
@@ -16,6 +16,7 @@ import {
   ReencryptionProxy,
 } from '../proxy/reencryption-proxy.ts';
 import { ServiceError, type CollectedConversions } from './service-types.ts';
+import type { Network } from '../network/network.ts';
 
 /** Once a threshold has answered, the others have this long to add theirs, so that a liar can be replaced. */
 const STRAGGLERS_MS = 250;
@@ -27,12 +28,7 @@ export interface ConversionCollectorInit {
   nodeId: Uint8Array;
   proxy: ReencryptionProxy;
   state(): LedgerState;
-  request(
-    node: Uint8Array,
-    protocol: `/phr/${string}`,
-    bytes: Uint8Array,
-    options: { signal: AbortSignal; bytesMax: number; timeoutMs: number },
-  ): Promise<Uint8Array>;
+  request: Network['request'];
   setTimeout(fn: () => void, ms: number): () => void;
   /** Told of the signed answers that passed through, once the client has them. */
   converted?(answers: readonly Uint8Array[]): void;
@@ -55,14 +51,7 @@ export async function collectConversions(
     throw new ServiceError('not-found');
   const grant = readGrant(get, access.grant);
   if (grant === undefined) throw new ServiceError('not-found');
-  const { shares, threshold } = grant;
-  const { without } = args;
-  return await askHolders(
-    init,
-    ReencryptionProxy.request(args.access),
-    { shares, threshold, without },
-    signal,
-  );
+  return await askHolders(init, ReencryptionProxy.request(args.access), grant, args.without, signal);
 }
 
 /**
@@ -80,13 +69,7 @@ export async function collectReleases(
   const { request, requester, without } = args;
   const sharing = sharingFor(get, request, requester);
   if (sharing === undefined) throw new ServiceError('not-found');
-  const { shares, threshold } = sharing;
-  return await askHolders(
-    init,
-    ReencryptionProxy.releaseRequest(request),
-    { shares, threshold, without },
-    signal,
-  );
+  return await askHolders(init, encodeReleaseRequest(request), sharing, without, signal);
 }
 
 /** The deposit that a request is about, if it is the requester's own request. */
@@ -104,14 +87,10 @@ function sharingFor(
 async function askHolders(
   init: ConversionCollectorInit,
   request: Uint8Array,
-  holders: {
-    shares: readonly { node: Uint8Array }[];
-    threshold: number;
-    without: readonly Uint8Array[];
-  },
+  { shares, threshold }: { shares: readonly { node: Uint8Array }[]; threshold: number },
+  without: readonly Uint8Array[],
   signal: AbortSignal,
 ): Promise<CollectedConversions> {
-  const { shares, threshold, without } = holders;
   const result: CollectedConversions = { answers: [], refusals: [] };
   const ask = async (node: Uint8Array): Promise<void> => {
     try {

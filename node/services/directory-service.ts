@@ -10,9 +10,10 @@ import {
 } from '#crypto';
 import { quorum, type ValidatorSet } from '#consensus';
 import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#node/api';
-import type { Clock } from '../runtime/clock.ts';
+import { sleep, type Clock } from '../runtime/clock.ts';
 import type { DirectoryLists, DirectoryVersion } from '../indexes/directory-lists.ts';
 import { ServiceError, type DirectoryQuery, type DirectoryResult } from './service-types.ts';
+import type { Network } from '../network/network.ts';
 
 export const DIRECTORY_PROTOCOL = '/phr/directory/1.0.0';
 export const DIRECTORY_MESSAGE_BYTES_MAX = 128;
@@ -29,12 +30,7 @@ export interface DirectoryServiceInit {
   readonly lists: Pick<DirectoryLists, 'newest' | 'at' | 'read'>;
   validatorsAt(height: number): ValidatorSet;
   certifiedHead(): { header: Uint8Array; certificate: Uint8Array; decoded: { height: number } } | undefined;
-  request(
-    node: Uint8Array,
-    protocol: `/phr/${string}`,
-    bytes: Uint8Array,
-    options: { signal: AbortSignal; bytesMax: number; timeoutMs: number },
-  ): Promise<Uint8Array>;
+  request: Network['request'];
 }
 
 /** Lists that as many validators have signed as certify a block. */
@@ -67,7 +63,7 @@ export class DirectoryService {
       if (version !== undefined) return this.#sign(version);
       const isNext = height === (lists.newest()?.height ?? 0) + 1;
       if (!isNext || signal.aborted || clock.now() >= until) return new Uint8Array();
-      await new Promise<void>((resolve) => void clock.setTimeout(resolve, POLL_MS));
+      await sleep(clock, POLL_MS);
     }
   }
 

@@ -11,6 +11,7 @@ import {
   type IdentityQuery,
 } from './identity-oracle.ts';
 import { ServiceError, type IdentityAnswers, type IdentityKeyStatement } from './service-types.ts';
+import type { Network } from '../network/network.ts';
 
 const IDENTITY_TIMEOUT_MS = 10_000;
 
@@ -20,12 +21,7 @@ export interface IdentityCollectorInit {
   /** All institutions, this one included. */
   institutions(): readonly Uint8Array[];
   state(): LedgerState;
-  request(
-    node: Uint8Array,
-    protocol: `/phr/${string}`,
-    bytes: Uint8Array,
-    options: { signal: AbortSignal; bytesMax: number; timeoutMs: number },
-  ): Promise<Uint8Array>;
+  request: Network['request'];
 }
 
 /**

@@ -16,6 +16,7 @@ import {
 import { evaluateIdentities, type IdentityKeys } from '#crypto/identity';
 import { HourlyRateLimit } from './hourly-rate-limit.ts';
 import type { HardeningAnswer } from './service-types.ts';
+import type { Network } from '../network/network.ts';
 
 export const HARDENING_PROTOCOL = '/phr/hardening/1.0.0';
 export const HARDENING_MESSAGE_BYTES_MAX = 512;
@@ -81,12 +82,7 @@ export interface HardeningInit {
   readonly nodeId: Uint8Array;
   /** Members, those that belong longest first. */
   institutions(): readonly Uint8Array[];
-  request(
-    node: Uint8Array,
-    protocol: `/phr/${string}`,
-    bytes: Uint8Array,
-    options: { signal: AbortSignal; bytesMax: number; timeoutMs: number },
-  ): Promise<Uint8Array>;
+  request: Network['request'];
   setTimeout(run: () => void, ms: number): () => void;
 }
 

@@ -1,4 +1,5 @@
 import { stateKeys, type LedgerEvent } from '#consensus/ledger';
+import type { Clock } from '../runtime/clock.ts';
 
 /** So long after a look the next readings are wanted soon: a page that stays open looks again and again. */
 const PRESENCE_TTL_MS = 10 * 60_000;
@@ -22,22 +23,17 @@ interface Watched {
   waiting: (() => void)[];
 }
 
-export interface PresenceClock {
-  now(): number;
-  setTimeout(run: () => void, ms: number): () => void;
-}
-
 /**
  * Whether somebody looks at the record of a patient, for the gateways that write for her. A node sees that anyway: by a
  * key that clients ask for (`stateKeys.look`), and by lines of the ledger. It is kept in memory, and nobody learns who it was.
  */
 export class ViewerPresence {
-  readonly #clock: PresenceClock;
+  readonly #clock: Clock;
   /** By `nameOf` of the key, who asked last at the end. */
   readonly #watched = new Map<number, Watched>();
   #waiting = 0;
 
-  constructor(clock: PresenceClock) {
+  constructor(clock: Clock) {
     this.#clock = clock;
   }
 

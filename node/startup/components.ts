@@ -5,7 +5,7 @@ import { decodeRecordHeader, DOMAIN, equalBytes, signTagged, verifyTagged, type 
 import { decodeBlock, quorum } from '#consensus';
 import { hashTransaction, storedHashOf } from '#consensus/ledger';
 import { createNetwork } from '../network/create-network.ts';
-import { createReplication, type Replication } from '../replication/replication.ts';
+import { Replication } from '../replication/replication.ts';
 import { bodyBlocks, summarizeRecordHeader, type RecordDag } from '../replication/record-dag.ts';
 import type { Network } from '../network/network.ts';
 import { ReencryptionProxy } from '../proxy/reencryption-proxy.ts';
@@ -301,7 +301,7 @@ function openReplication(
   },
 ): Replication {
   const { backend, keys, chainId, logger } = context;
-  return createReplication({
+  return new Replication({
     network,
     self: keys.id,
     nodes: () => roster.members().map(({ id }) => id),

@@ -9,7 +9,7 @@ import {
   HEIGHT_MAX,
   type Block,
 } from '#consensus';
-import { hashTransaction, ValidatorHistory, type Genesis } from '#consensus/ledger';
+import { hashTransaction, type Genesis, type ValidatorHistory } from '#consensus/ledger';
 import type { LedgerStore, PrivateRow, StoredBlock } from '#storage';
 import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
 import {
@@ -21,6 +21,7 @@ import {
 } from '../consensus/messages.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
+import { buildValidatorHistory } from '#node/api';
 
 export const BACKFILL_PROTOCOL = '/phr/past/1.0.0';
 export const BACKFILL_REQUEST_BYTES_MAX = 16;
@@ -140,8 +141,7 @@ export class Backfill {
 
   async #run(): Promise<void> {
     const { backend, genesis, application, peers, logger } = this.#init;
-    const history = new ValidatorHistory(backend, genesis);
-    for (const change of application.changes()) history.follow(change);
+    const history = buildValidatorHistory(backend, genesis, application.changes());
     let failures = 0;
     while (!this.#isStopped && this.progress !== undefined) {
       const near = peers();

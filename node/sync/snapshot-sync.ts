@@ -14,23 +14,23 @@ import {
   piecesOf,
   restoreState,
   rulesAt,
-  ValidatorHistory,
   type Genesis,
   type LedgerState,
   type Piece,
   type SetChange,
   type StateChange,
+  type ValidatorHistory,
 } from '#consensus/ledger';
 import type { LedgerStore, StoredBlock } from '#storage';
 import { decodeStateRows } from './state-diff-sync.ts';
-import { yieldToEventLoop, type Clock } from '../runtime/clock.ts';
+import { sleep, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { backfillStartRow } from './backfill.ts';
 import { readValidatorSetChanges } from '../ledger/validator-set-changes.ts';
 import { StateStore } from '../ledger/state-store.ts';
 import { SNAPSHOT_PIECES_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
-import { parseSetChanges } from '#node/api';
+import { buildValidatorHistory, parseSetChanges } from '#node/api';
 
 /** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
 const POLL_INTERVAL_MS = 5_000;
@@ -145,7 +145,7 @@ export class SnapshotSync {
           if (offer !== undefined) offers.push(offer);
         });
       }
-      await new Promise<void>((resolve) => void clock.setTimeout(resolve, POLL_STEP_MS));
+      await sleep(clock, POLL_STEP_MS);
     }
     return offers.toSorted((a, b) => b.head.height - a.head.height);
   }
@@ -282,8 +282,10 @@ function verifySnapshotOffer(known: Known, by: Uint8Array, bytes: Uint8Array): S
   const block = asBytes(first, 1, BLOCK_BYTES_MAX, 'block');
   const certificate = asBytes(second, 1, CERTIFICATE_BYTES_MAX, 'certificate');
   const decoded = decodeBlock(block);
-  const history = new ValidatorHistory(known.backend, known.genesis);
-  for (const change of [...known.changes, ...parseSetChanges(third)]) history.follow(change);
+  const history = buildValidatorHistory(known.backend, known.genesis, [
+    ...known.changes,
+    ...parseSetChanges(third),
+  ]);
   const { height, stateRoot: root } = history.verifyHead(encodeHeader(decoded.header), certificate);
   if (!bodyMatchesHeader(decoded)) throw new ConsensusError('malformed', 'body');
   const pieces = piecesOf(nodes, root, SNAPSHOT_PIECES_MAX);

@@ -15,12 +15,7 @@ import {
   type CID,
 } from '#crypto';
 import { storedHashOf } from '#consensus/ledger';
-import {
-  createReplication,
-  receiptsNeeded,
-  replicaCount,
-  type Replication,
-} from '../../node/replication/replication.ts';
+import { Replication, receiptsNeeded, replicaCount } from '../../node/replication/replication.ts';
 import { REPLICA_PROTOCOL } from '../../node/replication/replica-messages.ts';
 import type { RecordHeaderParser } from '../../node/replication/record-dag.ts';
 import type { ReplicaReceipt } from '../../node/replication/receipt-collection.ts';
@@ -80,7 +75,7 @@ describe('replication', () => {
     forgers.clear();
     mesh = await Mesh.start(size, undefined, (network, index, node) => {
       replications.push(
-        createReplication({
+        new Replication({
           network,
           chainId,
           self: node.id,

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { createSharing, emergencySecret, equalBytes } from '#crypto';
 import { hashTransaction, nodesOf } from '#consensus/ledger';
 import { decodeReleaseAnswer, encodeReleaseRequest, verifyReleaseAnswer, type ReleaseItem } from '#node/api';
-import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
+import { decodeProxyReply } from '../../../../node/proxy/reencryption-proxy.ts';
 import { backend, INSTITUTIONS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 
@@ -49,7 +49,7 @@ describe('a node asked for its part', () => {
   const itemOf = (name: string, slot = 0): ReleaseItem => ({ record: world.recordId(name), slot });
 
   async function ask(name: InstitutionName, items: ReleaseItem[], id = emergency) {
-    const request = ReencryptionProxy.releaseRequest({ ground: 'emergency', id, items });
+    const request = encodeReleaseRequest({ ground: 'emergency', id, items });
     const reply = decodeProxyReply(await world.proxy(name).answer(request, signal));
     return 'refused' in reply ? reply.refused : decodeReleaseAnswer(reply.answer);
   }

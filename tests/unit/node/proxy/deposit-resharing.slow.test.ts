@@ -29,8 +29,8 @@ import {
   RESHARE_WINDOW_MS,
   type EmergencySharing,
 } from '#consensus/ledger';
-import { decodeReleaseAnswer } from '#node/api';
-import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
+import { decodeReleaseAnswer, encodeReleaseRequest } from '#node/api';
+import { decodeProxyReply } from '../../../../node/proxy/reencryption-proxy.ts';
 import { backend, DAY_MS, node, person, type InstitutionName } from '../../ledger/consortium.ts';
 import { ResharingFixture } from './resharing-fixture.ts';
 
@@ -100,7 +100,7 @@ async function released(
   world.nowMs = world.chain.timeMs;
   const items = kind === 'emergency' ? [{ record: world.recordId('vital'), slot: 0 }] : [];
   const id = kind === 'emergency' ? emergency : maria.id;
-  const request = ReencryptionProxy.releaseRequest({ ground: kind, id, items });
+  const request = encodeReleaseRequest({ ground: kind, id, items });
   const reply = decodeProxyReply(await world.proxy(name as InstitutionName).answer(request, signal));
   if ('refused' in reply) return reply.refused;
   const { box, index, height, node: holder } = decodeReleaseAnswer(reply.answer);

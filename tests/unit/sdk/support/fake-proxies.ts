@@ -15,6 +15,7 @@ import {
   type LedgerView,
   type Tampering,
 } from './fake-responses.ts';
+import { encodeReleaseRequest } from '#node/api';
 
 /** What the proxies see of the network that they serve. */
 interface Served {
@@ -68,22 +69,14 @@ export class FakeProxies {
     if (json.ground === 'recovery') {
       const own = toHex(id) === toHex(person) ? readRecoverySharing(this.#get, id) : undefined;
       if (own === undefined) return refusalResponse(404, 'not-found');
-      return await this.#ask(
-        ReencryptionProxy.releaseRequest({ ground: 'recovery', id, items: [] }),
-        json,
-        own.shares,
-      );
+      return await this.#ask(encodeReleaseRequest({ ground: 'recovery', id, items: [] }), json, own.shares);
     }
     const emergency = readEmergency(this.#get, id);
     const isOwn = emergency && toHex(emergency.doctor) === toHex(person);
     const sharing = emergency && readSharing(this.#get, emergency.patient);
     if (!isOwn || !sharing) return refusalResponse(404, 'not-found');
     const items = (json.items ?? []).map(({ record, slot }) => ({ record: fromHex(record), slot }));
-    return await this.#ask(
-      ReencryptionProxy.releaseRequest({ ground: 'emergency', id, items }),
-      json,
-      sharing.shares,
-    );
+    return await this.#ask(encodeReleaseRequest({ ground: 'emergency', id, items }), json, sharing.shares);
   }
 
   readonly #get = (key: Uint8Array): Uint8Array | undefined => this.#served.state.get(key);
