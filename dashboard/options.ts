@@ -8,47 +8,33 @@ export interface TokenBucketRate {
   burst: number;
 }
 
-export interface DashboardLimits {
-  /** Requests of one signed-in account. */
-  accountRate: TokenBucketRate;
-  /** Requests without a session from one address (an IPv6 network of 64 bits counts as one). */
-  addressRate: TokenBucketRate;
-  /** Challenges, sign-ins and attempts to unlock an account from one address. */
-  signInRate: TokenBucketRate;
-  /** `person.register` transactions from one address. */
-  registrationRate: TokenBucketRate;
-  /** Open live views, altogether and from one address. */
-  streamsMax: number;
-  streamsPerAddressMax: number;
-  sessionsPerAccountMax: number;
-  sessionsMax: number;
-  connectionsMax: number;
-  /** Bytes of request bodies that are being received at one time, all requests together. */
-  bodyBytesInFlightMax: number;
-  /** A client that has not sent all its headers by then is cut off. */
-  headersTimeoutMs: number;
-  /** A client that has not sent its whole request by then is cut off. */
-  requestTimeoutMs: number;
-  /** The longest that a service may work on one request. */
-  serviceTimeoutMs: number;
-}
-
 /** Generous enough for a development network on one machine, where everybody comes from one address. */
-export const DEFAULT_LIMITS: DashboardLimits = {
+export const DEFAULT_LIMITS = {
+  /** Requests of one signed-in account. */
   accountRate: { perSecond: 200, burst: 1000 },
+  /** Requests without a session from one address (an IPv6 network of 64 bits counts as one). */
   addressRate: { perSecond: 200, burst: 1000 },
+  /** Challenges, sign-ins and attempts to unlock an account from one address. */
   signInRate: { perSecond: 20, burst: 200 },
+  /** `person.register` transactions from one address. */
   registrationRate: { perSecond: 2, burst: 50 },
+  /** Open live views, altogether and from one address. */
   streamsMax: 256,
   streamsPerAddressMax: 64,
   sessionsPerAccountMax: 16,
   sessionsMax: 10_000,
   connectionsMax: 2048,
+  /** Bytes of request bodies that are being received at one time, all requests together. */
   bodyBytesInFlightMax: 128 * 1024 * 1024,
+  /** A client that has not sent all its headers by then is cut off. */
   headersTimeoutMs: 10_000,
+  /** A client that has not sent its whole request by then is cut off. */
   requestTimeoutMs: 60_000,
+  /** The longest that a service may work on one request. */
   serviceTimeoutMs: 60_000,
 };
+
+export type DashboardLimits = typeof DEFAULT_LIMITS;
 
 /** An answer of the HTTP API, in words that are safe to count by. */
 export interface ResponseMetric {

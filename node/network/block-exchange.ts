@@ -2,23 +2,19 @@ import type { BlockBroker, BlockRetrievalOptions } from '@helia/interface';
 import { CID } from 'multiformats/cid';
 import { BLOCK_BYTES_MAX, type DurableBlockstore } from '#storage';
 import { holderOrder } from './member-routing.ts';
-import type { KnownMember, Membership } from './membership.ts';
+import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
-import type { NetworkLimits } from './network-limits.ts';
 import type { NetworkInit, NodeId } from './network.ts';
 import type { RequestResponse } from './request-response.ts';
-import { errorName, type Logger } from '../runtime/logger.ts';
+import { errorName } from '../runtime/logger.ts';
 
 export const BLOCK_PROTOCOL = '/phr/block/1.0.0';
 /** Longest CID accepted in a request, in bytes: version, codec and a SHA-256 multihash need 36. */
 const CID_BYTES_MAX = 64;
 
-export interface BlockExchangeInit {
+export interface BlockExchangeInit extends NetworkContext {
   readonly requests: RequestResponse;
-  readonly membership: Membership;
   readonly blockstore: DurableBlockstore;
-  readonly limits: NetworkLimits;
-  readonly logger: Logger;
   readonly authorizeBlock: NetworkInit['authorizeBlock'];
   readonly isConnected: (member: KnownMember) => boolean;
 }

@@ -56,7 +56,7 @@ class MemberNetwork implements Network {
       blockstore,
     });
     this.#requests = new RequestResponse(parts);
-    this.gossip = new MemberGossip({ ...parts, topics: init.topics });
+    this.gossip = new MemberGossip(init.topics, parts);
     this.direct = new DirectMessaging(DIRECT_PROTOCOL, parts);
     // What is late here is of no use: it has gone by gossip meanwhile.
     const short = {

@@ -2,11 +2,10 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import { equalBytes, toHex } from '#crypto';
 import { DirectChannel } from './direct-channel.ts';
 import { FrameStream } from './frame-stream.ts';
-import type { KnownMember, Membership } from './membership.ts';
+import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
-import type { NetworkLimits } from './network-limits.ts';
 import type { DirectBacklog, DirectHandler, NetworkDirect, NodeId, ProtocolId } from './network.ts';
-import { errorName, type Logger } from '../runtime/logger.ts';
+import { errorName } from '../runtime/logger.ts';
 
 /** Streams a peer may have open on one connection: the one in use and those whose reset is still under way. */
 const STREAMS_PER_CONNECTION_MAX = 8;
@@ -17,10 +16,8 @@ const NO_BACKLOG: DirectBacklog = { frames: 0, bytes: 0, dropped: 0 };
  * its connection or dropped from a full queue; those who need it ask again.
  */
 export class DirectMessaging implements NetworkDirect {
+  readonly #init: NetworkContext;
   readonly #protocol: ProtocolId;
-  readonly #membership: Membership;
-  readonly #limits: NetworkLimits;
-  readonly #logger: Logger;
   readonly #channels = new Map<string, DirectChannel>();
   readonly #inbound = new Map<string, FrameStream>();
   readonly #handlers: DirectHandler[] = [];
@@ -31,17 +28,15 @@ export class DirectMessaging implements NetworkDirect {
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
-  constructor(protocol: ProtocolId, init: { membership: Membership; limits: NetworkLimits; logger: Logger }) {
+  constructor(protocol: ProtocolId, init: NetworkContext) {
+    this.#init = init;
     this.#protocol = protocol;
-    this.#membership = init.membership;
-    this.#limits = init.limits;
-    this.#logger = init.logger;
   }
 
   async start(libp2p: Libp2p): Promise<void> {
     this.#libp2p = libp2p;
     libp2p.addEventListener('peer:identify', ({ detail: { peerId, protocols, connection } }) => {
-      const member = this.#membership.ofPeer(peerId);
+      const member = this.#init.membership.ofPeer(peerId);
       if (member === undefined || connection.status !== 'open') return;
       if (protocols.includes(this.#protocol)) this.#speakers.add(member.key);
       // An earlier release has taken its place: what waits would be offered again and again.
@@ -71,7 +66,7 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   reaches(node: NodeId): boolean {
-    return this.#speakers.has(toHex(node)) && this.#membership.ofNode(node) !== undefined;
+    return this.#speakers.has(toHex(node)) && this.#init.membership.ofNode(node) !== undefined;
   }
 
   /** Whether a message of this member has come since this was last asked. */
@@ -81,7 +76,7 @@ export class DirectMessaging implements NetworkDirect {
 
   /** Forgets what waits for nodes that are no longer members. */
   prune(): void {
-    const members = new Set(this.#membership.others().map((member) => member.key));
+    const members = new Set(this.#init.membership.others().map((member) => member.key));
     for (const [key, channel] of this.#channels) {
       if (members.has(key)) continue;
       channel.stop();
@@ -91,14 +86,14 @@ export class DirectMessaging implements NetworkDirect {
 
   send(to: NodeId, bytes: Uint8Array): void {
     this.#assertSize(bytes);
-    const member = this.#membership.ofNode(to);
+    const member = this.#init.membership.ofNode(to);
     if (member === undefined) throw new NetworkError('unknown-peer');
     this.#channel(member).push(bytes);
   }
 
   broadcast(bytes: Uint8Array, except: readonly NodeId[] = []): void {
     this.#assertSize(bytes);
-    for (const member of this.#membership.others())
+    for (const member of this.#init.membership.others())
       if (!except.some((node) => equalBytes(node, member.node))) this.#channel(member).push(bytes);
   }
 
@@ -115,11 +110,10 @@ export class DirectMessaging implements NetworkDirect {
     if (known !== undefined) return known;
     if (this.#libp2p === undefined) throw new NetworkError('not-started');
     const channel = new DirectChannel({
+      ...this.#init,
       libp2p: this.#libp2p,
       protocol: this.#protocol,
       member,
-      limits: this.#limits,
-      logger: this.#logger,
       stopping: this.#stopping.signal,
     });
     this.#channels.set(member.key, channel);
@@ -127,8 +121,8 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   async #receive(stream: Stream, connection: Connection): Promise<void> {
-    const frames = new FrameStream(stream, this.#limits.directFrameBytesMax);
-    const member = this.#membership.ofPeer(connection.remotePeer);
+    const frames = new FrameStream(stream, this.#init.limits.directFrameBytesMax);
+    const member = this.#init.membership.ofPeer(connection.remotePeer);
     if (member === undefined) {
       frames.abort();
       return;
@@ -139,14 +133,14 @@ export class DirectMessaging implements NetworkDirect {
     try {
       await frames.forEach((bytes) => {
         // Asked again for every message: a member removed a moment ago is not heard.
-        const still = this.#membership.ofPeer(connection.remotePeer);
+        const still = this.#init.membership.ofPeer(connection.remotePeer);
         if (still === undefined) return frames.abort();
         this.#heard.add(still.key);
         return this.#hand(still, bytes);
       });
     } catch (error) {
       const code = error instanceof NetworkError ? error.code : 'internal';
-      this.#logger.debug({ peer: member.key, error: code }, 'direct-stream-ended');
+      this.#init.logger.debug({ peer: member.key, error: code }, 'direct-stream-ended');
     } finally {
       frames.abort();
       if (this.#inbound.get(member.key) === frames) this.#inbound.delete(member.key);
@@ -169,11 +163,11 @@ export class DirectMessaging implements NetworkDirect {
   }
 
   #failed(member: KnownMember, error: unknown): void {
-    this.#logger.warn({ peer: member.key, error: errorName(error) }, 'direct-handler-failed');
+    this.#init.logger.warn({ peer: member.key, error: errorName(error) }, 'direct-handler-failed');
   }
 
   #assertSize(bytes: Uint8Array): void {
-    const bytesMax = this.#limits.directFrameBytesMax;
+    const bytesMax = this.#init.limits.directFrameBytesMax;
     if (bytes.byteLength <= bytesMax) return;
     throw new NetworkError('frame-too-large', { facts: { bytes: bytes.byteLength, bytesMax } });
   }

@@ -1,10 +1,9 @@
 import { TopicValidatorResult, type GossipSub, type Message } from '@chainsafe/libp2p-gossipsub';
 import type { PeerId } from '@libp2p/interface';
-import type { Membership } from './membership.ts';
+import type { NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
-import type { NetworkLimits } from './network-limits.ts';
 import type { GossipValidator, GossipVerdict, NetworkGossip } from './network.ts';
-import { errorName, type Logger } from '../runtime/logger.ts';
+import { errorName } from '../runtime/logger.ts';
 
 const RESULT: Record<GossipVerdict, TopicValidatorResult> = {
   accept: TopicValidatorResult.Accept,
@@ -14,23 +13,14 @@ const RESULT: Record<GossipVerdict, TopicValidatorResult> = {
 
 /** Gossip on a fixed set of topics; nothing is forwarded before its validator accepted it. */
 export class MemberGossip implements NetworkGossip {
+  readonly #init: NetworkContext;
   readonly #topics: ReadonlySet<string>;
-  readonly #membership: Membership;
-  readonly #limits: NetworkLimits;
-  readonly #logger: Logger;
   readonly #validators = new Map<string, GossipValidator>();
   #pubsub: GossipSub | undefined;
 
-  constructor(init: {
-    topics: readonly string[];
-    membership: Membership;
-    limits: NetworkLimits;
-    logger: Logger;
-  }) {
-    this.#topics = new Set(init.topics);
-    this.#membership = init.membership;
-    this.#limits = init.limits;
-    this.#logger = init.logger;
+  constructor(topics: readonly string[], init: NetworkContext) {
+    this.#init = init;
+    this.#topics = new Set(topics);
   }
 
   start(pubsub: GossipSub): void {
@@ -44,7 +34,7 @@ export class MemberGossip implements NetworkGossip {
 
   async publish(topic: string, bytes: Uint8Array): Promise<void> {
     this.#assertTopic(topic);
-    const bytesMax = this.#limits.gossipBytesMax;
+    const bytesMax = this.#init.limits.gossipBytesMax;
     if (bytes.byteLength > bytesMax) {
       throw new NetworkError('frame-too-large', { facts: { bytes: bytes.byteLength, bytesMax } });
     }
@@ -66,17 +56,17 @@ export class MemberGossip implements NetworkGossip {
   }
 
   async #judge(topic: string, peer: PeerId, message: Message): Promise<TopicValidatorResult> {
-    const member = this.#membership.ofPeer(peer);
+    const member = this.#init.membership.ofPeer(peer);
     const validate = this.#validators.get(topic);
     if (member === undefined || validate === undefined) return TopicValidatorResult.Ignore;
-    if (message.data.byteLength > this.#limits.gossipBytesMax) return TopicValidatorResult.Reject;
+    if (message.data.byteLength > this.#init.limits.gossipBytesMax) return TopicValidatorResult.Reject;
     try {
       const verdict = await validate(member.node, message.data);
-      if (verdict === 'reject') this.#logger.debug({ topic, peer: member.key }, 'gossip-rejected');
+      if (verdict === 'reject') this.#init.logger.debug({ topic, peer: member.key }, 'gossip-rejected');
       return RESULT[verdict];
     } catch (error) {
       // Our fault or a message nobody foresaw: not forwarded, and not held against the neighbour.
-      this.#logger.warn({ topic, peer: member.key, error: errorName(error) }, 'gossip-validator-failed');
+      this.#init.logger.warn({ topic, peer: member.key, error: errorName(error) }, 'gossip-validator-failed');
       return TopicValidatorResult.Ignore;
     }
   }

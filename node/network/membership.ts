@@ -3,6 +3,15 @@ import { peerIdFromString } from '@libp2p/peer-id';
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import { toHex } from '#crypto';
 import type { NetworkMember, NodeId } from './network.ts';
+import type { NetworkLimits } from './network-limits.ts';
+import type { Logger } from '../runtime/logger.ts';
+
+/** What every part of the network layer is given. */
+export interface NetworkContext {
+  readonly membership: Membership;
+  readonly limits: NetworkLimits;
+  readonly logger: Logger;
+}
 
 /** A member with its libp2p forms parsed. */
 export interface KnownMember {

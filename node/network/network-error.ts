@@ -1,27 +1,5 @@
 /** Every reason for which the network refuses or fails. */
-export const NETWORK_ERROR_CODES = [
-  'aborted',
-  'block-unavailable',
-  'busy',
-  'frame-too-large',
-  'listen-failed',
-  'malformed',
-  'not-connected',
-  'not-enough-holders',
-  'not-started',
-  'protocol-taken',
-  'receipt-refused',
-  'refused',
-  'remote-failed',
-  'stream-closed',
-  'timeout',
-  'topic-unknown',
-  'unknown-peer',
-] as const;
-
-export type NetworkErrorCode = (typeof NETWORK_ERROR_CODES)[number];
-
-const TEXT: Record<NetworkErrorCode, string> = {
+const TEXT = {
   aborted: 'the caller gave up',
   'block-unavailable': 'no holder served the block',
   busy: 'the peer is at its limit of concurrent requests',
@@ -40,6 +18,9 @@ const TEXT: Record<NetworkErrorCode, string> = {
   'topic-unknown': 'the topic is not among those of this network',
   'unknown-peer': 'the node is not a member of this network',
 };
+
+export type NetworkErrorCode = keyof typeof TEXT;
+export const NETWORK_ERROR_CODES = Object.keys(TEXT) as readonly NetworkErrorCode[];
 
 export type NetworkFacts = Readonly<Record<string, string | number>>;
 

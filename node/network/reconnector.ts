@@ -1,10 +1,9 @@
 import type { Libp2p, PeerId } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Libp2pServices } from './libp2p-host.ts';
-import type { KnownMember, Membership } from './membership.ts';
-import type { NetworkLimits } from './network-limits.ts';
+import type { KnownMember, NetworkContext } from './membership.ts';
 import type { NodeId } from './network.ts';
-import { errorName, type Logger } from '../runtime/logger.ts';
+import { errorName } from '../runtime/logger.ts';
 
 /** Addresses that a peer tells of itself and that are tried in one round. */
 const ADVERTISED_ADDRESSES_MAX = 8;
@@ -14,11 +13,8 @@ interface Backoff {
   readonly notBeforeMs: number;
 }
 
-export interface ReconnectorInit {
+export interface ReconnectorInit extends NetworkContext {
   readonly libp2p: Libp2p<Libp2pServices>;
-  readonly membership: Membership;
-  readonly limits: NetworkLimits;
-  readonly logger: Logger;
   /** Whether something of this member has come since the last question. */
   readonly hasSpoken: (member: KnownMember) => boolean;
   readonly onPeer: (node: NodeId, state: 'up' | 'down') => void;

@@ -1,11 +1,10 @@
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import { Deadline } from './deadline.ts';
 import { abortCause, FrameStream, untilAborted } from './frame-stream.ts';
-import type { KnownMember, Membership } from './membership.ts';
+import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
-import type { NetworkLimits } from './network-limits.ts';
 import type { HandleOptions, NodeId, ProtocolId, RequestHandler, RequestOptions } from './network.ts';
-import { errorName, type Logger } from '../runtime/logger.ts';
+import { errorName } from '../runtime/logger.ts';
 
 /** First byte of an answer: what follows is the answer itself, or the code of an error. */
 const STATUS = { ok: 0, failed: 1, busy: 2 } as const;
@@ -21,17 +20,13 @@ interface Served {
 
 /** Requests and answers, one stream each, with caps on size, time and number. */
 export class RequestResponse {
-  readonly #membership: Membership;
-  readonly #limits: NetworkLimits;
-  readonly #logger: Logger;
+  readonly #init: NetworkContext;
   readonly #served = new Map<ProtocolId, Served>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
-  constructor(init: { membership: Membership; limits: NetworkLimits; logger: Logger }) {
-    this.#membership = init.membership;
-    this.#limits = init.limits;
-    this.#logger = init.logger;
+  constructor(init: NetworkContext) {
+    this.#init = init;
   }
 
   async start(libp2p: Libp2p): Promise<void> {
@@ -50,7 +45,7 @@ export class RequestResponse {
     this.#served.set(protocol, served);
     if (this.#libp2p === undefined) return;
     this.#register(this.#libp2p, served).catch((error: unknown) => {
-      this.#logger.error({ protocol, error: errorName(error) }, 'protocol-not-registered');
+      this.#init.logger.error({ protocol, error: errorName(error) }, 'protocol-not-registered');
     });
   }
 
@@ -61,7 +56,7 @@ export class RequestResponse {
     options: RequestOptions,
   ): Promise<Uint8Array> {
     if (this.#libp2p === undefined) throw new NetworkError('not-started');
-    const member = this.#membership.ofNode(to);
+    const member = this.#init.membership.ofNode(to);
     if (member === undefined) throw new NetworkError('unknown-peer');
     const deadline = this.#deadline(options.timeoutMs, options.signal);
     try {
@@ -97,7 +92,7 @@ export class RequestResponse {
       frames.abort();
       throw error;
     } finally {
-      void frames.close(AbortSignal.timeout(this.#limits.dialTimeoutMs));
+      void frames.close(AbortSignal.timeout(this.#init.limits.dialTimeoutMs));
     }
   }
 
@@ -123,7 +118,7 @@ export class RequestResponse {
 
   async #serve(served: Served, stream: Stream, connection: Connection): Promise<void> {
     const frames = new FrameStream(stream, served.options.requestBytesMax);
-    const member = this.#membership.ofPeer(connection.remotePeer);
+    const member = this.#init.membership.ofPeer(connection.remotePeer);
     if (member === undefined) {
       frames.abort();
       return;
@@ -137,7 +132,7 @@ export class RequestResponse {
       await frames.write(answer, deadline.signal);
       await frames.close(deadline.signal);
     } catch (error) {
-      this.#logger.debug(
+      this.#init.logger.debug(
         { protocol: served.protocol, peer: member.key, error: codeOf(error) },
         'request-dropped',
       );
@@ -163,11 +158,11 @@ export class RequestResponse {
       if (request === undefined) throw new NetworkError('stream-closed');
       working = served.handler(member.node, request, signal);
       const answer = await untilAborted(working, signal);
-      const bytesMax = served.options.responseBytesMax ?? this.#limits.responseBytesMax;
+      const bytesMax = served.options.responseBytesMax ?? this.#init.limits.responseBytesMax;
       if (answer.byteLength > bytesMax) return failure('answer-too-large');
       return prefixed(STATUS.ok, answer);
     } catch (error) {
-      this.#logger.debug(
+      this.#init.logger.debug(
         { protocol: served.protocol, peer: member.key, error: codeOf(error) },
         'request-failed',
       );
@@ -182,7 +177,7 @@ export class RequestResponse {
 
   #deadline(timeoutMs: number | undefined, other: AbortSignal | undefined): Deadline {
     const others = other === undefined ? [] : [other];
-    return new Deadline(timeoutMs ?? this.#limits.requestTimeoutMs, [this.#stopping.signal, ...others]);
+    return new Deadline(timeoutMs ?? this.#init.limits.requestTimeoutMs, [this.#stopping.signal, ...others]);
   }
 }
 
