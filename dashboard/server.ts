@@ -12,14 +12,7 @@ import { BodyReader } from './api/body-reader.ts';
 import { describeFailure, HttpError, toErrorResponse } from './api/errors.ts';
 import { createHandlers } from './api/handlers.ts';
 import { openApiDocument } from './api/openapi.ts';
-import {
-  accountKey,
-  enforceRateLimit,
-  handleApiRequest,
-  logSubject,
-  type AnyHandler,
-  type Caller,
-} from './api/pipeline.ts';
+import { accountKey, handleApiRequest, logSubject, type AnyHandler, type Caller } from './api/pipeline.ts';
 import { allowedMethods, routeKey } from './api/schemas.ts';
 import {
   ASSETS_PREFIX,
@@ -231,8 +224,8 @@ class RequestRouter {
       const caller = this.#callerOf(ctx, client);
       this.#stateOf(ctx.req).caller = caller;
       const account = accountKey(caller.actor);
-      if (account === undefined) enforceRateLimit(this.#addresses, caller.address);
-      else enforceRateLimit(this.#accounts, account);
+      if (account === undefined) this.#addresses.enforce(caller.address);
+      else this.#accounts.enforce(account);
       await next();
       const cookie = ctx.res.getHeader('Set-Cookie');
       if (typeof cookie === 'string' && this.#isPlain(ctx)) ctx.set('Set-Cookie', plainCookie(cookie));

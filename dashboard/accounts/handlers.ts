@@ -1,6 +1,7 @@
 import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
 import { ServiceError, type LedgerAccount, type NodeServices, type Clock } from '#node/services';
 import {
+  accountOf,
   decodeBase64Field,
   replyEmpty,
   replyJson,
@@ -59,7 +60,7 @@ function wrapHandlers(deps: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes>
   return {
     'GET /wraps': ({ actor }) =>
       replyJson({
-        wraps: wraps.list(sessionPersonId(actor)).map(({ lookup, kind, label, createdAtMs }) => ({
+        wraps: wraps.list(accountOf(actor).id).map(({ lookup, kind, label, createdAtMs }) => ({
           lookup: toHex(lookup),
           kind,
           label: toBase64Url(label),
@@ -79,13 +80,13 @@ function wrapHandlers(deps: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes>
         lookup: fromHex(lookup),
         box: decodeBase64Field(box, 'box'),
       }));
-      const kept = wraps.put(sessionPersonId(actor), wrap, clock.now(), hardened);
+      const kept = wraps.put(accountOf(actor).id, wrap, clock.now(), hardened);
       if (kept !== 'kept') throw new HttpError('wrap-refused', { why: kept });
       return replyEmpty('way-in-added', { facts: { kind: body.kind } });
     },
     'POST /wraps/removal': (call) => {
       requireCredentialProof(deps, call);
-      const isRemoved = wraps.remove(sessionPersonId(call.actor), fromHex(call.body.lookup));
+      const isRemoved = wraps.remove(accountOf(call.actor).id, fromHex(call.body.lookup));
       return isRemoved ? replyEmpty('way-in-removed') : { kind: 'none' };
     },
     'POST /unlock': ({ body }) => {
@@ -117,7 +118,7 @@ async function evaluatePassphrase(
   const isApproved = actor.kind === 'account' && actor.account.state === 'active';
   const admission = budget.take({
     ip,
-    account: isApproved ? browsers.tagOf(sessionPersonId(actor)) : browserTag(),
+    account: isApproved ? browsers.tagOf(accountOf(actor).id) : browserTag(),
   });
   if (!admission.admitted)
     throw new ServiceError('rate-limited', { what: 'passphrases', retryAfterMs: admission.retryAfterMs });
@@ -139,11 +140,11 @@ async function evaluatePassphrase(
 function viewHandlers({ views, clock }: AccountHandlerDeps): Pick<RouteHandlers, ViewRoutes> {
   return {
     'GET /views/:view': ({ actor, parameters }) => {
-      const box = views.find(sessionPersonId(actor), idFrom(parameters['view'], 32, 'view'));
+      const box = views.find(accountOf(actor).id, idFrom(parameters['view'], 32, 'view'));
       return replyJson({ box: box === undefined ? null : toBase64Url(box) });
     },
     'POST /views': ({ actor, body }) => {
-      views.keep(sessionPersonId(actor), fromHex(body.view), decodeBase64Field(body.box, 'box'), clock.now());
+      views.keep(accountOf(actor).id, fromHex(body.view), decodeBase64Field(body.box, 'box'), clock.now());
       return { kind: 'none' };
     },
   };
@@ -152,9 +153,9 @@ function viewHandlers({ views, clock }: AccountHandlerDeps): Pick<RouteHandlers,
 function sessionHandlers({ services, sessions }: AccountHandlerDeps): Pick<RouteHandlers, SessionRoutes> {
   return {
     'GET /sessions': ({ actor, token }) =>
-      replyJson({ sessions: sessions.list(toHex(sessionPersonId(actor)), token ?? '') }),
+      replyJson({ sessions: sessions.list(toHex(accountOf(actor).id), token ?? '') }),
     'DELETE /sessions': ({ actor, token }) => {
-      const ended = sessions.endOthers(toHex(sessionPersonId(actor)), token ?? '');
+      const ended = sessions.endOthers(toHex(accountOf(actor).id), token ?? '');
       return replyEmpty('sessions-ended', { facts: { ended } });
     },
     'DELETE /people/:person/sessions': ({ actor, parameters }) => {
@@ -165,7 +166,7 @@ function sessionHandlers({ services, sessions }: AccountHandlerDeps): Pick<Route
     },
     'DELETE /sessions/:session': ({ actor, parameters, token, client }) => {
       const session = toHex(idFrom(parameters['session'], 16, 'session'));
-      const isCurrent = sessions.endById(toHex(sessionPersonId(actor)), session, token ?? '');
+      const isCurrent = sessions.endById(toHex(accountOf(actor).id), session, token ?? '');
       return replyEmpty('sessions-ended', {
         facts: { session },
         ...(isCurrent && client === 'page' ? { headers: SIGN_OUT_HEADERS } : {}),
@@ -179,11 +180,6 @@ function mayEndSessions(actor: HandlerRequest<unknown>['actor'], person: LedgerA
   if (actor.kind !== 'account' || person === undefined) return false;
   const { id, role, home } = actor.account;
   return equalBytes(id, person.id) || (role === 'administrator' && equalBytes(home, person.home));
-}
-
-export function sessionPersonId(actor: HandlerRequest<unknown>['actor']): Uint8Array {
-  if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-  return actor.account.id;
 }
 
 function idFrom(text: string | undefined, length: number, field: string): Uint8Array {

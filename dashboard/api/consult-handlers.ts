@@ -1,7 +1,6 @@
 import { fromHex, toBase64Url, toHex } from '#crypto';
 import type { NodeServices } from '#node/services';
-import { decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
-import { sessionPersonId } from '../accounts/handlers.ts';
+import { accountOf, decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
 
 type ConsultRoutes = 'GET /advice' | 'POST /advice' | 'POST /advice/read';
 
@@ -12,19 +11,19 @@ export const consultHandlers = (
   'GET /advice': ({ actor }) =>
     replyJson({
       threads: services.consults
-        .threads(sessionPersonId(actor))
+        .threads(accountOf(actor).id)
         .map((one) => ({ ...one, grant: toHex(one.grant), patient: toHex(one.patient) })),
     }),
   'POST /advice': async ({ actor, body, signal }) => {
     const boxes = { box: decodeBase64Field(body.box, 'box'), copy: decodeBase64Field(body.copy, 'copy') };
-    const place = { writer: sessionPersonId(actor), grant: fromHex(body.grant), note: fromHex(body.note) };
+    const place = { writer: accountOf(actor).id, grant: fromHex(body.grant), note: fromHex(body.note) };
     await services.consults.send({ ...place, ...boxes }, { signal });
     return { kind: 'none' };
   },
   'POST /advice/read': ({ actor, body }) =>
     replyJson({
       notes: services.consults
-        .read(sessionPersonId(actor), fromHex(body.grant))
+        .read(accountOf(actor).id, fromHex(body.grant))
         .map(({ note, isOwn, box }) => ({ note: toHex(note), isOwn, box: toBase64Url(box) })),
     }),
 });

@@ -1,5 +1,5 @@
 import { fromBase64Url } from '#crypto';
-import { ServiceError } from '#node/services';
+import { ServiceError, type LedgerAccount } from '#node/services';
 import type { ClientKind } from '../security/allowed-hosts.ts';
 import type { Requester } from '../security/authorize.ts';
 import type { SecurityEvent } from '../security/security-log.ts';
@@ -36,6 +36,12 @@ export type RouteHandlers = {
     call: HandlerRequest<RequestOf<R>>,
   ) => HandlerResponse | Promise<HandlerResponse>;
 };
+
+/** The account of the request's session. @throws ServiceError `unauthorized` */
+export function accountOf(actor: Requester): LedgerAccount {
+  if (actor.kind !== 'account') throw new ServiceError('unauthorized');
+  return actor.account;
+}
 
 /** Decoded base64url; `malformed` names the field, never its content. */
 export function decodeBase64Field(text: string, field: string, length?: number): Uint8Array {

@@ -16,6 +16,7 @@ import { bindingOf, mayHoldSession } from '../security/authorize.ts';
 import { sessionCookie, SIGN_OUT_HEADERS } from '../security/sessions.ts';
 import { HttpError } from './errors.ts';
 import {
+  accountOf,
   decodeBase64Field,
   replyEmpty,
   replyJson,
@@ -213,8 +214,7 @@ function ledgerHandlers({
       return replyJson({ found: toBase64Url(found) });
     },
     'GET /watched': async ({ actor, signal }) => {
-      if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-      return replyJson({ watched: await services.isWatched(actor.account.id, { signal }) });
+      return replyJson({ watched: await services.isWatched(accountOf(actor).id, { signal }) });
     },
     'GET /ledger/:height': ({ parameters }) => {
       const height = heightOf(parameters['height'] ?? '');
@@ -280,8 +280,7 @@ function storeHandlers({
 }: HandlerDeps): HandlersOf<'POST /store' | 'GET /store/:cid' | 'POST /store/read' | 'POST /receipts'> {
   return {
     'POST /store': async ({ actor, body }) => {
-      if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-      const cids = await services.putBlocks(body.blocks, actor.account.id);
+      const cids = await services.putBlocks(body.blocks, accountOf(actor).id);
       return replyJson({ cids: cids.map(String) });
     },
     'GET /store/:cid': async ({ parameters, signal }) => ({
@@ -316,27 +315,23 @@ function recordHandlers({
 }: HandlerDeps): HandlersOf<'POST /conversions' | 'POST /releases' | 'GET /refusals' | 'GET /backups'> {
   return {
     'POST /conversions': async ({ actor, body, signal }) => {
-      if (actor.kind !== 'account') throw new ServiceError('unauthorized');
       const without = (body.without ?? []).map((node) => fromHex(node));
-      const args = { access: fromHex(body.access), requester: actor.account.id, without };
+      const args = { access: fromHex(body.access), requester: accountOf(actor).id, without };
       return answersOf(await services.conversions(args, { signal }));
     },
     'POST /releases': async ({ actor, body, signal }) => {
-      if (actor.kind !== 'account') throw new ServiceError('unauthorized');
       const without = (body.without ?? []).map((node) => fromHex(node));
       const items = body.items.map(({ record, slot }) => ({ record: fromHex(record), slot }));
       const request = { ground: body.ground, id: fromHex(body.id), items };
-      const args = { request, requester: actor.account.id, without };
+      const args = { request, requester: accountOf(actor).id, without };
       return answersOf(await services.releases(args, { signal }));
     },
     'GET /backups': ({ actor }) => {
-      if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-      return replyJson({ backups: services.backups(actor.account) });
+      return replyJson({ backups: services.backups(accountOf(actor)) });
     },
     'GET /refusals': ({ actor }) => {
-      if (actor.kind !== 'account') throw new ServiceError('unauthorized');
       return replyJson({
-        refusals: services.refusals(actor.account).map(({ access, about, ...rest }) => ({
+        refusals: services.refusals(accountOf(actor)).map(({ access, about, ...rest }) => ({
           ...rest,
           access: toHex(access),
           about: about && {
@@ -359,9 +354,8 @@ function identityHandlers({
       return replyJson({ publicKey: toHex(publicKey), signature: toBase64Url(signature) });
     },
     'POST /identity/evaluations': async ({ actor, body, signal }) => {
-      if (actor.kind !== 'account') throw new ServiceError('unauthorized');
       const blinded = body.blinded.map((point) => fromHex(point));
-      const args = { applicant: fromHex(body.applicant), blinded, requester: actor.account.id };
+      const args = { applicant: fromHex(body.applicant), blinded, requester: accountOf(actor).id };
       const { answers, refusals } = await services.identities(args, { signal });
       return replyJson({
         answers: answers.map(({ node, evaluated, proof }) => ({

@@ -62,8 +62,8 @@ export async function handleApiRequest(
   caller: Caller,
   deps: PipelineDeps,
 ): Promise<void> {
-  if (route.path === '/session' && route.method === 'POST') enforceRateLimit(deps.signIns, caller.address);
-  if (SIGN_IN_ROUTES.has(route.path)) enforceRateLimit(deps.signIns, caller.address);
+  if (route.path === '/session' && route.method === 'POST') deps.signIns.enforce(caller.address);
+  if (SIGN_IN_ROUTES.has(route.path)) deps.signIns.enforce(caller.address);
   if (route.access !== 'register-or-session') enforce(caller.actor, { access: route.access });
   const received = await deps.bodies.receive(ctx.req, bodyKindOf(route));
   try {
@@ -93,12 +93,6 @@ export async function handleApiRequest(
   }
 }
 
-/** @throws ServiceError `rate-limited` */
-export function enforceRateLimit(limiter: RateLimiter, key: string): void {
-  const admission = limiter.take(key);
-  if (!admission.admitted) throw new ServiceError('rate-limited', { retryAfterMs: admission.retryAfterMs });
-}
-
 function enforce(actor: Requester, action: RequestedAction): void {
   const decision = authorize(actor, action);
   if (!decision.allowed) throw new ServiceError(decision.code, decision.facts);
@@ -108,7 +102,7 @@ function enforceTransaction(body: unknown, caller: Caller, deps: PipelineDeps): 
   const { transaction } = body as { transaction: string };
   const described = deps.services.describe(decodeBase64Field(transaction, 'transaction'));
   enforce(caller.actor, { access: 'register-or-session', transaction: described });
-  if (caller.actor.kind === 'stranger') enforceRateLimit(deps.registrations, caller.address);
+  if (caller.actor.kind === 'stranger') deps.registrations.enforce(caller.address);
 }
 
 function checked(route: ApiRoute, value: unknown): unknown {
@@ -192,10 +186,6 @@ export function accountKey(actor: Requester): string | undefined {
 }
 
 /** Whom a line of the log is about, as far as it is known. */
-export function logSubject({ request, address, actor }: Caller): {
-  request: number;
-  address: string;
-  account: Uint8Array | undefined;
-} {
+export function logSubject({ request, address, actor }: Caller): Parameters<SecurityLog['note']>[1] {
   return { request, address, account: actor.kind === 'account' ? actor.account.id : undefined };
 }

@@ -34,14 +34,8 @@ export class AddressVerification {
 
   /** A code to be mailed to the address of the wish. @throws ServiceError `rate-limited` */
   begin(person: Uint8Array, wish: Subscriber): string {
-    for (const [limiter, key] of [
-      [this.#people, toHex(person)],
-      [this.#addresses, wish.address.toLowerCase()],
-    ] as const) {
-      const admission = limiter.take(key);
-      if (!admission.admitted)
-        throw new ServiceError('rate-limited', { retryAfterMs: admission.retryAfterMs });
-    }
+    this.#people.enforce(toHex(person));
+    this.#addresses.enforce(wish.address.toLowerCase());
     const nowMs = this.#clock.now();
     for (const [key, { untilMs }] of this.#open) if (untilMs <= nowMs) this.#open.delete(key);
     if (this.#open.size >= PENDING_MAX) throw new ServiceError('unavailable');

@@ -1,5 +1,5 @@
-import { ServiceError, type LedgerAccount } from '#node/services';
-import { replyJson, type HandlerRequest, type RouteHandlers } from '../api/handler-types.ts';
+import { ServiceError } from '#node/services';
+import { accountOf, replyJson, type RouteHandlers } from '../api/handler-types.ts';
 import { MailError } from './smtp-client.ts';
 import type { MailNotifier } from './mail-notifier.ts';
 
@@ -36,9 +36,4 @@ export function mailHandlers(notifier: () => MailNotifier | undefined): Pick<Rou
       return { kind: 'none' };
     },
   };
-}
-
-function accountOf(actor: HandlerRequest<unknown>['actor']): LedgerAccount {
-  if (actor.kind !== 'account') throw new ServiceError('unauthorized');
-  return actor.account;
 }

@@ -1,56 +1,3 @@
-/**
- * What the page needs and nothing more: its own script, worker, style, picture and API. No inline anything. A record
- * that the page itself opened is shown from `blob:`, as a picture or in a frame; such a frame inherits this policy.
- */
-const PAGE_POLICY = [
-  "default-src 'none'",
-  "script-src 'self'",
-  "worker-src 'self'",
-  "style-src 'self'",
-  "img-src 'self' blob:",
-  'frame-src blob:',
-  "connect-src 'self'",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-  "require-trusted-types-for 'script'",
-  'trusted-types phr',
-].join('; ');
-
-/** A script is also the worker that holds the keys, which obeys the policy of its own answer. */
-const ASSET_POLICY = [
-  "default-src 'none'",
-  "script-src 'self'",
-  "connect-src 'self'",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-  "require-trusted-types-for 'script'",
-  "trusted-types 'none'",
-].join('; ');
-
-/** The service worker fetches what this node serves and nothing else. */
-const SERVICE_WORKER_POLICY = [
-  "default-src 'none'",
-  "connect-src 'self'",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-  "require-trusted-types-for 'script'",
-  "trusted-types 'none'",
-].join('; ');
-
-/** An answer that is no page shows nothing and runs nothing, even when a browser is made to open it. */
-const DATA_POLICY = [
-  "default-src 'none'",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-  "require-trusted-types-for 'script'",
-  "trusted-types 'none'",
-  'sandbox',
-].join('; ');
-
 const DENIED_FEATURES = [
   'accelerometer',
   'autoplay',
@@ -91,11 +38,27 @@ const BASELINE: Readonly<Record<string, string>> = {
 export type ResponseKind = 'page' | 'asset' | 'service-worker' | 'data';
 
 const POLICIES: Readonly<Record<ResponseKind, string>> = {
-  page: PAGE_POLICY,
-  asset: ASSET_POLICY,
-  'service-worker': SERVICE_WORKER_POLICY,
-  data: DATA_POLICY,
+  // What the page needs and nothing more: its own script, worker, style, picture and API. No inline anything. A record
+  // that the page itself opened is shown from `blob:`, as a picture or in a frame; such a frame inherits this policy.
+  page: policy(
+    [
+      "script-src 'self'",
+      "worker-src 'self'",
+      "style-src 'self'",
+      "img-src 'self' blob:",
+      'frame-src blob:',
+      "connect-src 'self'",
+    ],
+    'phr',
+  ),
+  // A script is also the worker that holds the keys, which obeys the policy of its own answer.
+  asset: policy(["script-src 'self'", "connect-src 'self'"]),
+  // The service worker fetches what this node serves and nothing else.
+  'service-worker': policy(["connect-src 'self'"]),
+  // An answer that is no page shows nothing and runs nothing, even when a browser is made to open it.
+  data: `${policy([])}; sandbox`,
 };
+
 /** The name of an asset changes with its content. */
 const IMMUTABLE = 'public, max-age=31536000, immutable';
 
@@ -117,4 +80,17 @@ export function securityHeaders(
     ...(kind === 'asset' ? { 'Cache-Control': IMMUTABLE } : {}),
     'Content-Security-Policy': POLICIES[kind],
   };
+}
+
+/** A content security policy that forbids everything but `allowed`. */
+function policy(allowed: readonly string[], trustedTypes = "'none'"): string {
+  return [
+    "default-src 'none'",
+    ...allowed,
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+    `trusted-types ${trustedTypes}`,
+  ].join('; ');
 }

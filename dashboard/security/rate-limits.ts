@@ -1,5 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net';
-import type { Clock } from '#node/services';
+import { ServiceError, type Clock } from '#node/services';
 import type { TokenBucketRate } from '../options.ts';
 
 export const BUCKETS_MAX = 10_000;
@@ -39,6 +39,12 @@ export class RateLimiter {
     if (bucket.tokens < 1) return { admitted: false, retryAfterMs: this.#waitMsOf(bucket) };
     bucket.tokens -= 1;
     return { admitted: true };
+  }
+
+  /** As `take`. @throws ServiceError `rate-limited` */
+  enforce(key: string): void {
+    const admission = this.take(key);
+    if (!admission.admitted) throw new ServiceError('rate-limited', { retryAfterMs: admission.retryAfterMs });
   }
 
   /** How long the key must wait for a token; 0 when it has one. Takes no token and creates no bucket. */
