@@ -31,31 +31,14 @@ export interface AccountHandlerDeps extends CredentialProofDeps {
   clock: Pick<Clock, 'now'>;
 }
 
-type WrapRoutes =
-  | 'GET /wraps'
-  | 'POST /wraps'
-  | 'POST /wraps/removal'
-  | 'POST /unlock'
-  | 'POST /unlock/evaluations'
-  | 'POST /unlock/recovered';
-type SessionRoutes =
-  | 'GET /sessions'
-  | 'DELETE /sessions'
-  | 'DELETE /sessions/:session'
-  | 'DELETE /people/:person/sessions';
-
-type ViewRoutes = 'GET /views/:view' | 'POST /views';
-
 /** A person's own wrapped roots, sessions and sealed pages. Whose they are is said by the session, never by the request. */
-export const accountHandlers = (
-  deps: AccountHandlerDeps,
-): Pick<RouteHandlers, WrapRoutes | SessionRoutes | ViewRoutes> => ({
+export const accountHandlers = (deps: AccountHandlerDeps) => ({
   ...wrapHandlers(deps),
   ...viewHandlers(deps),
   ...sessionHandlers(deps),
 });
 
-function wrapHandlers(deps: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes> {
+function wrapHandlers(deps: AccountHandlerDeps) {
   const { wraps, clock } = deps;
   return {
     'GET /wraps': ({ actor }) =>
@@ -105,7 +88,7 @@ function wrapHandlers(deps: AccountHandlerDeps): Pick<RouteHandlers, WrapRoutes>
       const person = deps.services.recoveredAccount(fromHex(body.keys));
       return replyJson({ person: person === undefined ? null : toHex(person) });
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
 async function evaluatePassphrase(
@@ -137,7 +120,7 @@ async function evaluatePassphrase(
   });
 }
 
-function viewHandlers({ views, clock }: AccountHandlerDeps): Pick<RouteHandlers, ViewRoutes> {
+function viewHandlers({ views, clock }: AccountHandlerDeps) {
   return {
     'GET /views/:view': ({ actor, parameters }) => {
       const box = views.find(accountOf(actor).id, idFrom(parameters['view'], 32, 'view'));
@@ -147,10 +130,10 @@ function viewHandlers({ views, clock }: AccountHandlerDeps): Pick<RouteHandlers,
       views.keep(accountOf(actor).id, fromHex(body.view), decodeBase64Field(body.box, 'box'), clock.now());
       return { kind: 'none' };
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
-function sessionHandlers({ services, sessions }: AccountHandlerDeps): Pick<RouteHandlers, SessionRoutes> {
+function sessionHandlers({ services, sessions }: AccountHandlerDeps) {
   return {
     'GET /sessions': ({ actor, token }) =>
       replyJson({ sessions: sessions.list(toHex(accountOf(actor).id), token ?? '') }),
@@ -172,7 +155,7 @@ function sessionHandlers({ services, sessions }: AccountHandlerDeps): Pick<Route
         ...(isCurrent && client === 'page' ? { headers: SIGN_OUT_HEADERS } : {}),
       });
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
 /** Oneself, and the administrators of a person's own institution. */

@@ -2,28 +2,26 @@ import { fromHex, toBase64Url, toHex } from '#crypto';
 import type { NodeServices } from '#node/services';
 import { accountOf, decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
 
-type ConsultRoutes = 'GET /advice' | 'POST /advice' | 'POST /advice/read';
-
 /** Sealed notes under a grant. Who reads or writes is said by the session, never by the request. */
-export const consultHandlers = (
-  services: Pick<NodeServices, 'consults'>,
-): Pick<RouteHandlers, ConsultRoutes> => ({
-  'GET /advice': ({ actor }) =>
-    replyJson({
-      threads: services.consults
-        .threads(accountOf(actor).id)
-        .map((one) => ({ ...one, grant: toHex(one.grant), patient: toHex(one.patient) })),
-    }),
-  'POST /advice': async ({ actor, body, signal }) => {
-    const boxes = { box: decodeBase64Field(body.box, 'box'), copy: decodeBase64Field(body.copy, 'copy') };
-    const place = { writer: accountOf(actor).id, grant: fromHex(body.grant), note: fromHex(body.note) };
-    await services.consults.send({ ...place, ...boxes }, { signal });
-    return { kind: 'none' };
-  },
-  'POST /advice/read': ({ actor, body }) =>
-    replyJson({
-      notes: services.consults
-        .read(accountOf(actor).id, fromHex(body.grant))
-        .map(({ note, isOwn, box }) => ({ note: toHex(note), isOwn, box: toBase64Url(box) })),
-    }),
-});
+export function consultHandlers(services: Pick<NodeServices, 'consults'>) {
+  return {
+    'GET /advice': ({ actor }) =>
+      replyJson({
+        threads: services.consults
+          .threads(accountOf(actor).id)
+          .map((one) => ({ ...one, grant: toHex(one.grant), patient: toHex(one.patient) })),
+      }),
+    'POST /advice': async ({ actor, body, signal }) => {
+      const boxes = { box: decodeBase64Field(body.box, 'box'), copy: decodeBase64Field(body.copy, 'copy') };
+      const place = { writer: accountOf(actor).id, grant: fromHex(body.grant), note: fromHex(body.note) };
+      await services.consults.send({ ...place, ...boxes }, { signal });
+      return { kind: 'none' };
+    },
+    'POST /advice/read': ({ actor, body }) =>
+      replyJson({
+        notes: services.consults
+          .read(accountOf(actor).id, fromHex(body.grant))
+          .map(({ note, isOwn, box }) => ({ note: toHex(note), isOwn, box: toBase64Url(box) })),
+      }),
+  } satisfies Partial<RouteHandlers>;
+}

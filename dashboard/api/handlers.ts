@@ -23,7 +23,6 @@ import {
   type HandlerResponse,
   type RouteHandlers,
 } from './handler-types.ts';
-import type { RouteKey } from './schemas.ts';
 
 const SIGNATURE_BYTES = 64;
 
@@ -51,22 +50,7 @@ export function createHandlers(deps: HandlerDeps): RouteHandlers {
   };
 }
 
-type HandlersOf<Keys extends RouteKey> = Pick<RouteHandlers, Keys>;
-
-function networkHandlers({
-  services,
-  certificateExpiresAtMs,
-  openApi,
-}: HandlerDeps): HandlersOf<
-  | 'GET /status'
-  | 'GET /status/details'
-  | 'GET /events'
-  | 'GET /genesis'
-  | 'GET /head'
-  | 'GET /changes'
-  | 'GET /institutions'
-  | 'GET /openapi.json'
-> {
+function networkHandlers({ services, certificateExpiresAtMs, openApi }: HandlerDeps) {
   return {
     // The route's schema drops the fields that later releases added.
     'GET /status': () => replyJson(services.status()),
@@ -98,18 +82,10 @@ function networkHandlers({
       });
     },
     'GET /openapi.json': () => replyJson(openApi()),
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
-function sessionHandlers({
-  services,
-  backend,
-  browsers,
-  challenges,
-  sessions,
-}: HandlerDeps): HandlersOf<
-  'POST /session/challenge' | 'POST /session' | 'DELETE /session' | 'GET /session/wrapping-key'
-> {
+function sessionHandlers({ services, backend, browsers, challenges, sessions }: HandlerDeps) {
   return {
     'POST /session/challenge': ({ body }) => {
       const { challenge, expiresAtMs } = challenges.issue(fromHex(body.person));
@@ -168,21 +144,10 @@ function sessionHandlers({
         ...(client === 'page' ? { headers: SIGN_OUT_HEADERS } : {}),
       });
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
-function ledgerHandlers({
-  services,
-}: HandlerDeps): HandlersOf<
-  | 'POST /transactions'
-  | 'POST /state'
-  | 'POST /directory'
-  | 'POST /log'
-  | 'POST /log/tags'
-  | 'GET /watched'
-  | 'GET /ledger/:height'
-  | 'GET /chain/:height'
-> {
+function ledgerHandlers({ services }: HandlerDeps) {
   return {
     'POST /transactions': async ({ body, signal }) => {
       if (body.profile !== undefined) await storeProfile(services, body.transaction, body.profile);
@@ -228,7 +193,7 @@ function ledgerHandlers({
       if (blocks.length === 0) throw new ServiceError('not-found', { height });
       return replyJson({ blocks });
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
 const endsOf = ({ root, proof, signatures, ...head }: NonNullable<DirectoryResult['ends']>) => ({
@@ -275,9 +240,7 @@ async function storeProfile(services: NodeServices, transaction: string, profile
   await services.putBlocks([{ codec: 'raw', bytes }]);
 }
 
-function storeHandlers({
-  services,
-}: HandlerDeps): HandlersOf<'POST /store' | 'GET /store/:cid' | 'POST /store/read' | 'POST /receipts'> {
+function storeHandlers({ services }: HandlerDeps) {
   return {
     'POST /store': async ({ actor, body }) => {
       const cids = await services.putBlocks(body.blocks, accountOf(actor).id);
@@ -307,12 +270,10 @@ function storeHandlers({
         })),
       });
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
-function recordHandlers({
-  services,
-}: HandlerDeps): HandlersOf<'POST /conversions' | 'POST /releases' | 'GET /refusals' | 'GET /backups'> {
+function recordHandlers({ services }: HandlerDeps) {
   return {
     'POST /conversions': async ({ actor, body, signal }) => {
       const without = (body.without ?? []).map((node) => fromHex(node));
@@ -342,12 +303,10 @@ function recordHandlers({
         })),
       });
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
-function identityHandlers({
-  services,
-}: HandlerDeps): Pick<RouteHandlers, 'GET /identity/key' | 'POST /identity/evaluations'> {
+function identityHandlers({ services }: HandlerDeps) {
   return {
     'GET /identity/key': () => {
       const { publicKey, signature } = services.identityKey();
@@ -366,7 +325,7 @@ function identityHandlers({
         refusals: refusals.map(({ node, code }) => ({ node: toHex(node), code })),
       });
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }
 
 function answersOf({ answers, refusals }: CollectedConversions): HandlerResponse {

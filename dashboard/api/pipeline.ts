@@ -7,7 +7,7 @@ import type { DashboardLimits } from '../options.ts';
 import { authorize, type RequestedAction, type Requester } from '../security/authorize.ts';
 import type { ClientKind } from '../security/allowed-hosts.ts';
 import type { RateLimiter } from '../security/rate-limits.ts';
-import type { SecurityLog } from '../security/security-log.ts';
+import type { LogSubject, SecurityLog } from '../security/security-log.ts';
 import type { BodyReader } from './body-reader.ts';
 import { decodeBase64Field, type HandlerRequest, type HandlerResponse } from './handler-types.ts';
 import { bodyKindOf, requestSchemaOf, responseSchemaOf, type ApiRoute } from './schemas.ts';
@@ -186,6 +186,6 @@ export function accountKey(actor: Requester): string | undefined {
 }
 
 /** Whom a line of the log is about, as far as it is known. */
-export function logSubject({ request, address, actor }: Caller): Parameters<SecurityLog['note']>[1] {
+export function logSubject({ request, address, actor }: Caller): LogSubject {
   return { request, address, account: actor.kind === 'account' ? actor.account.id : undefined };
 }

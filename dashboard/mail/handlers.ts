@@ -3,10 +3,8 @@ import { accountOf, replyJson, type RouteHandlers } from '../api/handler-types.t
 import { MailError } from './smtp-client.ts';
 import type { MailNotifier } from './mail-notifier.ts';
 
-type MailRoutes = 'GET /mail' | 'POST /mail' | 'POST /mail/confirmation' | 'DELETE /mail';
-
 /** What the institution mails to a person. Whose address it is is said by the session, never by the request. */
-export function mailHandlers(notifier: () => MailNotifier | undefined): Pick<RouteHandlers, MailRoutes> {
+export function mailHandlers(notifier: () => MailNotifier | undefined) {
   const offered = (): MailNotifier => {
     const found = notifier();
     if (found === undefined) throw new ServiceError('not-found');
@@ -35,5 +33,5 @@ export function mailHandlers(notifier: () => MailNotifier | undefined): Pick<Rou
       notifier()?.forget(accountOf(actor).id);
       return { kind: 'none' };
     },
-  };
+  } satisfies Partial<RouteHandlers>;
 }

@@ -25,6 +25,13 @@ export interface SecurityEvent {
   readonly facts?: Readonly<Record<string, string | number>>;
 }
 
+/** Who sent a request: the key under which limits count the address, and the account of the session. */
+export interface LogSubject {
+  readonly request: number;
+  readonly address: string;
+  readonly account: Uint8Array | undefined;
+}
+
 /** Statuses that say that somebody was kept from something, or sent what no client of ours sends. */
 const REFUSALS = new Set([400, 401, 403, 405, 413, 415, 421, 429]);
 
@@ -47,11 +54,7 @@ export class SecurityLog {
     this.#key = key;
   }
 
-  /** @param from.account of the session that asks; `from.address` is the key under which limits count it */
-  note(
-    event: SecurityEvent,
-    from: { request: number; address: string; account: Uint8Array | undefined },
-  ): void {
+  note(event: SecurityEvent, from: LogSubject): void {
     const leftOut = this.#admit(event.name);
     if (leftOut === undefined) return;
     const account = event.account ?? from.account;
@@ -68,10 +71,7 @@ export class SecurityLog {
   }
 
   /** A refusal, if it is one that counts. @param route of ROUTES, never the path, in which there may be an id */
-  refused(
-    refusal: { route: string; status: number; code: string },
-    from: { request: number; address: string; account: Uint8Array | undefined },
-  ): void {
+  refused(refusal: { route: string; status: number; code: string }, from: LogSubject): void {
     if (!REFUSALS.has(refusal.status)) return;
     const name = refusal.route === 'POST /session' ? 'sign-in-refused' : 'request-refused';
     this.note({ name, facts: refusal }, from);
