@@ -3,29 +3,15 @@ import { hashHeader, quorum } from '#consensus';
 import { readGrantIds } from '#consensus/ledger';
 import type { LostPart, NodeStatus } from '#node/api';
 import { createSelfSealer } from './backup/self-sealed-box.ts';
-import {
-  PROXY_CONCURRENT_MAX,
-  PROXY_PROTOCOL,
-  PROXY_REQUEST_BYTES_MAX,
-  PROXY_RESPONSE_BYTES_MAX,
-} from './proxy/reencryption-proxy.ts';
+import { PROXY_LIMITS, PROXY_PROTOCOL } from './proxy/reencryption-proxy.ts';
 import { readBackupLog } from './backup/backup-log.ts';
 import { retentionEffects } from './retention/retention-rules.ts';
 import { TRANSACTIONS_TOPIC } from './mempool/transaction-relay.ts';
 import type { CommittedBlock } from './ledger/ledger-application.ts';
 import { CONSULT_LIMITS, CONSULT_PROTOCOL, ConsultRelay } from './services/consult-relay.ts';
 import { createNodeServices } from './services/create-services.ts';
-import {
-  HARDENING_CONCURRENT_MAX,
-  HARDENING_MESSAGE_BYTES_MAX,
-  HARDENING_PROTOCOL,
-  signHostStatement,
-} from './services/passphrase-hardening.ts';
-import {
-  IDENTITY_CONCURRENT_MAX,
-  IDENTITY_MESSAGE_BYTES_MAX,
-  IDENTITY_PROTOCOL,
-} from './services/identity-oracle.ts';
+import { HARDENING_LIMITS, HARDENING_PROTOCOL, signHostStatement } from './services/passphrase-hardening.ts';
+import { IDENTITY_LIMITS, IDENTITY_PROTOCOL } from './services/identity-oracle.ts';
 import { identityKeyStatement } from './services/identity-collector.ts';
 import { throttle } from './runtime/throttle.ts';
 import type { NodeServices } from './services/service-types.ts';
@@ -36,11 +22,7 @@ import { createNodeContext, type NodeContext, type NodeInit } from './startup/no
 import { detectDataLoss, quarantineDamagedAccounts } from './startup/data-loss-check.ts';
 import { openComponents, type NodeComponents } from './startup/components.ts';
 import type { RosterPeer } from './network/roster.ts';
-import {
-  VERSION_EXCHANGE_CONCURRENT_MAX,
-  VERSION_EXCHANGE_PROTOCOL,
-  VERSION_MESSAGE_BYTES_MAX,
-} from './network/version-exchange.ts';
+import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/version-exchange.ts';
 import { buildNodeStatus } from './monitoring/status.ts';
 
 export type { NodeInit } from './startup/node-context.ts';
@@ -152,31 +134,27 @@ class RunningNode implements PhrNode {
     const { application, network, relay, proxy, oracle, hardener, evidence, versions } = this.#parts;
     this.#followMembers();
     application.onCommit((committed) => this.#committed(committed));
-    network.handle(PROXY_PROTOCOL, (_from, bytes, signal) => proxy.answer(bytes, signal), {
-      requestBytesMax: PROXY_REQUEST_BYTES_MAX,
-      responseBytesMax: PROXY_RESPONSE_BYTES_MAX,
-      concurrentMax: PROXY_CONCURRENT_MAX,
-    });
-    network.handle(IDENTITY_PROTOCOL, (from, bytes) => Promise.resolve(oracle.answer(from, bytes)), {
-      requestBytesMax: IDENTITY_MESSAGE_BYTES_MAX,
-      responseBytesMax: IDENTITY_MESSAGE_BYTES_MAX,
-      concurrentMax: IDENTITY_CONCURRENT_MAX,
-    });
-    network.handle(HARDENING_PROTOCOL, (from, bytes) => Promise.resolve(hardener.answer(from, bytes)), {
-      requestBytesMax: HARDENING_MESSAGE_BYTES_MAX,
-      responseBytesMax: HARDENING_MESSAGE_BYTES_MAX,
-      concurrentMax: HARDENING_CONCURRENT_MAX,
-    });
+    network.handle(PROXY_PROTOCOL, (_from, bytes, signal) => proxy.answer(bytes, signal), PROXY_LIMITS);
+    network.handle(
+      IDENTITY_PROTOCOL,
+      (from, bytes) => Promise.resolve(oracle.answer(from, bytes)),
+      IDENTITY_LIMITS,
+    );
+    network.handle(
+      HARDENING_PROTOCOL,
+      (from, bytes) => Promise.resolve(hardener.answer(from, bytes)),
+      HARDENING_LIMITS,
+    );
     network.handle(
       CONSULT_PROTOCOL,
       (from, bytes) => Promise.resolve(this.#consults.answer(from, bytes)),
       CONSULT_LIMITS,
     );
-    network.handle(VERSION_EXCHANGE_PROTOCOL, () => Promise.resolve(versions.answer()), {
-      requestBytesMax: VERSION_MESSAGE_BYTES_MAX,
-      responseBytesMax: VERSION_MESSAGE_BYTES_MAX,
-      concurrentMax: VERSION_EXCHANGE_CONCURRENT_MAX,
-    });
+    network.handle(
+      VERSION_EXCHANGE_PROTOCOL,
+      () => Promise.resolve(versions.answer()),
+      VERSION_EXCHANGE_LIMITS,
+    );
     network.gossip.subscribe(TRANSACTIONS_TOPIC, (_from, bytes) => relay.receive(bytes));
     network.gossip.subscribe(EVIDENCE_TOPIC, (_from, bytes) => evidence.receive(bytes));
     evidence.onAlarm(() => this.#emitStatus());

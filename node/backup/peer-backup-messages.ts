@@ -7,6 +7,11 @@ export const PEER_BACKUP_PAGES = 256;
 /** Of a page, sealed: with a million ways into accounts a page has some 4,000 of them. */
 export const PEER_BACKUP_PAGE_BYTES_MAX = 7 * 1024 * 1024;
 export const PEER_BACKUP_MESSAGE_BYTES_MAX = PEER_BACKUP_PAGE_BYTES_MAX + 256;
+export const PEER_BACKUP_LIMITS = {
+  requestBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
+  responseBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
+  concurrentMax: 8,
+};
 const REVISION_BYTES = 8;
 
 export type PeerBackupRequest =

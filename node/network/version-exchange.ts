@@ -4,8 +4,12 @@ import type { Clock } from '../runtime/clock.ts';
 import type { RosterPeer } from './roster.ts';
 
 export const VERSION_EXCHANGE_PROTOCOL = '/phr/rules/1.0.0';
-export const VERSION_MESSAGE_BYTES_MAX = 256;
-export const VERSION_EXCHANGE_CONCURRENT_MAX = 64;
+const VERSION_MESSAGE_BYTES_MAX = 256;
+export const VERSION_EXCHANGE_LIMITS = {
+  requestBytesMax: VERSION_MESSAGE_BYTES_MAX,
+  responseBytesMax: VERSION_MESSAGE_BYTES_MAX,
+  concurrentMax: 64,
+};
 /** Members are asked again this often: a newer program says so when it has started. */
 const POLL_INTERVAL_MS = 30_000;
 /** While somebody has not answered yet. */

@@ -25,9 +25,12 @@ import { DepositReleaser } from './deposit-release.ts';
 import { ShareStore } from './share-store.ts';
 
 export const PROXY_PROTOCOL = '/phr/proxy/1.0.0';
-export const PROXY_REQUEST_BYTES_MAX = RELEASE_REQUEST_BYTES_MAX;
 export const PROXY_RESPONSE_BYTES_MAX = 64 * 1024;
-export const PROXY_CONCURRENT_MAX = 32;
+export const PROXY_LIMITS = {
+  requestBytesMax: RELEASE_REQUEST_BYTES_MAX,
+  responseBytesMax: PROXY_RESPONSE_BYTES_MAX,
+  concurrentMax: 32,
+};
 
 export interface ReencryptionProxyInit extends CommittedView, HeaderSource {
   keys: NodeKeys;
@@ -212,7 +215,7 @@ export function decodeProxyReply(reply: Uint8Array): { answer: Uint8Array } | { 
 /** A request for conversions names an access and nothing else; every other one is for a release. */
 function decodeProxyRequest(request: Uint8Array): ProxyRequest {
   try {
-    const value = decode(request, PROXY_REQUEST_BYTES_MAX);
+    const value = decode(request, RELEASE_REQUEST_BYTES_MAX);
     if (typeof value === 'object' && value !== null && 'access' in value) {
       const { access } = value;
       if (access instanceof Uint8Array && access.length === 32) return { kind: 'access', id: access };

@@ -13,12 +13,17 @@ import { SECTION_RECORDS } from './record-bitmap.ts';
 
 /** What nodes ask each other about the records that they hold. */
 export const REPAIR_PROTOCOL = '/phr/copies/1.0.0';
-export const REPAIR_REQUEST_BYTES_MAX = 256;
+const REPAIR_REQUEST_BYTES_MAX = 256;
 export const SECTIONS_MAX = 4096;
 const RECORDS_MAX = SECTIONS_MAX * SECTION_RECORDS;
 /** Bytes of the mark by which a section is known to be as it was. */
 export const SECTION_DIGEST_BYTES = 8;
 export const REPAIR_RESPONSE_BYTES_MAX = SECTIONS_MAX * SECTION_DIGEST_BYTES + 256;
+export const REPAIR_LIMITS = {
+  requestBytesMax: REPAIR_REQUEST_BYTES_MAX,
+  responseBytesMax: REPAIR_RESPONSE_BYTES_MAX,
+  concurrentMax: 32,
+};
 
 export type RepairRequest =
   /** How far did you look, and what are your sections like? */

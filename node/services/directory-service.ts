@@ -16,8 +16,12 @@ import { ServiceError, type DirectoryQuery, type DirectoryResult } from './servi
 import type { Network } from '../network/network.ts';
 
 export const DIRECTORY_PROTOCOL = '/phr/directory/1.0.0';
-export const DIRECTORY_MESSAGE_BYTES_MAX = 128;
-export const DIRECTORY_CONCURRENT_MAX = 16;
+const DIRECTORY_MESSAGE_BYTES_MAX = 128;
+export const DIRECTORY_LIMITS = {
+  requestBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
+  responseBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
+  concurrentMax: 16,
+};
 const TIMEOUT_MS = 3_000;
 /** A block reaches the others moments earlier or later. */
 const WAIT_MS = 2_000;

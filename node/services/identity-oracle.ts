@@ -5,7 +5,11 @@ import { HourlyRateLimit } from './hourly-rate-limit.ts';
 
 export const IDENTITY_PROTOCOL = '/phr/identity/1.0.0';
 export const IDENTITY_MESSAGE_BYTES_MAX = 512;
-export const IDENTITY_CONCURRENT_MAX = 8;
+export const IDENTITY_LIMITS = {
+  requestBytesMax: IDENTITY_MESSAGE_BYTES_MAX,
+  responseBytesMax: IDENTITY_MESSAGE_BYTES_MAX,
+  concurrentMax: 8,
+};
 /** Evaluations for one application, for good: three checks of two inputs. A guess more takes a registration more. */
 export const IDENTITY_EVALUATIONS_MAX = 6;
 /** Evaluations in a day for one doctor or auditor who looks for patients. */

@@ -19,8 +19,12 @@ import type { HardeningAnswer } from './service-types.ts';
 import type { Network } from '../network/network.ts';
 
 export const HARDENING_PROTOCOL = '/phr/hardening/1.0.0';
-export const HARDENING_MESSAGE_BYTES_MAX = 512;
-export const HARDENING_CONCURRENT_MAX = 16;
+const HARDENING_MESSAGE_BYTES_MAX = 512;
+export const HARDENING_LIMITS = {
+  requestBytesMax: HARDENING_MESSAGE_BYTES_MAX,
+  responseBytesMax: HARDENING_MESSAGE_BYTES_MAX,
+  concurrentMax: 16,
+};
 /**
  * Evaluations for the accounts of one institution in an hour: more than its staff and patients sign in, and some 90
  * million guesses in a year, where the page takes no passphrase that is found in 10 thousand million.

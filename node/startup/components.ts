@@ -42,22 +42,18 @@ import { VersionExchange } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
 import { DirectoryLists } from '../indexes/directory-lists.ts';
 import { RecordLog } from '../indexes/record-log.ts';
-import {
-  DIRECTORY_CONCURRENT_MAX,
-  DIRECTORY_MESSAGE_BYTES_MAX,
-  DIRECTORY_PROTOCOL,
-  DirectoryService,
-} from '../services/directory-service.ts';
+import { DIRECTORY_LIMITS, DIRECTORY_PROTOCOL, DirectoryService } from '../services/directory-service.ts';
 import { BatchLinger } from '../mempool/batch-linger.ts';
 import {
   encodePeerBackupMessage,
+  PEER_BACKUP_LIMITS,
   PEER_BACKUP_MESSAGE_BYTES_MAX,
   PEER_BACKUP_PROTOCOL,
 } from '../backup/peer-backup-messages.ts';
 import {
   encodeRepairMessage,
+  REPAIR_LIMITS,
   REPAIR_PROTOCOL,
-  REPAIR_REQUEST_BYTES_MAX,
   REPAIR_RESPONSE_BYTES_MAX,
 } from '../replication/repair-messages.ts';
 import { PeerBackup } from '../backup/peer-backup.ts';
@@ -65,11 +61,6 @@ import { RecordNumbering } from '../replication/record-numbering.ts';
 import { ReplicaRepair } from '../replication/replica-repair.ts';
 import { Scrub } from '../replication/scrub.ts';
 import { BlockRetention } from '../retention/block-retention.ts';
-
-/** Peer requests that are answered concurrently. */
-const REPAIR_CONCURRENT_MAX = 32;
-
-const PEER_BACKUP_CONCURRENT_MAX = 8;
 
 /** The parts of a node, made but not started. */
 export interface NodeComponents extends SyncComponents {
@@ -100,6 +91,14 @@ export interface NodeComponents extends SyncComponents {
   readonly files: AsyncDisposableStack;
 }
 
+/** The stores, the ledger, the network and consensus, on which all other components are built. */
+type Core = NodeContext &
+  Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'disk' | 'files'> & {
+    readonly blockstore: DurableBlockstore;
+    readonly references: BlockReferences;
+    readonly gate: ServingGate;
+  };
+
 /** Opens what lies on disk and wires it to the network. @throws StartRefused, StorageError */
 export async function openComponents(context: NodeContext): Promise<NodeComponents> {
   const { dataDir } = context.config;
@@ -116,55 +115,48 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const roster = new PeerRoster(context, application);
   const gate = new ServingGate(() => driver.freshness().statements >= quorum(roster.members().length));
   const network = await openNetwork(context, roster, blockstore, gate);
-  const versions = openVersionExchange(context, { application, network, roster });
+  const own = { rules: application.rules.known, release: nodeVersion };
+  const peers = () => roster.members();
+  const versions = new VersionExchange({ self: context.keys.id, own, network, peers, clock });
   const walkers = () => [retention, repair, lists.recordLog, lists.directoryLists];
   const disk = new DiskSpace(dataDir);
   const later = { driver: () => driver, walkers };
   const snapshotSync = openSync(context, { application, store, network, roster, gate, disk, ...later });
-  const linger = openBatchLinger(context, { application, files }, () => driver.notifyWork());
+  const hasSender = (sender: string): boolean => application.mempool.hasSender(sender);
+  const linger = new BatchLinger({ clock, hasSender, notifyWork: () => driver.notifyWork() });
+  files.defer(() => linger.stop());
+  application.onCommit(({ events }) => linger.committed(events));
   const hasWork = (): boolean => application.hasWork() && !linger.isOn();
   const judging = { ...withTimeSlicedValidation(application, snapshotSync.stateDiffSync), hasWork };
   const driver = openDriver(context, { application: judging, network, journal });
-  const relay = openTransactionRelay(context, {
-    files,
-    store,
-    application,
-    network,
-    driver,
-    roster,
-    linger,
-  });
-  const attachments = openAttachments(context, { store, network, isErased });
+  const parts = { store, application, network, driver, roster, disk };
+  const core: Core = { ...context, ...parts, files, blockstore, references, gate };
+  const relay = openTransactionRelay(core, linger);
+  const attachments = openAttachments(core);
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
   const remove = (cid: CID): Promise<void> => blockstore.delete(cid);
   const pendingUploads = new PendingUploads({ store, references, clock, logger, isSettled, delete: remove });
   const signed = (records: RecordDag['records']) =>
     recordSignedReceipt({ repair, retention }, records, clock);
-  const replication = openReplication(context, { roster, blockstore, network, pendingUploads, disk, signed });
-  const evidence = openEvidence(context, { application, store, network, driver });
-  const proxy = openProxy(context, { roster, application, network, driver, evidence, store });
+  const replication = openReplication(core, pendingUploads, signed);
+  const evidence = openEvidence(core);
+  const proxy = openProxy(core, evidence);
   const oracle = new IdentityOracle({ ...context, state: () => application.state, rows: store });
   const hardener = new PassphraseHardener(context);
   const { backfill } = snapshotSync;
   // Two long walks: what people read comes first.
   const blockAt = (at: number) => (backfill.isWhole ? application.blockAt(at) : undefined);
-  const kept = { store: withBlockSource(store, blockAt), references, blockstore };
-  const repair = openReplicaRepair(context, { ...kept, roster, application, network, replication, gate });
-  const scrub = openScrub(context, { ...kept, attachments, repair });
-  const peerBackup = openPeerBackup(context, { ...kept, roster, network, disk });
-  const retention = openRetention(
-    { ...kept, application, proxy, attachments, repair, pendingUploads },
-    context,
-  );
+  const chain = withBlockSource(store, blockAt);
+  const repair = openReplicaRepair(core, chain, replication);
+  const scrub = openScrub(core, attachments, repair);
+  const peerBackup = openPeerBackup(core);
+  const retention = openRetention(core, chain, { proxy, attachments, repair, pendingUploads });
   gate.watch(retention);
-  const lists = openIndexes(context, { application, store, network });
-  const resharer = openResharer(context, { application, network, replication, relay });
+  const lists = openIndexes(core);
+  const resharer = openResharer(core, replication, relay);
   return {
-    store,
-    application,
-    network,
-    driver,
+    ...parts,
     relay,
     replication,
     attachments,
@@ -175,13 +167,11 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     repair,
     scrub,
     peerBackup,
-    disk,
     proxy,
     oracle,
     hardener,
     evidence,
     resharer,
-    roster,
     versions,
     files: files.move(),
   };
@@ -201,15 +191,10 @@ async function recordSignedReceipt(
   }
 }
 
-function openEvidence(
-  context: NodeContext,
-  parts: Pick<NodeComponents, 'application' | 'store' | 'network' | 'driver'>,
-): EvidenceRelay {
-  const { application, store, network, driver } = parts;
+function openEvidence(core: Core): EvidenceRelay {
+  const { network, driver } = core;
   const evidence = new EvidenceRelay({
-    ...context,
-    application,
-    store,
+    ...core,
     publish: (bytes) => network.gossip.publish(EVIDENCE_TOPIC, bytes),
     notifyWork: () => driver.notifyWork(),
   });
@@ -218,30 +203,15 @@ function openEvidence(
   return evidence;
 }
 
-function openAttachments(
-  { clock, logger }: NodeContext,
-  {
-    store,
-    network: { blocks },
-    isErased,
-  }: Pick<NodeComponents, 'store' | 'network'> & { isErased: (digest: Uint8Array) => boolean },
-): AttachmentFetcher {
+function openAttachments({ clock, logger, store, references, network: { blocks } }: Core): AttachmentFetcher {
   return new AttachmentFetcher({
     store,
     clock,
     logger,
     has: (cid) => blocks.has(cid),
-    isErased: (cid) => isErased(cid.multihash.digest),
+    isErased: (cid) => references.isErased(cid.multihash.digest),
     fetch: async (cid, signal) => blocks.put(cid, await blocks.get(cid, { signal })),
   });
-}
-
-function openVersionExchange(
-  { keys, clock }: NodeContext,
-  { application, network, roster }: Pick<NodeComponents, 'application' | 'network' | 'roster'>,
-): VersionExchange {
-  const own = { rules: application.rules.known, release: nodeVersion };
-  return new VersionExchange({ self: keys.id, own, network, peers: () => roster.members(), clock });
 }
 
 function openNetwork(
@@ -287,20 +257,11 @@ function openDriver(
 }
 
 function openReplication(
-  context: NodeContext,
-  {
-    roster,
-    blockstore,
-    network,
-    pendingUploads,
-    disk,
-    signed,
-  }: Pick<NodeComponents, 'roster' | 'network' | 'pendingUploads' | 'disk'> & {
-    blockstore: DurableBlockstore;
-    signed: (records: RecordDag['records']) => Promise<void>;
-  },
+  core: Core,
+  pendingUploads: PendingUploads,
+  signed: (records: RecordDag['records']) => Promise<void>,
 ): Replication {
-  const { backend, keys, chainId, logger } = context;
+  const { backend, keys, chainId, logger, roster, blockstore, network, disk } = core;
   return new Replication({
     network,
     self: keys.id,
@@ -332,18 +293,8 @@ function openReplication(
   });
 }
 
-function openProxy(
-  context: NodeContext,
-  {
-    roster,
-    application,
-    network,
-    driver,
-    evidence,
-    store,
-  }: Pick<NodeComponents, 'roster' | 'application' | 'network' | 'driver' | 'evidence' | 'store'>,
-): ReencryptionProxy {
-  const { backend, keys, chainId, clock, genesis } = context;
+function openProxy(core: Core, evidence: EvidenceRelay): ReencryptionProxy {
+  const { backend, keys, chainId, clock, genesis, roster, application, network, driver, store } = core;
   return new ReencryptionProxy({
     backend,
     keys,
@@ -359,17 +310,10 @@ function openProxy(
 }
 
 /** A node's own transactions go the way of its people's: durable here until a block has them. */
-function openResharer(
-  context: NodeContext,
-  {
-    application,
-    network,
-    replication,
-    relay,
-  }: Pick<NodeComponents, 'application' | 'network' | 'replication' | 'relay'>,
-): Resharer {
+function openResharer(core: Core, replication: Replication, relay: TransactionRelay): Resharer {
+  const { application, network } = core;
   return new Resharer({
-    ...context,
+    ...core,
     head: () => ({ ...headOf(application), state: application.state }),
     timeAt: (height) => {
       const known = application.blockAt(height);
@@ -398,39 +342,31 @@ function headOf(application: LedgerApplication): { height: number; timeMs: numbe
 }
 
 /** Creates the record log and the directory, both derived from committed blocks, and serves the directory protocol. */
-function openIndexes(
-  context: NodeContext,
-  { application, network, ...parts }: Pick<NodeComponents, 'application' | 'store' | 'network'>,
-): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists'> {
-  const { clock, logger } = context;
+function openIndexes(core: Core): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists'> {
+  const { clock, logger, application, network } = core;
   const { decode } = application;
-  const store = withBlockSource(parts.store, (at) => application.blockAt(at));
+  const store = withBlockSource(core.store, (at) => application.blockAt(at));
   const height = (): number => application.height;
   const recordLog = new RecordLog({ store, clock, logger, state: () => application.state, height, decode });
   const directoryLists = new DirectoryLists({ store, clock, logger, height, decode });
   const directory = new DirectoryService({
-    ...context,
+    ...core,
     lists: directoryLists,
     validatorsAt: (at) => application.validatorsAt(at),
     certifiedHead: () => application.certifiedHead(),
     request: (node, protocol, bytes, options) => network.request(node, protocol, bytes, options),
   });
-  network.handle(DIRECTORY_PROTOCOL, (_from, bytes, signal) => directory.answer(bytes, signal), {
-    requestBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
-    responseBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
-    concurrentMax: DIRECTORY_CONCURRENT_MAX,
-  });
+  network.handle(
+    DIRECTORY_PROTOCOL,
+    (_from, bytes, signal) => directory.answer(bytes, signal),
+    DIRECTORY_LIMITS,
+  );
   return { recordLog, directory, directoryLists };
 }
 
 /** Creates the relay that brings submitted transactions to the proposer. */
-function openTransactionRelay(
-  { clock, config, keys }: NodeContext,
-  parts: Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'> & {
-    linger: BatchLinger;
-  },
-): TransactionRelay {
-  const { files, store, application, network, driver, roster, linger } = parts;
+function openTransactionRelay(core: Core, linger: BatchLinger): TransactionRelay {
+  const { clock, config, keys, files, store, application, network, driver, roster } = core;
   const relay = new TransactionRelay({
     self: keys.id,
     mempool: application.mempool,
@@ -454,33 +390,9 @@ function openTransactionRelay(
   return relay;
 }
 
-/** Lets a block wait for those who send one transaction after the other. */
-function openBatchLinger(
-  { clock }: NodeContext,
-  { application, files }: Pick<NodeComponents, 'application' | 'files'>,
-  notifyWork: () => void,
-): BatchLinger {
-  const hasSender = (sender: string): boolean => application.mempool.hasSender(sender);
-  const linger = files.adopt(new BatchLinger({ clock, hasSender, notifyWork }), (it) => it.stop());
-  application.onCommit(({ events }) => linger.committed(events));
-  return linger;
-}
-
 /** Creates replica repair and serves its protocol to the other members. */
-function openReplicaRepair(
-  { keys, clock, logger }: NodeContext,
-  parts: {
-    roster: PeerRoster;
-    application: LedgerApplication;
-    network: Network;
-    replication: Replication;
-    store: ChainReaderStore;
-    blockstore: DurableBlockstore;
-    references: BlockReferences;
-    gate: ServingGate;
-  },
-): ReplicaRepair {
-  const { roster, application, network, replication, store, blockstore, references, gate } = parts;
+function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Replication): ReplicaRepair {
+  const { keys, clock, logger, roster, application, network, blockstore, references, gate } = core;
   const read = (cid: CID): Promise<Uint8Array | undefined> => blockstore.find(cid);
   const repair = new ReplicaRepair({
     self: keys.id,
@@ -515,27 +427,17 @@ function openReplicaRepair(
     lacking: (node, cids, signal) => replication.lacking(node, cids, { signal }),
     copy: (node, records, signal) => replication.copy(node, records, { signal }),
   });
-  network.handle(REPAIR_PROTOCOL, (_from, bytes) => repair.answer(bytes), {
-    requestBytesMax: REPAIR_REQUEST_BYTES_MAX,
-    responseBytesMax: REPAIR_RESPONSE_BYTES_MAX,
-    concurrentMax: REPAIR_CONCURRENT_MAX,
-  });
+  network.handle(REPAIR_PROTOCOL, (_from, bytes) => repair.answer(bytes), REPAIR_LIMITS);
   network.onPeer(() => repair.wake());
   return repair;
 }
 
 /** Creates the scrub. It passes damaged records to replica repair and refetches other blocks. */
 function openScrub(
-  { clock, logger }: NodeContext,
-  parts: {
-    store: ChainReaderStore;
-    blockstore: DurableBlockstore;
-    references: BlockReferences;
-    attachments: AttachmentFetcher;
-    repair: ReplicaRepair;
-  },
+  { clock, logger, store, blockstore, references }: Core,
+  attachments: AttachmentFetcher,
+  repair: ReplicaRepair,
 ): Scrub {
-  const { store, blockstore, references, attachments, repair } = parts;
   return new Scrub({
     rows: store,
     clock,
@@ -549,11 +451,8 @@ function openScrub(
 }
 
 /** Creates the peer backup of this node's accounts and serves its protocol to the other members. */
-function openPeerBackup(
-  { backend, keys, clock, logger }: NodeContext,
-  parts: { roster: PeerRoster; network: Network; store: ChainReaderStore; disk: DiskSpace },
-): PeerBackup {
-  const { roster, network, store, disk } = parts;
+function openPeerBackup(core: Core): PeerBackup {
+  const { backend, keys, clock, logger, roster, network, store, disk } = core;
   const peerBackup = new PeerBackup({
     backend,
     keys,
@@ -569,24 +468,18 @@ function openPeerBackup(
         signal,
       }),
   });
-  network.handle(PEER_BACKUP_PROTOCOL, (from, bytes) => peerBackup.answer(from, bytes), {
-    requestBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
-    responseBytesMax: PEER_BACKUP_MESSAGE_BYTES_MAX,
-    concurrentMax: PEER_BACKUP_CONCURRENT_MAX,
-  });
+  network.handle(PEER_BACKUP_PROTOCOL, (from, bytes) => peerBackup.answer(from, bytes), PEER_BACKUP_LIMITS);
   return peerBackup;
 }
 
 /** Creates block retention, which keeps and deletes blocks as the ledger says. */
 function openRetention(
-  parts: Pick<NodeComponents, 'application' | 'proxy' | 'attachments' | 'repair' | 'pendingUploads'> & {
-    store: ChainReaderStore;
-    references: BlockReferences;
-    blockstore: DurableBlockstore;
-  },
-  { clock, logger }: NodeContext,
+  core: Core,
+  store: ChainReaderStore,
+  parts: Pick<NodeComponents, 'proxy' | 'attachments' | 'repair' | 'pendingUploads'>,
 ): BlockRetention {
-  const { store, references, application, blockstore, proxy, attachments, repair, pendingUploads } = parts;
+  const { clock, logger, references, application, blockstore } = core;
+  const { proxy, attachments, repair, pendingUploads } = parts;
   return new BlockRetention({
     store,
     references,
