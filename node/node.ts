@@ -122,9 +122,7 @@ class RunningNode implements PhrNode {
       status: () => this.#status(),
       quorumInReach: () => this.#inReach() >= quorum(parts.roster.members().length),
       subscribe: (listener) => this.#events.subscribe(listener),
-      collectReceipts: (args, options) => parts.replication.collectReceipts(args, options),
       converted: (answers) => parts.evidence.answers(answers, (items) => Math.floor(Math.random() * items)),
-      spread: (cids, options) => parts.replication.spread(cids, options),
       now: () => context.clock.now(),
       setTimeout: (fn, ms) => context.clock.setTimeout(fn, ms),
     });

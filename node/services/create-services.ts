@@ -35,16 +35,16 @@ import {
   type IdentityKeyStatement,
   type LedgerAccount,
   type NodeServices,
-  type PeerBackupSource,
-  type RecordedBackup,
   type ServiceEvent,
-  type StorageReceipt,
 } from './service-types.ts';
+import type { BackupLogEntry } from '../backup/backup-log.ts';
+import type { PeerBackup } from '../backup/peer-backup.ts';
+import type { Replication } from '../replication/replication.ts';
 
 export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request' | 'state'> {
   identityKey: IdentityKeyStatement;
   signHost: NodeServices['signHost'];
-  backups: () => RecordedBackup[];
+  backups: () => BackupLogEntry[];
   oracle: IdentityOracle;
   institutions(): readonly Uint8Array[];
   chainId: Uint8Array;
@@ -64,17 +64,12 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   network: Network;
   consults: NodeServices['consults'];
   selfSealer: NodeServices['selfSealer'];
-  peerBackup: { keep(source: PeerBackupSource): { changed(): void; end(): void } };
+  peerBackup: Pick<PeerBackup, 'keep'>;
   status(): NodeStatus;
   /** False when so few validators are in reach that nothing can commit. */
   quorumInReach(): boolean;
   subscribe(listener: (event: ServiceEvent) => void): () => void;
-  collectReceipts(
-    args: { patient: Uint8Array; headers: CID[] },
-    options: { signal: AbortSignal },
-  ): Promise<StorageReceipt[]>;
-  /** Brings blocks to f+1 nodes. */
-  spread(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
+  replication: Pick<Replication, 'collectReceipts' | 'spread'>;
 }
 
 /** The services of a running node, over its parts. */
@@ -150,7 +145,7 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
   return {
     receipts: async (args, { signal }) => {
       try {
-        return await init.collectReceipts(args, { signal });
+        return await init.replication.collectReceipts(args, { signal });
       } catch (cause) {
         throw new ServiceError('not-enough-holders', {}, { cause });
       }
@@ -306,7 +301,7 @@ async function replicateAttachments(
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await init.spread(attachments, { signal });
+    await init.replication.spread(attachments, { signal });
   } catch (cause) {
     throw new ServiceError('not-enough-holders', {}, { cause });
   }

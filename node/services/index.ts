@@ -34,7 +34,6 @@ export {
   type LedgerAccount,
   type NodeServices,
   type PeerBackupSource,
-  type RecordedBackup,
   type ServiceErrorDetails,
   type ServiceEvent,
 } from './service-types.ts';

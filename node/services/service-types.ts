@@ -4,6 +4,9 @@ import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest } from '#node/ap
 import type { RecordedRefusal } from '../proxy/refusal-log.ts';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';
+import type { BackupLogEntry } from '../backup/backup-log.ts';
+import type { SelfSealer } from '../backup/self-sealed-box.ts';
+import type { ReplicaReceipt } from '../replication/receipt-collection.ts';
 
 /**
  * What a node offers to its dashboard and API. The dashboard knows nothing else of the node.
@@ -70,7 +73,7 @@ export interface NodeServices {
   receipts(
     args: { patient: Uint8Array; headers: CID[] },
     options: { signal: AbortSignal },
-  ): Promise<StorageReceipt[]>;
+  ): Promise<ReplicaReceipt[]>;
   /** Asks the grant's proxies, but for those of `without`, to convert the items of a committed access request. */
   conversions(
     args: { access: Uint8Array; requester: Uint8Array; without: readonly Uint8Array[] },
@@ -98,14 +101,11 @@ export interface NodeServices {
   /** What this node's own proxy refused: all for an auditor, else what is about the reader. */
   refusals(reader: { id: Uint8Array; role: string }): RecordedRefusal[];
   /** What was backed up of this node. @throws ServiceError `forbidden` unless an administrator of its institution asks */
-  backups(reader: { id: Uint8Array; role: string; home: Uint8Array }): RecordedBackup[];
+  backups(reader: { id: Uint8Array; role: string; home: Uint8Array }): BackupLogEntry[];
   /** Sealed notes between the two people of a grant. */
   readonly consults: Pick<ConsultRelay, 'threads' | 'read' | 'send'>;
   /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */
-  readonly selfSealer: {
-    seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;
-    open(context: Uint8Array, box: Uint8Array): Uint8Array;
-  };
+  readonly selfSealer: SelfSealer;
   /** Backs up `source` to other institutions. Call `changed` after each change, and `end` before closing it. */
   startPeerBackup(source: PeerBackupSource): { changed(): void; end(): void };
 }
@@ -121,15 +121,6 @@ export interface PeerBackupSource {
   merge(page: number, revision: number, bytes: Uint8Array): void;
   /** Makes changes count from now on. Until then, a source that was lost could pass for a new one. */
   settle(): void;
-}
-
-/** One backup as the node's directory remembers it. */
-export interface RecordedBackup {
-  createdAtMs: number;
-  height: number;
-  bytes: number;
-  verifiedAtMs: number | null;
-  isWhole: boolean | null;
 }
 
 export interface CertifiedHead {
@@ -162,11 +153,6 @@ export interface LedgerAccount {
   state: 'pending' | 'active' | 'refused' | 'suspended' | 'revoked';
   home: Uint8Array;
   signPublicKey: Uint8Array;
-}
-
-export interface StorageReceipt {
-  node: Uint8Array;
-  signature: Uint8Array;
 }
 
 export interface CollectedConversions {

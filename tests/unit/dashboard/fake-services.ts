@@ -11,9 +11,9 @@ import {
   type LedgerAccount,
   type NodeServices,
   type NotificationTarget,
-  type RecordedBackup,
   type ServiceEvent,
 } from '#node/services';
+import type { BackupLogEntry } from '#node/backup/backup-log.ts';
 
 export interface Person {
   id: Uint8Array;
@@ -282,7 +282,7 @@ export class FakeServices implements NodeServices {
     return Promise.resolve(true);
   }
 
-  backups(reader: { id: Uint8Array }): RecordedBackup[] {
+  backups(reader: { id: Uint8Array }): BackupLogEntry[] {
     this.#note('backups', reader.id);
     return [{ createdAtMs: 1, height: 7, bytes: 9, verifiedAtMs: null, isWhole: null }];
   }
