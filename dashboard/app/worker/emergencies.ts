@@ -11,10 +11,10 @@ import {
 } from '#consensus/ledger';
 import { ClientError, mapConcurrently, mayReview, type CallOptions, type PhrClient } from '#client/sdk';
 import { lookUpPeople, ownPerson, parseHexId, type DirectoryPerson } from './directory.ts';
-import type { WorkerContext } from './rpc/context.ts';
 import { decodeEmergencyReason } from './emergency-reason.ts';
 import { blockTimesAt } from './block-times.ts';
 import type { PatientIdentityView } from './record/patient-identity.ts';
+import { transaction } from './rpc/context.ts';
 
 /** Of each list: all that may still run or wait, and what was asked for of late. */
 export const EMERGENCY_SCAN_LIMIT = 128;
@@ -162,19 +162,9 @@ function allowedActions(
   };
 }
 
-export async function applyEmergencyAction(
-  { signedIn, signal }: WorkerContext,
-  { id, act }: { id: string; act: EmergencyAction },
-): Promise<{ height: number }> {
-  const { emergencies } = signedIn().client;
-  const emergency = parseHexId(id);
-  switch (act) {
-    case 'countersign':
-      return { height: (await emergencies.countersign(emergency, { signal })).height };
-    case 'end':
-      return { height: (await emergencies.end(emergency, { signal })).height };
-    case 'justified':
-    case 'not-justified':
-      return { height: (await emergencies.review(emergency, act, { signal })).height };
-  }
-}
+export const applyEmergencyAction = transaction(
+  ({ client, options }, { id, act }: { id: string; act: EmergencyAction }) =>
+    act === 'countersign' || act === 'end'
+      ? client.emergencies[act](parseHexId(id), options)
+      : client.emergencies.review(parseHexId(id), act, options),
+);

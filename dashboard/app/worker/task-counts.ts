@@ -3,7 +3,7 @@ import { ownInstitution } from './administrator/people.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from './emergencies.ts';
 import { countOpenRequests } from './sharing/incoming-requests.ts';
-import { doctorAssignments } from './record/chart-access.ts';
+import { patientsInCharge } from './record/chart-access.ts';
 import { unreadMessages } from './messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts';
 import { newShares } from './doctor/new-shares.ts';
@@ -41,10 +41,7 @@ async function underShares(context: WorkerContext): Promise<Record<string, numbe
   const [threads, fresh] = await Promise.all([listConsultThreads(context), newShares(context)]);
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
   // Her list has the shares of those of whom she is in charge now: another could never be read.
-  const hers = answered.length === 0 ? [] : await doctorAssignments(context);
-  const ownPatients = new Set(
-    hers.filter(({ status }) => status === 'active').map(({ patient }) => toHex(patient)),
-  );
+  const ownPatients = answered.length === 0 ? new Set<string>() : await patientsInCharge(context);
   return {
     '/doctor/shared': fresh + countUnreadConsults(threads.filter(({ isIssuer }) => !isIssuer)),
     '/doctor/delegations': countUnreadConsults(

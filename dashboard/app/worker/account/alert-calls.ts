@@ -1,8 +1,8 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { ClientError, writeOwnerOnce, type Submitted } from '#client/sdk';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callOptions, transaction, type Caller, type WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
-import { patientChartAccess } from '../record/chart-access.ts';
+import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { alertsOf, countAlerts, type Alert } from './alerts.ts';
 
@@ -20,10 +20,7 @@ export const alertCalls = {
     const alerts = await alertsOf(context);
     return { alerts, names: await namesIn(context, alerts) };
   },
-  'account.decide': async (context: WorkerContext, decision: Decision) => {
-    const { height } = await decide(context, decision);
-    return { height };
-  },
+  'account.decide': transaction(decide),
 };
 
 /** Names by id, as far as the user may know them. A suspended account can read none. */
@@ -34,10 +31,7 @@ async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promis
   if (user.state === 'suspended') return names;
   for (const person of new Set(alerts.map((alert) => alert.person))) {
     if (user.role === 'doctor' && person !== user.id) {
-      const chart = patientChartAccess(context, person);
-      names[person] = (
-        await tryLoadPatientIdentity({ ...chart, options: { ...chart.options, reports: 'openings' } })
-      ).name;
+      names[person] = (await tryLoadPatientIdentity(listChartAccess(context, person))).name;
       continue;
     }
     for (const one of await client.guardians.of(parseHexId(person), options)) {
@@ -52,9 +46,8 @@ async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promis
   return names;
 }
 
-async function decide(context: WorkerContext, decision: Decision): Promise<Submitted> {
-  const { client } = context.signedIn();
-  const [person, options] = [parseHexId(decision.person), callOptions(context)];
+async function decide({ client, options }: Caller, decision: Decision): Promise<Submitted> {
+  const person = parseHexId(decision.person);
   switch (decision.act) {
     case 'stop-recovery':
     case 'hold-recovery':

@@ -18,6 +18,7 @@ import {
 } from './sign-in.ts';
 import { getServingNode } from './serving-node.ts';
 import { wipeKeys } from './state.ts';
+import { shareState } from '../sharing/given-shares.ts';
 
 /** A replacement that is about to happen. Nobody is signed in meanwhile, because it ends every session of the old keys. */
 export interface PreparedReplacement {
@@ -106,9 +107,7 @@ export async function replacementStatus({
     client.sharing.received({ signal }),
     client.head({ signal }),
   ]);
-  const running = grants.filter(
-    ({ revokedHeight, expiresAtMs }) => revokedHeight === null && time < expiresAtMs,
-  );
+  const running = grants.filter((grant) => shareState(grant, time) === 'running');
   return { obstacle: null, shares: running.length };
 }
 

@@ -5,7 +5,7 @@ import { displayName, lookUpPeople, parseHexId } from '../directory.ts';
 import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { peopleAt, peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
 export interface InstitutionGuardianshipRow extends GuardianshipRow {
@@ -24,8 +24,7 @@ export interface InstitutionGuardianshipsView {
 
 /** Guardianships of the institution's patients: those who ever had one are looked at. */
 export async function listGuardianships(context: WorkerContext): Promise<InstitutionGuardianshipsView> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const [wards, { people: ours }] = await Promise.all([
     peopleWithEvent(client, home.id, 'guardianship', options),
@@ -75,24 +74,11 @@ export type GuardianshipAction =
   | { act: 'confirm' | 'end'; patient: string; guardian: string };
 
 /** @throws ClientError `not-found` for a guardian whom nobody knows */
-export async function actOnGuardian(
-  context: WorkerContext,
-  input: GuardianshipAction,
-): Promise<{ height: number }> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+export const actOnGuardian = transaction(async ({ client, options }, input: GuardianshipAction) => {
   const [patient, guardian] = [parseHexId(input.patient), parseHexId(input.guardian)];
-  switch (input.act) {
-    case 'propose': {
-      // The ledger would say it of either of the two.
-      if ((await client.people.find(guardian, options)) === undefined)
-        throw new ClientError('not-found', { what: 'guardian' });
-      const init = { patient, guardian, untilMs: input.untilMs };
-      return { height: (await client.guardians.propose(init, options)).height };
-    }
-    case 'confirm':
-      return { height: (await client.guardians.confirm(patient, guardian, options)).height };
-    case 'end':
-      return { height: (await client.guardians.end(patient, guardian, options)).height };
-  }
-}
+  if (input.act !== 'propose') return await client.guardians[input.act](patient, guardian, options);
+  // The ledger would say it of either of the two.
+  if ((await client.people.find(guardian, options)) === undefined)
+    throw new ClientError('not-found', { what: 'guardian' });
+  return await client.guardians.propose({ patient, guardian, untilMs: input.untilMs }, options);
+});

@@ -1,7 +1,6 @@
 import { equalBytes } from '#crypto';
 import { PERSON_ROLES } from '#consensus/ledger';
-import type { CallOptions } from '#client/sdk';
-import type { WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
 import { ownInstitution } from './people.ts';
 import { peopleAt } from './person-rows.ts';
@@ -22,13 +21,8 @@ export interface AdministratorHome {
   suspended: number;
 }
 
-export async function getAdministratorHome({
-  signedIn,
-  signal,
-  progress,
-}: WorkerContext): Promise<AdministratorHome> {
-  const { client } = signedIn();
-  const options: CallOptions = { signal, onProgress: progress };
+export async function getAdministratorHome(context: WorkerContext): Promise<AdministratorHome> {
+  const { client, options } = callerOf(context);
   // Once for the institution, and for no page to wait for: nobody who registered twice is found without it.
   void client.identities.ensureKey().catch(() => undefined);
   const { id, name } = await ownInstitution(client, options);

@@ -11,7 +11,7 @@ import {
 import { isCurrentInstitution } from '../institutions.ts';
 import { applicantRow, appliedAtMs, peopleWithEvent, type ApplicantRow } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, callOptions, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
 /** A patient who wishes to come, or to leave. Ids are hex. */
@@ -36,8 +36,7 @@ export interface MovesView {
 }
 
 export async function listPendingMoves(context: WorkerContext): Promise<MovesView> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const row = (
     move: Move,
@@ -89,8 +88,7 @@ export interface MoveDetail extends ApplicantRow {
 
 /** @throws ClientError `not-found` when she does not ask this institution */
 export async function getMove(context: WorkerContext, { id: text }: { id: string }): Promise<MoveDetail> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const id = parseHexId(text);
   const [home, head] = await Promise.all([ownInstitution(client, options), client.head(options)]);
   const found = (await client.people.moving(home.id, options)).find(({ person }) => equalBytes(person, id));
@@ -140,11 +138,7 @@ export async function findIdentityMatches(
 }
 
 /** By one administrator, who has seen a document; without `identifiers` nobody finds her by her identity. */
-export async function acceptMove(
-  context: WorkerContext,
-  { id, identifiers }: { id: string; identifiers: Uint8Array[] },
-): Promise<{ height: number }> {
-  const { client } = context.signedIn();
-  const { height } = await client.people.receive(parseHexId(id), { ...callOptions(context), identifiers });
-  return { height };
-}
+export const acceptMove = transaction(
+  ({ client, options }, input: { id: string; identifiers: Uint8Array[] }) =>
+    client.people.receive(parseHexId(input.id), { ...options, identifiers: input.identifiers }),
+);

@@ -26,7 +26,7 @@ import {
   type ApplicantRow,
   type PersonRow,
 } from './person-rows.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
 export interface DecisionResult {
@@ -84,8 +84,7 @@ const listed = <T extends PersonRow>(row: T, profile: Profile | null): T =>
 export async function listApplications(
   context: WorkerContext,
 ): Promise<{ institution: string; people: ApplicantRow[] }> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const home = await ownInstitution(client, options);
   const waiting = await client.people.waiting(home.id, options);
   const people = await mapConcurrently(waiting, async (person) => {
@@ -107,8 +106,7 @@ export async function listPeople(
   context: WorkerContext,
   { role, limit }: { role: PersonRole | ''; limit: number | null },
 ): Promise<{ institution: string; people: PersonRow[]; older: number }> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const home = await ownInstitution(client, options);
   const roles = role === '' ? PERSON_ROLES : [role];
   const newest = limit === null ? options : { ...options, limit };
@@ -121,8 +119,7 @@ export async function listPeople(
 
 /** @throws ClientError `not-found` */
 export async function getPerson(context: WorkerContext, { id: text }: { id: string }): Promise<PersonDetail> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const id = parseHexId(text);
   const found = await client.people.find(id, options);
   if (found === undefined || found.role === 'device') throw new ClientError('not-found', { what: 'person' });
@@ -225,8 +222,7 @@ export async function voteOnAccount(
 export async function listAssignableDoctors(
   context: WorkerContext,
 ): Promise<(PersonRow & { profile: Profile | null })[]> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const homes = allInstitutions(client).map(({ id }) => id);
   const { people: all } = await peopleAt(client, homes, ['doctor'], options);
   const active = all.filter(({ status }) => status === 'active');
@@ -237,20 +233,10 @@ export async function listAssignableDoctors(
 }
 
 /** Nothing follows until the patient accepts and seals her keys to the doctor. */
-export async function proposeDoctor(
-  { signedIn, signal }: WorkerContext,
-  { patient, doctor }: { patient: string; doctor: string },
-): Promise<{ height: number }> {
-  const { height } = await signedIn().client.care.assign(parseHexId(patient), parseHexId(doctor), { signal });
-  return { height };
-}
+export const proposeDoctor = transaction(({ client, options }, input: { patient: string; doctor: string }) =>
+  client.care.assign(parseHexId(input.patient), parseHexId(input.doctor), options),
+);
 
-export async function endAssignment(
-  { signedIn, signal }: WorkerContext,
-  { patient, doctor }: { patient: string; doctor: string },
-): Promise<{ height: number }> {
-  const { height } = await signedIn().client.care.endAssignment(parseHexId(patient), parseHexId(doctor), {
-    signal,
-  });
-  return { height };
-}
+export const endAssignment = transaction(({ client, options }, input: { patient: string; doctor: string }) =>
+  client.care.endAssignment(parseHexId(input.patient), parseHexId(input.doctor), options),
+);

@@ -7,7 +7,7 @@ import {
 } from '#consensus/ledger';
 import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
-import type { WorkerContext } from '../rpc/context.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { lookUpPeople, lookUpPerson, parseHexId, type DirectoryPerson } from '../directory.ts';
 import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import { peopleWithEvent } from './person-rows.ts';
@@ -76,8 +76,7 @@ export interface RecoveryRow extends RecoveryFile {
 }
 
 export async function listRecoveries(context: WorkerContext): Promise<RecoveryRow[]> {
-  const { client } = context.signedIn();
-  const options = { signal: context.signal, onProgress: context.progress };
+  const { client, options } = callerOf(context);
   const { id: home } = await ownInstitution(client, options);
   const ours = await peopleWithEvent(client, home, 'recovery', options);
   const proven = await client.read(
@@ -123,17 +122,8 @@ export async function disputedRecovery(
 
 export type RecoveryStepInput = { act: 'start'; text: string } | { act: 'finish' | 'veto'; person: string };
 
-export async function actOnRecovery(
-  { signedIn, signal }: WorkerContext,
-  input: RecoveryStepInput,
-): Promise<{ height: number }> {
-  const { recoveries } = signedIn().client;
-  switch (input.act) {
-    case 'start':
-      return { height: (await recoveries.start(readFile(input.text), { signal })).height };
-    case 'finish':
-      return { height: (await recoveries.finish(parseHexId(input.person), { signal })).height };
-    case 'veto':
-      return { height: (await recoveries.veto(parseHexId(input.person), { signal })).height };
-  }
-}
+export const actOnRecovery = transaction(({ client, options }, input: RecoveryStepInput) =>
+  input.act === 'start'
+    ? client.recoveries.start(readFile(input.text), options)
+    : client.recoveries[input.act](parseHexId(input.person), options),
+);

@@ -1,7 +1,7 @@
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import { eventRows } from './events.ts';
 import type { DirectoryPerson } from '../directory.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** Events that are looked through: their blocks are fetched and checked. */
 const EVENT_SCAN_LIMIT = 1_000;
@@ -37,8 +37,7 @@ const isAtNight = (timeMs: number): boolean => {
 
 /** Who read how much lately: where an auditor begins to look. */
 export async function getReaderActivity(context: WorkerContext): Promise<ActivityView> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const { entries } = await client.chain.events({ ...options, limit: EVENT_SCAN_LIMIT });
   const rows = await eventRows(
     client,

@@ -1,6 +1,6 @@
 import { lookUpPeople } from '../directory.ts';
 import { applyEmergencyAction, emergencyRows } from '../emergencies.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { getReaderActivity } from './activity.ts';
 import { getEventPage } from './events.ts';
 import { exportAuditorFile } from './export.ts';
@@ -19,8 +19,7 @@ export const auditorCalls = {
   'auditor.review': applyEmergencyAction,
   /** What the proxy of this node refused since it started: its own word. */
   'auditor.refusals': async (context: WorkerContext) => {
-    const { client } = context.signedIn();
-    const options = callOptions(context);
+    const { client, options } = callerOf(context);
     const refusals = await client.audit.refusals(options);
     const ids = refusals.flatMap(({ about }) => (about === null ? [] : [about.delegate, about.patient]));
     const who = await lookUpPeople(client, ids, options);

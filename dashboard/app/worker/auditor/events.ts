@@ -3,7 +3,7 @@ import type { CallOptions, EventRange, LedgerEventPage, LedgerEventSummary, PhrC
 import { lookUpPeople, lookUpPerson, type DirectoryPerson } from '../directory.ts';
 import { proofAtHeight } from '../record/proof.ts';
 import { matchesName } from '../../i18n/name-match.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** Kinds that belong together, in the order of the filter. */
 export const EVENT_GROUPS = {
@@ -74,8 +74,7 @@ export async function getEventPage(
   context: WorkerContext,
   { filter, shown, before }: { filter: EventFilter; shown: number; before?: number },
 ): Promise<EventPage> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const { height } = await client.head(options);
   const { signers: signersMin, total: validators } = await proofAtHeight(client, height, options);
   const proof = { height, signersMin, validators };

@@ -4,7 +4,7 @@ import { auditEventsOf, csvCell, encodeResource } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import { allInstitutions } from '../institutions.ts';
 import { allMatchingEvents, type EventFilter, type EventRow } from './events.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** A file for the auditor to keep. */
 export interface ExportedFile {
@@ -22,8 +22,7 @@ type Wanted =
   | { format: 'blocks' };
 
 export async function exportAuditorFile(context: WorkerContext, wanted: Wanted): Promise<ExportedFile> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   if (wanted.format === 'blocks') return exportBlocks(client, options);
   if (wanted.format === 'proof') return exportProof(client, wanted, options);
   return (wanted.format === 'csv' ? exportCsv : exportFhir)(client, wanted.filter, options);

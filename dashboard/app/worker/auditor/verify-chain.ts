@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import { validatorsOf } from '#consensus/ledger';
 import { ChainReplay, ClientError, type CallOptions } from '#client/sdk';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** What a verified chain says of itself, for the page. */
 export interface ChainReport {
@@ -50,8 +50,7 @@ async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<bo
 
 /** Executes the ledger anew and says what came out, and what each institution signed. */
 export async function replayAndReport(context: WorkerContext): Promise<ChainReport> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const startMs = performance.now();
   const replay = new ChainReplay(client);
   const [isWhole, status] = await Promise.all([isReplayed(replay, options), client.status(options)]);

@@ -1,47 +1,47 @@
 import { countProfessionalTasks } from '../task-counts.ts';
-import { getDoctorHome } from './home.ts';
-import { giveKeys, listPatients } from './patients.ts';
-import { getPatientBanner } from './work-list.ts';
-import { addNote } from './notes.ts';
-import { listDoctorRequests, listRequestRecipients, requestAccess } from './requests.ts';
+import * as home from './home.ts';
+import * as patients from './patients.ts';
+import * as workList from './work-list.ts';
+import * as notes from './notes.ts';
+import * as requests from './requests.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
-import { createDelegation, listDelegations, revokeDelegation } from './delegations.ts';
-import { findPatient, listKnownPatients } from './known-patients.ts';
-import { getSharedGrant, listSharedWithMe, watchOpenings } from './shared-with-me.ts';
-import {
-  endEmergencyAsDoctor,
-  getEmergencyAvailability,
-  listDoctorEmergencies,
-  openEmergencyAsDoctor,
-  requestEmergency,
-} from './emergency.ts';
+import * as delegations from './delegations.ts';
+import * as knownPatients from './known-patients.ts';
+import * as sharedWithMe from './shared-with-me.ts';
+import * as emergency from './emergency.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { patientChartAccess, requireInCharge } from '../record/chart-access.ts';
+import { revokeShare } from '../sharing/given-shares.ts';
+import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
 
 /** What a doctor does. */
 export const doctorCalls = {
   /** How much waits for the person, by the page where it is. */
   'doctor.waiting': countProfessionalTasks,
-  'doctor.home': getDoctorHome,
-  'doctor.patients': listPatients,
-  'doctor.whose': getPatientBanner,
-  'doctor.give-keys': giveKeys,
-  'doctor.add-note': addNote,
-  'doctor.requests': listDoctorRequests,
-  'doctor.who-to-ask': listRequestRecipients,
-  'doctor.request-access': requestAccess,
+  'doctor.home': home.getDoctorHome,
+  'doctor.patients': patients.listPatients,
+  'doctor.whose': workList.getPatientBanner,
+  'doctor.give-keys': patients.giveKeys,
+  'doctor.add-note': notes.addNote,
+  'doctor.requests': requests.listDoctorRequests,
+  'doctor.who-to-ask': requests.listRequestRecipients,
+  'doctor.request-access': requests.requestAccess,
   'doctor.refuse-request': refuseRequest,
   'doctor.recipients': listShareRecipients,
-  'doctor.delegations': listDelegations,
-  'doctor.delegate': createDelegation,
-  'doctor.revoke': revokeDelegation,
-  'doctor.known-patients': listKnownPatients,
-  'doctor.find-patient': findPatient,
-  'doctor.shared': listSharedWithMe,
-  'doctor.shared-grant': getSharedGrant,
-  'doctor.shared-opened': watchOpenings,
-  'doctor.emergencies': listDoctorEmergencies,
-  'doctor.emergency-place': getEmergencyAvailability,
-  'doctor.request-emergency': requestEmergency,
-  'doctor.open-emergency': openEmergencyAsDoctor,
-  'doctor.end-emergency': endEmergencyAsDoctor,
+  'doctor.delegations': delegations.listDelegations,
+  'doctor.delegate': async (context: WorkerContext, input: ShareInput & { patient: string }) =>
+    grantAndRecordShare(await requireInCharge(context, input.patient), input),
+  'doctor.revoke': async (context: WorkerContext, input: { patient: string; grant: string }) =>
+    revokeShare(patientChartAccess(context, input.patient), input.grant),
+  'doctor.known-patients': knownPatients.listKnownPatients,
+  'doctor.find-patient': knownPatients.findPatient,
+  'doctor.shared': sharedWithMe.listSharedWithMe,
+  'doctor.shared-grant': sharedWithMe.getSharedGrant,
+  'doctor.shared-opened': sharedWithMe.watchOpenings,
+  'doctor.emergencies': emergency.listDoctorEmergencies,
+  'doctor.emergency-place': emergency.getEmergencyAvailability,
+  'doctor.request-emergency': emergency.requestEmergency,
+  'doctor.open-emergency': emergency.openEmergencyAsDoctor,
+  'doctor.end-emergency': emergency.endEmergencyAsDoctor,
 };

@@ -1,14 +1,8 @@
 import { toHex } from '#crypto';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import {
-  groupGrantsIntoShares,
-  loadRecordedTerms,
-  revokeShare,
-  type GivenShare,
-} from '../sharing/given-shares.ts';
-import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
-import { doctorAssignments, patientChartAccess, requireInCharge } from '../record/chart-access.ts';
+import { groupGrantsIntoShares, loadRecordedTerms, type GivenShare } from '../sharing/given-shares.ts';
+import { doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 
 /** A grant that this doctor gave for one of her patients. */
@@ -43,23 +37,4 @@ export async function listDelegations(context: WorkerContext): Promise<Delegatio
     }),
   );
   return perPatient.flat().toSorted((a, b) => b.createdMs - a.createdMs);
-}
-
-export interface DelegateInput extends ShareInput {
-  patient: string;
-}
-
-/** Signs a grant for a patient of the doctor, and puts a copy of its terms into the patient's record. */
-export async function createDelegation(
-  context: WorkerContext,
-  input: DelegateInput,
-): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
-  return grantAndRecordShare(await requireInCharge(context, input.patient), input);
-}
-
-export async function revokeDelegation(
-  context: WorkerContext,
-  input: { patient: string; grant: string },
-): Promise<{ height: number }> {
-  return revokeShare(patientChartAccess(context, input.patient), input.grant);
 }

@@ -3,7 +3,7 @@ import type { EmergencyReason } from '#consensus/ledger';
 import { currentInstitutions } from '../institutions.ts';
 import { parseHexId } from '../directory.ts';
 import { emergencyRows, type EmergencyRows } from '../emergencies.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import {
   buildDisplayContext,
@@ -16,6 +16,7 @@ import { listKnownPatients, namesOfPatients, searchedPatient } from './known-pat
 import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
 import { encodeEmergencyReason } from '../emergency-reason.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
+import { patientsInCharge } from '../record/chart-access.ts';
 
 const DIRECTORY_MS = 2_000;
 
@@ -35,13 +36,10 @@ export async function listDoctorEmergencies(
 ): Promise<EmergencyRows> {
   const { client, person } = context.signedIn();
   const options = { signal: context.signal };
-  const [{ rows, older }, assignments] = await Promise.all([
+  const [{ rows, older }, ownPatients] = await Promise.all([
     emergencyRows(client, { limit }, options),
-    client.care.patients(client.keys.id, options),
+    patientsInCharge(context),
   ]);
-  const ownPatients = new Set(
-    assignments.filter(({ status }) => status === 'active').map((one) => toHex(one.patient)),
-  );
   const mine = rows.filter(({ doctor, patient }) => doctor === person.id || ownPatients.has(patient));
   const names = await namesOfPatients(
     context,
@@ -147,8 +145,7 @@ export async function openEmergencyAsDoctor(
   context: WorkerContext,
   input: { id: string },
 ): Promise<EmergencyOpened> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const found = await client.emergencies.find(parseHexId(input.id), options);
   const deposit = found && (await client.emergencies.deposit(found.patient, options));
   const opened = await client.emergencies.open(parseHexId(input.id), options);
@@ -186,11 +183,6 @@ export async function openEmergencyAsDoctor(
   };
 }
 
-export async function endEmergencyAsDoctor(
-  context: WorkerContext,
-  input: { id: string },
-): Promise<{ height: number }> {
-  const { client } = context.signedIn();
-  const { height } = await client.emergencies.end(parseHexId(input.id), { signal: context.signal });
-  return { height };
-}
+export const endEmergencyAsDoctor = transaction(({ client, options }, { id }: { id: string }) =>
+  client.emergencies.end(parseHexId(id), options),
+);

@@ -4,6 +4,7 @@ import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import { cachedWorkList, workList, type WorkListRow } from './work-list.ts';
+import { shareState } from '../sharing/given-shares.ts';
 
 export interface DoctorHome {
   /** Null until something of it is known. */
@@ -44,11 +45,9 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, 'wor
     findEmergencies(client, { limit: EMERGENCY_SCAN_LIMIT }, options),
     client.head(options),
   ]);
-  const nowMs = Date.now();
   return {
     requests,
-    shared: received.filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && expiresAtMs > nowMs)
-      .length,
+    shared: received.filter((grant) => shareState(grant) === 'running').length,
     emergencies: emergencies.concerns.filter(
       ({ emergency: { doctor, phase } }) =>
         equalBytes(doctor, client.keys.id) && (phase === 'open' || phase === 'waiting'),

@@ -4,7 +4,7 @@ import { institutionDisplayName, institutionNames, listedName } from '../directo
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
+import { doctorAssignments, listChartAccess } from '../record/chart-access.ts';
 import { receivedShares } from '../sharing/received-shares.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
@@ -27,13 +27,7 @@ export async function patientsByName(
   );
   const mine = [...new Set(ids)].filter((id) => ownPatients.has(id));
   const named = await Promise.all(
-    mine.map(async (id): Promise<[string, PatientIdentityView]> => {
-      const chart = patientChartAccess(context, id);
-      return [
-        id,
-        await tryLoadPatientIdentity({ ...chart, options: { ...chart.options, reports: 'openings' } }),
-      ];
-    }),
+    mine.map(async (id) => [id, await tryLoadPatientIdentity(listChartAccess(context, id))] as const),
   );
   return new Map(named.filter(([, { name }]) => name !== ''));
 }

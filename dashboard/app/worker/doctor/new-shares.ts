@@ -3,6 +3,7 @@ import type { Grant } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
+import { shareState } from '../sharing/given-shares.ts';
 
 /** Where marks were lost, a share that was looked at long ago is not new again. */
 const NEW_MS = 7 * 86_400_000;
@@ -17,7 +18,7 @@ export async function newShares({ signedIn, signal }: WorkerContext): Promise<nu
   const [received, marks] = await Promise.all([client.sharing.received({ signal }), loadReadMarks(client)]);
   const nowMs = Date.now();
   const unseen = received
-    .filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && expiresAtMs > nowMs)
+    .filter((grant) => shareState(grant) === 'running')
     .filter((one) => one.timeMs > nowMs - NEW_MS && one.height > (marks.get(markOf(one))?.height ?? 0));
   return new Set(unseen.map(markOf)).size;
 }

@@ -12,7 +12,7 @@ import {
 } from '../record/patient-identity.ts';
 import {
   doctorAssignments,
-  patientChartAccess,
+  listChartAccess,
   requireInCharge,
   type ChartAccess,
 } from '../record/chart-access.ts';
@@ -69,7 +69,7 @@ export async function buildRowsIncrementally<Row extends PatientRow, Made>(
 ): Promise<Made[]> {
   const made: Made[] = [];
   const known = new Map<string, KnownValue>();
-  const selves = rows.map(({ id }) => lookingAt(context, id, known));
+  const selves = rows.map(({ id }) => listChartAccess(context, id, known));
   // The first do not wait for what the others ask.
   let ahead: Promise<void> | undefined;
   const lookAhead = (): Promise<void> => {
@@ -136,12 +136,6 @@ export async function patientRows(context: WorkerContext): Promise<PatientRow[]>
       };
     }),
   );
-}
-
-/** One of many patients: the list writes an audit line for each name that it opens, and none for its searches. */
-function lookingAt(context: WorkerContext, patient: string, known: Map<string, KnownValue>): ChartAccess {
-  const chart = patientChartAccess(context, patient);
-  return { ...chart, options: { ...chart.options, reports: 'openings', known } };
 }
 
 /** Gives the keys of the whole record to whoever holds the patient's recovered account. Only a button calls this. */

@@ -7,7 +7,7 @@ import { shareState, type ShareState } from '../sharing/given-shares.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { receivedShare, receivedShares, type ReceivedShare } from '../sharing/received-shares.ts';
 import { namesOfPatients } from './known-patients.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { markShareSeen } from './new-shares.ts';
 
 /** What is shared with this doctor, with what its opened terms say. */
@@ -63,8 +63,7 @@ async function shareRow(
   context: WorkerContext,
   { grant, parts, terms, letter }: ReceivedShare,
 ): Promise<SharedGrant> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const patient = toHex(grant.patient);
   const [person, issuer] = await Promise.all([
     client.people.find(grant.issuer, options),

@@ -1,78 +1,71 @@
-import { countPatientTasks, getPatientHome } from './home.ts';
+import * as home from './home.ts';
 import { addMeasurement } from '../record/write-records.ts';
-import { eraseUnfinishedUpload, setUploadPaused, uploadDocument } from './uploads.ts';
-import { importFile, lastImport, previewImport, undoBrowserImport } from './import.ts';
-import { downloadAll } from './download.ts';
-import { exportAuditLog, getAuditEntryProof, getAuditLog } from './audit-log.ts';
-import {
-  createShare,
-  getPatientRequest,
-  listGrants,
-  listPatientRequests,
-  revokePatientShare,
-} from './sharing.ts';
+import * as uploads from './uploads.ts';
+import * as imports from './import.ts';
+import * as download from './download.ts';
+import * as auditLog from './audit-log.ts';
+import * as sharing from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
-import {
-  disableEmergencyAccess,
-  enableEmergencyAccess,
-  endEmergencyAsPatient,
-  getEmergencySettings,
-  getEmergencySummary,
-  reviewEmergency,
-} from './emergency.ts';
-import { acceptDoctor, endDoctor, listDoctors } from './doctors.ts';
-import { listGuardians, renewKeys, resignAsGuardian } from './guardians.ts';
-import { cancelMove, getInstitution, requestMove } from './institution.ts';
-import { getSealedStatus, startNewRecord, unsealWithCode, unsealWithDeposit } from './unseal.ts';
-import { completeDeviceEnrolment, createDeviceInvitation, listDevices, revokeDevice } from './devices.ts';
+import * as emergency from './emergency.ts';
+import * as doctors from './doctors.ts';
+import * as guardians from './guardians.ts';
+import * as institution from './institution.ts';
+import * as unseal from './unseal.ts';
+import * as devices from './devices.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { ownChartAccess } from '../record/chart-access.ts';
+import { revokeShare } from '../sharing/given-shares.ts';
+import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
 
 /** What a patient does with her own record. */
 export const patientCalls = {
-  'patient.home': getPatientHome,
+  'patient.home': home.getPatientHome,
   /** How much waits for her, by the page where it is. */
-  'patient.waiting': countPatientTasks,
+  'patient.waiting': home.countPatientTasks,
   'patient.add-reading': addMeasurement,
-  'patient.add-document': uploadDocument,
-  'patient.pause-upload': setUploadPaused,
-  'patient.discard-upload': eraseUnfinishedUpload,
-  'patient.look-at-file': previewImport,
-  'patient.undo-import': undoBrowserImport,
-  'patient.last-import': lastImport,
-  'patient.import': importFile,
-  'patient.download': downloadAll,
-  'patient.audit': getAuditLog,
-  'patient.audit-file': exportAuditLog,
-  'patient.line': getAuditEntryProof,
-  'patient.grants': listGrants,
+  'patient.add-document': uploads.uploadDocument,
+  'patient.pause-upload': uploads.setUploadPaused,
+  'patient.discard-upload': uploads.eraseUnfinishedUpload,
+  'patient.look-at-file': imports.previewImport,
+  'patient.undo-import': imports.undoBrowserImport,
+  'patient.last-import': imports.lastImport,
+  'patient.import': imports.importFile,
+  'patient.download': download.downloadAll,
+  'patient.audit': auditLog.getAuditLog,
+  'patient.audit-file': auditLog.exportAuditLog,
+  'patient.line': auditLog.getAuditEntryProof,
+  'patient.grants': sharing.listGrants,
   'patient.recipients': listShareRecipients,
-  'patient.share': createShare,
-  'patient.revoke': revokePatientShare,
-  'patient.requests': listPatientRequests,
-  'patient.request': getPatientRequest,
+  'patient.share': async (context: WorkerContext, input: ShareInput) =>
+    grantAndRecordShare(ownChartAccess(context), input),
+  'patient.revoke': async (context: WorkerContext, { grant }: { grant: string }) =>
+    revokeShare(ownChartAccess(context), grant),
+  'patient.requests': sharing.listPatientRequests,
+  'patient.request': sharing.getPatientRequest,
   'patient.refuse': refuseRequest,
-  'patient.doctors': listDoctors,
-  'patient.accept-doctor': acceptDoctor,
-  'patient.end-doctor': endDoctor,
-  'patient.guardians': listGuardians,
-  'patient.renew-keys': renewKeys,
-  'patient.end-ward': resignAsGuardian,
-  'patient.institution': getInstitution,
-  'patient.move': requestMove,
-  'patient.stay': cancelMove,
+  'patient.doctors': doctors.listDoctors,
+  'patient.accept-doctor': doctors.acceptDoctor,
+  'patient.end-doctor': doctors.endDoctor,
+  'patient.guardians': guardians.listGuardians,
+  'patient.renew-keys': guardians.renewKeys,
+  'patient.end-ward': guardians.resignAsGuardian,
+  'patient.institution': institution.getInstitution,
+  'patient.move': institution.requestMove,
+  'patient.stay': institution.cancelMove,
   /** Whether her record is sealed to keys that the account had before, and who can help. */
-  'patient.sealed': getSealedStatus,
-  'patient.unseal-code': unsealWithCode,
-  'patient.unseal-deposit': unsealWithDeposit,
-  'patient.start-anew': startNewRecord,
-  'patient.emergency-summary': getEmergencySummary,
-  'patient.emergency': getEmergencySettings,
-  'patient.emergency-in': enableEmergencyAccess,
-  'patient.emergency-out': disableEmergencyAccess,
-  'patient.emergency-review': reviewEmergency,
-  'patient.emergency-end': endEmergencyAsPatient,
-  'patient.devices': listDevices,
-  'patient.invite': createDeviceInvitation,
-  'patient.enrol': completeDeviceEnrolment,
-  'patient.revoke-device': revokeDevice,
+  'patient.sealed': unseal.getSealedStatus,
+  'patient.unseal-code': unseal.unsealWithCode,
+  'patient.unseal-deposit': unseal.unsealWithDeposit,
+  'patient.start-anew': unseal.startNewRecord,
+  'patient.emergency-summary': emergency.getEmergencySummary,
+  'patient.emergency': emergency.getEmergencySettings,
+  'patient.emergency-in': emergency.enableEmergencyAccess,
+  'patient.emergency-out': emergency.disableEmergencyAccess,
+  'patient.emergency-review': emergency.reviewEmergency,
+  'patient.emergency-end': emergency.endEmergencyAsPatient,
+  'patient.devices': devices.listDevices,
+  'patient.invite': devices.createDeviceInvitation,
+  'patient.enrol': devices.completeDeviceEnrolment,
+  'patient.revoke-device': devices.revokeDevice,
 };

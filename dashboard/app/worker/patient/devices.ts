@@ -7,7 +7,7 @@ import {
   type EnrolmentCode,
 } from '#client/sdk';
 import { monthsBetween } from '#client/clinical';
-import type { WorkerContext } from '../rpc/context.ts';
+import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 import { parseHexId } from '../directory.ts';
@@ -80,11 +80,6 @@ export async function completeDeviceEnrolment(
   return { device: toHex(device), height };
 }
 
-export async function revokeDevice(
-  context: WorkerContext,
-  input: { device: string },
-): Promise<{ height: number }> {
-  const { client, options } = ownChartAccess(context);
-  const { height } = await client.care.revokeDevice(parseHexId(input.device), options);
-  return { height };
-}
+export const revokeDevice = transaction(({ client, options }, { device }: { device: string }) =>
+  client.care.revokeDevice(parseHexId(device), options),
+);

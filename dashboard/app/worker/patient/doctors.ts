@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import { describeProfessional, parseHexId, type Professional } from '../directory.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 
@@ -34,23 +34,10 @@ export async function listDoctors(context: WorkerContext): Promise<DoctorRow[]> 
 }
 
 /** Hands the keys to a doctor. What she then opens begins with who the patient is. */
-export async function acceptDoctor(
-  context: WorkerContext,
-  input: { doctor: string },
-): Promise<{ height: number }> {
-  const { client, options } = ownChartAccess(context);
-  const { height } = await client.care.acceptAssignment(parseHexId(input.doctor), {
-    ...options,
-    writeName: true,
-  });
-  return { height };
-}
+export const acceptDoctor = transaction(({ client, options }, { doctor }: { doctor: string }) =>
+  client.care.acceptAssignment(parseHexId(doctor), { ...options, writeName: true }),
+);
 
-export async function endDoctor(
-  context: WorkerContext,
-  input: { doctor: string },
-): Promise<{ height: number }> {
-  const { client, patient, options } = ownChartAccess(context);
-  const { height } = await client.care.endAssignment(patient, parseHexId(input.doctor), options);
-  return { height };
-}
+export const endDoctor = transaction(({ client, options }, { doctor }: { doctor: string }) =>
+  client.care.endAssignment(client.keys.id, parseHexId(doctor), options),
+);

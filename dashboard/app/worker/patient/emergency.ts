@@ -4,7 +4,7 @@ import { verdictOf, type EmergencyVerdict } from '#consensus/ledger';
 import { tryOpenEmergencyReason } from '../emergencies.ts';
 import { currentInstitutions } from '../institutions.ts';
 import { lookUpPeople, parseHexId } from '../directory.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { refreshSummaryInBackground } from '../record/refresh-summary.ts';
@@ -98,35 +98,23 @@ export async function getEmergencySettings(context: WorkerContext): Promise<Emer
  * Writes the emergency summary and deals the key of its category to all institutions: as many as the threshold says
  * open it together, fewer open nothing.
  */
-export async function enableEmergencyAccess(context: WorkerContext): Promise<{ height: number }> {
-  const { client, patient, options } = ownChartAccess(context);
-  await writeOwnerOnce(client, patient, options);
-  const { height } = await client.emergencies.optIn({ patient }, options);
-  return { height };
-}
+export const enableEmergencyAccess = transaction(async ({ client, options }) => {
+  await writeOwnerOnce(client, client.keys.id, options);
+  return await client.emergencies.optIn({ patient: client.keys.id }, options);
+});
 
-export async function disableEmergencyAccess(context: WorkerContext): Promise<{ height: number }> {
-  const { client, patient, options } = ownChartAccess(context);
-  const { height } = await client.emergencies.unshare(patient, options);
-  return { height };
-}
+export const disableEmergencyAccess = transaction(({ client, options }) =>
+  client.emergencies.unshare(client.keys.id, options),
+);
 
 /** What the patient thinks of an access that is over; beside what institutions say, and instead of none of them. */
-export async function reviewEmergency(
-  context: WorkerContext,
-  input: { id: string; verdict: EmergencyVerdict },
-): Promise<{ height: number }> {
-  const { client, options } = ownChartAccess(context);
-  const { height } = await client.emergencies.review(parseHexId(input.id), input.verdict, options);
-  return { height };
-}
+export const reviewEmergency = transaction(
+  ({ client, options }, input: { id: string; verdict: EmergencyVerdict }) =>
+    client.emergencies.review(parseHexId(input.id), input.verdict, options),
+);
 
-export async function endEmergencyAsPatient(
-  context: WorkerContext,
-  input: { id: string },
-): Promise<{ height: number }> {
-  const chart = ownChartAccess(context);
-  const { height } = await chart.client.emergencies.end(parseHexId(input.id), chart.options);
-  refreshSummaryInBackground(chart);
-  return { height };
-}
+export const endEmergencyAsPatient = transaction(async ({ client, options }, { id }: { id: string }) => {
+  const ended = await client.emergencies.end(parseHexId(id), options);
+  refreshSummaryInBackground({ client, patient: client.keys.id, options });
+  return ended;
+});

@@ -14,7 +14,7 @@ import {
 import { parseHexId } from '../directory.ts';
 import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { blockTimeAt } from '../block-times.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 
 /** Who may act for me. */
@@ -121,18 +121,11 @@ async function keysOf({ client, options }: ChartAccess, row: GuardianshipRow): P
 }
 
 /** The guardian acts no more. */
-export async function resignAsGuardian(
-  context: WorkerContext,
-  input: { patient: string },
-): Promise<{ height: number }> {
-  const { client, patient: guardian, options } = ownChartAccess(context);
-  const { height } = await client.guardians.end(parseHexId(input.patient), guardian, options);
-  return { height };
-}
+export const resignAsGuardian = transaction(({ client, options }, { patient }: { patient: string }) =>
+  client.guardians.end(parseHexId(patient), client.keys.id, options),
+);
 
 /** Starts a new generation, which former guardians cannot open. It makes no new reader. */
-export async function renewKeys(context: WorkerContext): Promise<{ height: number }> {
-  const { client, patient, options } = ownChartAccess(context);
-  const { height } = await client.care.startGeneration(patient, undefined, options);
-  return { height };
-}
+export const renewKeys = transaction(({ client, options }) =>
+  client.care.startGeneration(client.keys.id, undefined, options),
+);

@@ -3,7 +3,7 @@ import { readMove, readPerson, readRecovery, stateKeys } from '#consensus/ledger
 import { ClientError, emptyProfile, type Profile } from '#client/sdk';
 import { institutionDisplayName, ownPerson, parseHexId, readableProfile } from '../directory.ts';
 import { currentInstitutions, isCurrentInstitution } from '../institutions.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
 
@@ -60,19 +60,12 @@ export async function getInstitution(context: WorkerContext): Promise<Institutio
 }
 
 /** Asks an institution to be her home; what she says of herself is sealed to its administrators. */
-export async function requestMove(
-  context: WorkerContext,
-  { home, profile }: { home: string; profile: Profile },
-): Promise<{ height: number }> {
-  const { client, options } = ownChartAccess(context);
-  const { height } = await client.people.move({ home: parseHexId(home), profile }, options);
-  return { height };
-}
+export const requestMove = transaction(({ client, options }, input: { home: string; profile: Profile }) =>
+  client.people.move({ home: parseHexId(input.home), profile: input.profile }, options),
+);
 
 /** Cancels a pending move. On the ledger this is a request to move to the current institution. */
-export async function cancelMove(context: WorkerContext): Promise<{ height: number }> {
-  const { client, options } = ownChartAccess(context);
+export const cancelMove = transaction(async ({ client, options }) => {
   const { home } = await ownPerson(client, options);
-  const { height } = await client.people.move({ home }, options);
-  return { height };
-}
+  return await client.people.move({ home }, options);
+});

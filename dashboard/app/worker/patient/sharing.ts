@@ -3,17 +3,11 @@ import type { GrantRequest } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
 import { lookUpPeople, readableProfile } from '../directory.ts';
-import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getIncomingRequest } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { requestedStudy, splitStudyMessage } from '../sharing/study-request.ts';
-import {
-  groupGrantsIntoShares,
-  loadRecordedTerms,
-  revokeShare,
-  type GivenShare,
-} from '../sharing/given-shares.ts';
+import { groupGrantsIntoShares, loadRecordedTerms, type GivenShare } from '../sharing/given-shares.ts';
 
 /** A grant as the patient sees it. What was granted is known where a copy of it lies in her record. */
 export interface GrantRow extends GivenShare {
@@ -63,21 +57,6 @@ export async function listGrants(context: WorkerContext): Promise<GrantRow[]> {
     isOwn: share.issuer === toHex(patient),
   }));
   return rows.toSorted((a, b) => b.createdMs - a.createdMs);
-}
-
-/** Signs a grant, and puts a copy of its terms into the patient's own record, where the sharing list finds it. */
-export async function createShare(
-  context: WorkerContext,
-  input: ShareInput,
-): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
-  return grantAndRecordShare(ownChartAccess(context), input);
-}
-
-export async function revokePatientShare(
-  context: WorkerContext,
-  input: { grant: string },
-): Promise<{ height: number }> {
-  return revokeShare(ownChartAccess(context), input.grant);
 }
 
 /** The newest requests to see something, answered ones too, and those that went to her doctors. */

@@ -3,8 +3,9 @@
 import { rootFromRecoveryCode } from '#crypto';
 import type { Resealed } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
+import { shareState } from '../sharing/given-shares.ts';
 
 /** Whether a patient can open her own record, and who or what helps when she can not. Ids are hex. */
 export interface SealedView {
@@ -35,9 +36,7 @@ export async function getSealedStatus(context: WorkerContext): Promise<SealedVie
     recoveredMs: recovery?.status === 'finished' ? recovery.finishFromMs : null,
     helpers: helpers.map(who).flatMap(({ role, ...helper }) => (role === '' ? [] : [helper])),
     hasDeposit,
-    shares: grants.filter(
-      ({ revokedHeight, expiresAtMs }) => revokedHeight === null && head.time < expiresAtMs,
-    ).length,
+    shares: grants.filter((grant) => shareState(grant, head.time) === 'running').length,
   };
 }
 
@@ -73,11 +72,7 @@ export async function unsealWithDeposit(
 }
 
 /** An empty record in the place of one that nobody can open any more. @throws ClientError `contended` */
-export async function startNewRecord(context: WorkerContext): Promise<{ height: number }> {
-  const chart = ownChartAccess(context);
-  const { height } = await chart.client.recoveries.startAnew(chart.options);
-  return { height };
-}
+export const startNewRecord = transaction(({ client, options }) => client.recoveries.startAnew(options));
 
 function opened({ categories, height }: Resealed): UnsealResult {
   return { categories: categories.length, height };

@@ -1,30 +1,34 @@
 import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
-import {
-  getEncryptedView,
-  getKeyInformation,
-  getLatestMeasurements,
-  getRecordView,
-  getSeries,
-  listChartRecords,
-  listNewestRecords,
-  listRecordsById,
-} from './read-handlers.ts';
+import { getKeyInformation, getLatestMeasurements, listRecordsById } from './read-handlers.ts';
+import { buildRecordList, newestRecordRows, type RecordListInput } from './record-list.ts';
+import { encryptedView, recordView } from './record-view.ts';
+import { loadSeriesPlots } from './measurements/series.ts';
+import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 import { getTrend } from './measurements/lab-results.ts';
 import { saveStoredFile } from './stored-file.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import type { ChartAccess } from './chart-access.ts';
+
+/** Makes a handler that first checks that the signed-in person may read the chart. */
+function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Promise<Output>) {
+  return async (context: WorkerContext, input: ChartRef & Input): Promise<Output> =>
+    await read(await requireReadAccess(context, input), input);
+}
 
 /** How a record is read, whoever may: her own, a patient's of hers, of somebody in her care, or what is shared with her. */
 export const recordCalls = {
   'record.holds': getKeyInformation,
   'record.latest': getLatestMeasurements,
-  'record.list': listChartRecords,
+  'record.list': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
+    buildRecordList(await requireReadAccess(context, input), input, context.part),
   /** Of the same list, while a long log is being read for it. */
-  'record.newest': listNewestRecords,
-  'record.some': listRecordsById,
-  'record.series': getSeries,
-  'record.open': getRecordView,
-  'record.node-view': getEncryptedView,
+  'record.newest': reading(newestRecordRows),
+  'record.some': reading(listRecordsById),
+  'record.series': reading(loadSeriesPlots),
+  'record.open': reading(recordView),
+  'record.node-view': reading(encryptedView),
   /** The results before those of one record. */
-  'record.course': getTrend,
+  'record.course': reading(getTrend),
   /** For whoever has the keys, or a grant. */
   'record.save-file': saveStoredFile,
   'record.printed': reportPrinted,

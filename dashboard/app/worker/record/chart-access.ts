@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import type { ShareReader } from '../sharing/share-reader.ts';
 import type { Assignment } from '#consensus/ledger';
-import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import { ClientError, type CallOptions, type KnownValue, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
@@ -27,12 +27,28 @@ export function patientChartAccess(context: WorkerContext, patient: string): Cha
   return { client: context.signedIn().client, patient: parseHexId(patient), options: callOptions(context) };
 }
 
+/** One of many patients: a list writes an audit line for each name that it opens, and none for its searches. */
+export function listChartAccess(
+  context: WorkerContext,
+  patient: string,
+  known?: Map<string, KnownValue>,
+): ChartAccess {
+  const chart = patientChartAccess(context, patient);
+  return { ...chart, options: { ...chart.options, reports: 'openings', ...(known && { known }) } };
+}
+
 /** Assignments of the signed-in doctor, with whether her keys have come. */
 export async function doctorAssignments(
   context: WorkerContext,
 ): Promise<(Assignment & { hasKeys: boolean })[]> {
   const { client } = context.signedIn();
   return await client.care.patients(client.keys.id, { signal: context.signal });
+}
+
+/** Hex ids of the patients of whom the signed-in doctor is in charge now. */
+export async function patientsInCharge(context: WorkerContext): Promise<Set<string>> {
+  const active = (await doctorAssignments(context)).filter(({ status }) => status === 'active');
+  return new Set(active.map(({ patient }) => toHex(patient)));
 }
 
 /** @throws ClientError `no-access` unless the doctor is in charge now */

@@ -2,8 +2,7 @@ import { toHex } from '#crypto';
 import { seriesOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
-import { findHits, openHits, recentMonths, recordById } from './find-and-open.ts';
-import { encryptedView, recordView, type EncryptedView, type RecordView } from './record-view.ts';
+import { findHits, openHits, recentMonths } from './find-and-open.ts';
 import {
   asStaleView,
   identityOnlyView,
@@ -12,19 +11,11 @@ import {
   type KeyInformationView,
 } from './key-information.ts';
 import { cachedRecordView } from '../cache/record-view-cache.ts';
-import {
-  buildRecordList,
-  newestRecordRows,
-  recordRows,
-  type RecordListInput,
-  type RecordListRow,
-  type RecordListView,
-} from './record-list.ts';
+import { recordRows, type RecordListRow } from './record-list.ts';
 import { searchProofView, type ProofView } from './proof.ts';
 import { latestVitals, toSeriesRecord, VITAL_CATEGORIES, type VitalView } from './measurements/vitals.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
-import { loadSeriesPlots, type SeriesPage } from './measurements/series.ts';
-import { requireReadAccess, type ChartRef, type RecordLocator } from './resolve-access.ts';
+import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 
 const LATEST_MONTHS = 2;
@@ -70,26 +61,11 @@ async function latestOf(chart: ChartAccess): Promise<LatestView> {
   };
 }
 
-export async function listChartRecords(
-  context: WorkerContext,
-  input: ChartRef & RecordListInput,
-): Promise<RecordListView> {
-  return buildRecordList(await requireReadAccess(context, input), input, context.part);
-}
-
-export async function listNewestRecords(
-  context: WorkerContext,
-  input: ChartRef & RecordListInput,
-): Promise<RecordListRow[]> {
-  return newestRecordRows(await requireReadAccess(context, input), input);
-}
-
 /** The rows of the records with these hex ids; an erased record has none. */
 export async function listRecordsById(
-  context: WorkerContext,
-  input: ChartRef & { ids: string[] },
+  chart: ChartAccess,
+  input: { ids: string[] },
 ): Promise<RecordListRow[]> {
-  const chart = await requireReadAccess(context, input);
   const { hits } = await findHits(chart, {});
   const wanted = new Set(input.ids);
   const records = await openHits(
@@ -97,26 +73,6 @@ export async function listRecordsById(
     hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
   );
   return recordRows(chart, records, await loadDisplayContext(chart, records));
-}
-
-export async function getSeries(
-  context: WorkerContext,
-  input: ChartRef & { code: string; months: number },
-): Promise<SeriesPage> {
-  return loadSeriesPlots(await requireReadAccess(context, input), input);
-}
-
-export async function getRecordView(context: WorkerContext, locator: RecordLocator): Promise<RecordView> {
-  const chart = await requireReadAccess(context, locator);
-  return recordView(chart, await recordById(chart, locator.record));
-}
-
-export async function getEncryptedView(
-  context: WorkerContext,
-  locator: RecordLocator,
-): Promise<EncryptedView> {
-  const chart = await requireReadAccess(context, locator);
-  return encryptedView(chart, await recordById(chart, locator.record));
 }
 
 /**

@@ -2,7 +2,7 @@ import { decodeRecordHeader, toHex } from '#crypto';
 import type { OpenedRecord } from '#client/sdk';
 import { objectsOf, PERIOD_ALL, textOf, type JsonObject } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
-import { findAndOpenRecords } from './find-and-open.ts';
+import { findAndOpenRecords, recordById } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext, loadKeyInformation, type BannerView } from './key-information.ts';
 import { parseRecordJson, parseRecordResource, recordFacts, type RecordFacts } from './resource-view.ts';
@@ -56,8 +56,9 @@ export interface EncryptedView {
   anchoredHeight: number;
 }
 
-/** A record that was opened, by its owner, a doctor in charge or a delegate. */
-export async function recordView(chart: ChartAccess, opened: OpenedRecord): Promise<RecordView> {
+/** A record as it is read by its owner, a doctor in charge or a delegate. */
+export async function recordView(chart: ChartAccess, input: { record: string }): Promise<RecordView> {
+  const opened = await recordById(chart, input.record);
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
@@ -138,10 +139,9 @@ const binaryOf = (json: JsonObject, title: string): AttachmentView[] =>
   [decodeAttachment(textOf(json['contentType']), textOf(json['data']) ?? '', title) ?? []].flat();
 
 /** What the nodes have of a record: they see no more than this, whoever asks. */
-export async function encryptedView(
-  { client, options }: ChartAccess,
-  { hit }: OpenedRecord,
-): Promise<EncryptedView> {
+export async function encryptedView(chart: ChartAccess, input: { record: string }): Promise<EncryptedView> {
+  const { client, options } = chart;
+  const { hit } = await recordById(chart, input.record);
   const headerBytes = await client.get(hit.header, options);
   const header = decodeRecordHeader(headerBytes);
   const body = await client.get(header.bodyCid, options);

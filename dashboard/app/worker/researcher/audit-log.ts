@@ -1,7 +1,7 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { currentInstitutions } from '../institutions.ts';
 import { listStudies } from './studies.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** One line that this researcher left in a patient's list. */
 export interface ResearcherAuditEntry {
@@ -19,8 +19,7 @@ export async function listResearcherAccesses(
   context: WorkerContext,
   { limit }: { limit: number },
 ): Promise<{ rows: ResearcherAuditEntry[]; older: number; height: number; signers: number; total: number }> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const views = await listStudies(context);
   const protocolOf = new Map(
     views.flatMap(({ protocol, shared }) => shared.map(({ grant }) => [grant, protocol] as const)),

@@ -9,7 +9,7 @@ import {
 } from '#client/clinical';
 import { allInstitutions } from '../institutions.ts';
 import { listStudies } from './studies.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 const FHIR = 'application/fhir+json';
 
@@ -55,8 +55,7 @@ export async function exportStudy(
   context: WorkerContext,
   { protocol, dates = 'years' }: StudyExportInput,
 ): Promise<StudyExportResult> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const study = (await listStudies(context)).find((one) => one.protocol === protocol);
   const live = study?.shared.filter(({ state }) => state === 'live') ?? [];
   if (live.length === 0) throw new ClientError('no-access', { what: 'nothing is shared now' });

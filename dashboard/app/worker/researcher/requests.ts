@@ -2,7 +2,7 @@ import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { isProtocol, studyPurpose } from '#client/clinical';
 import { lookUpPeople, parseHexId } from '../directory.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 
 /** A request that this researcher sent. */
 export interface SentRequestRow {
@@ -29,8 +29,7 @@ interface AskInput {
 }
 
 export async function listSentRequests(context: WorkerContext): Promise<SentRequestRow[]> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const requests = await client.sharing.sent(options);
   const recipients = requests.map(({ to }) => to);
   const who = await lookUpPeople(client, recipients, options);
@@ -54,14 +53,11 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
 }
 
 /** The message begins with the study, so that whoever answers can name it in the grant. */
-export async function sendStudyRequest(context: WorkerContext, input: AskInput): Promise<{ height: number }> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+export const sendStudyRequest = transaction(async ({ client, options }, input: AskInput) => {
   const { protocol, title } = input;
   if (!isProtocol(protocol)) throw new ClientError('input-invalid', { what: 'protocol' });
   const patient = parseHexId(input.patient);
   const to = input.to === '' ? patient : parseHexId(input.to);
   const message = `${studyPurpose({ protocol, title })}: ${input.message.trim()}`;
-  const { height } = await client.sharing.requestAccess({ patient, to, message }, options);
-  return { height };
-}
+  return await client.sharing.requestAccess({ patient, to, message }, options);
+});

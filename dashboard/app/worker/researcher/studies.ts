@@ -2,7 +2,7 @@ import { toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** A grant for research as its delegate sees it. Patients are pseudonyms here; ids are hex. */
 export interface StudyShareRow {
@@ -31,8 +31,7 @@ export interface StudyView {
 
 /** Everything that was ever shared with this researcher, by study; live ones first. */
 export async function listStudies(context: WorkerContext): Promise<StudyView[]> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const grants = await client.sharing.received(options);
   const rows = await Promise.all(grants.map((grant) => studyShareRow(client, grant, options)));
   const byStudy = Map.groupBy(rows, ({ code, protocol, title }) => `${code} ${protocol} ${title}`);

@@ -30,3 +30,25 @@ export const callOptions = (
   signal: context.signal,
   onProgress: (step) => context.progress(step),
 });
+
+/** The signed-in person's client, and the options for its calls. */
+export interface Caller {
+  client: PhrClient;
+  options: ReturnType<typeof callOptions>;
+}
+
+/** @throws ClientError `no-keys` */
+export const callerOf = (context: WorkerContext): Caller => ({
+  client: context.signedIn().client,
+  options: callOptions(context),
+});
+
+/** Makes the handler of a call that submits a transaction. The page gets only the height of its block. */
+export function transaction<Input = undefined>(
+  submit: (caller: Caller, input: Input) => Promise<{ height: number }>,
+) {
+  return async (context: WorkerContext, input: Input): Promise<{ height: number }> => {
+    const { height } = await submit(callerOf(context), input);
+    return { height };
+  };
+}

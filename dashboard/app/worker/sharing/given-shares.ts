@@ -51,8 +51,8 @@ export const groupGrantsIntoShares = (
       };
     });
 
-export const shareState = ({ revokedHeight, expiresAtMs }: Grant): ShareState =>
-  revokedHeight !== null ? 'revoked' : expiresAtMs <= Date.now() ? 'over' : 'running';
+export const shareState = ({ revokedHeight, expiresAtMs }: Grant, nowMs = Date.now()): ShareState =>
+  revokedHeight !== null ? 'revoked' : expiresAtMs <= nowMs ? 'over' : 'running';
 
 export interface RecordedShareTerms {
   /** The grants of the share, in hex: several when it was too large for one. */

@@ -2,7 +2,7 @@ import { equalBytes } from '#crypto';
 import { readRequest, stateKeys, type GrantRequest } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { transaction } from '../rpc/context.ts';
 
 /** One request to the reader, by the id that the page has of it. @throws ClientError `not-found` */
 export async function getIncomingRequest(
@@ -18,17 +18,13 @@ export async function getIncomingRequest(
   return found;
 }
 
-export async function refuseRequest(
-  context: WorkerContext,
-  input: { id: string; reason: string },
-): Promise<{ height: number }> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
-  const found = await getIncomingRequest(client, input.id, options);
-  if (input.reason.trim() === '') throw new ClientError('input-invalid', { what: 'reason' });
-  const { height } = await client.sharing.refuseRequest(found, input.reason.trim(), options);
-  return { height };
-}
+export const refuseRequest = transaction(
+  async ({ client, options }, input: { id: string; reason: string }) => {
+    const found = await getIncomingRequest(client, input.id, options);
+    if (input.reason.trim() === '') throw new ClientError('input-invalid', { what: 'reason' });
+    return await client.sharing.refuseRequest(found, input.reason.trim(), options);
+  },
+);
 
 /** What is still open behind so many newer requests is on their page, and not in its count. */
 const REQUESTS_LOOKED_AT = 128;

@@ -7,7 +7,7 @@ import {
   type PhrClient,
   type SharedOpening,
 } from '#client/sdk';
-import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
 import { receivedShare, type ReceivedShare } from './received-shares.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
@@ -25,8 +25,7 @@ export async function sharedChartAccess(
   context: WorkerContext,
   grant: string,
 ): Promise<ChartAccess & { share: ShareReader }> {
-  const { client } = context.signedIn();
-  const options = callOptions(context);
+  const { client, options } = callerOf(context);
   const received = await receivedShare(client, parseHexId(grant), options);
   const mine = readers(client);
   if (!received.parts.some((part) => shareState(part) === 'running')) {

@@ -6,12 +6,11 @@ import {
   type RecordContext,
   type ResultFlag,
 } from '#client/clinical';
-import type { WorkerContext } from '../../rpc/context.ts';
 import { toSeriesRecord } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
 import { findAndOpenRecords, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../key-information.ts';
-import { requireReadAccess, type RecordLocator } from '../resolve-access.ts';
+import type { ChartAccess } from '../chart-access.ts';
 
 /** The newest result of a test, and those before it. */
 export interface LabResultView {
@@ -55,8 +54,7 @@ export interface TrendView {
 }
 
 /** Every result of the tests that stand in one record. */
-export async function getTrend(context: WorkerContext, input: RecordLocator): Promise<TrendView> {
-  const chart = await requireReadAccess(context, input);
+export async function getTrend(chart: ChartAccess, input: { record: string }): Promise<TrendView> {
   const opened = await recordById(chart, input.record);
   const [one, displayContext] = [[toSeriesRecord(opened)], await loadDisplayContext(chart, [opened])];
   const [sign] = seriesOf(one, displayContext);
