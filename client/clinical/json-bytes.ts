@@ -18,6 +18,19 @@ const CLOSE_OBJECT = 0x7d;
 const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 
+/** UTF-8 without the byte order mark that some programs put first. */
+export const withoutBom = (bytes: Uint8Array): Uint8Array =>
+  bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
+
+/** Undefined for what is not JSON in UTF-8. The engine's error is dropped, because it quotes a patient's data. */
+export function tryParseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes));
+  } catch {
+    return undefined;
+  }
+}
+
 const isSpace = (byte: number | undefined): boolean =>
   byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 
@@ -137,7 +150,7 @@ export function compactJson(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
         compact[length] = bytes[i] ?? 0;
         length += 1;
       } else if (byte === QUOTE) isText = false;
-    } else if (byte !== 0x20 && byte !== 0x0a && byte !== 0x0d && byte !== 0x09) {
+    } else if (!isSpace(byte)) {
       compact[length] = byte;
       length += 1;
       isText = byte === QUOTE;

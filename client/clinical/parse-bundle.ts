@@ -1,4 +1,4 @@
-import { findJsonMember, jsonElements, jsonValueSpan } from './json-bytes.ts';
+import { findJsonMember, jsonElements, jsonValueSpan, tryParseJson, withoutBom } from './json-bytes.ts';
 import { isObject, type Resource } from './resource.ts';
 import { RecordsError } from './records-error.ts';
 
@@ -13,22 +13,11 @@ export interface BundleEntry {
   readonly resource: Resource;
 }
 
-const decodeText = (bytes: Uint8Array): string => {
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
-  } catch (cause) {
-    throw new RecordsError('not-json', {}, { cause });
-  }
-};
-
-const parseText = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // The engine's message quotes the text, which is a patient's data: it must not travel as a cause.
-    throw new RecordsError('not-json');
-  }
-};
+function parseJson(bytes: Uint8Array): unknown {
+  const value = tryParseJson(bytes);
+  if (value === undefined) throw new RecordsError('not-json');
+  return value;
+}
 
 /**
  * Parses the bytes of an opened record as a FHIR resource.
@@ -37,7 +26,7 @@ const parseText = (text: string): unknown => {
 export function parseResource(bytes: Uint8Array): Resource {
   if (bytes.length > RESOURCE_BYTES_MAX)
     throw new RecordsError('too-large', { bytesMax: RESOURCE_BYTES_MAX });
-  const resource = parseText(decodeText(bytes));
+  const resource = parseJson(bytes);
   if (!isObject(resource) || typeof resource['resourceType'] !== 'string')
     throw new RecordsError('not-a-bundle');
   return resource as Resource;
@@ -52,9 +41,8 @@ export function parseResource(bytes: Uint8Array): Resource {
  */
 export function parseBundle(source: Uint8Array): { entries: BundleEntry[] } {
   if (source.length > BUNDLE_BYTES_MAX) throw new RecordsError('too-large', { bytesMax: BUNDLE_BYTES_MAX });
-  const marked = source[0] === 0xef && source[1] === 0xbb && source[2] === 0xbf;
-  const bytes = marked ? source.subarray(3) : source;
-  const bundle = parseText(decodeText(bytes));
+  const bytes = withoutBom(source);
+  const bundle = parseJson(bytes);
   if (!isObject(bundle) || bundle['resourceType'] !== 'Bundle') throw new RecordsError('not-a-bundle');
   const root = jsonValueSpan(bytes, 0);
   const list = findJsonMember(bytes, root, 'entry');

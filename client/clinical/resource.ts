@@ -29,6 +29,13 @@ export function at(value: unknown, ...path: string[]): unknown {
   return here;
 }
 
+/** The members in which resources of different types name whom they are about. */
+export const SUBJECT_MEMBERS = ['subject', 'patient', 'individual', 'beneficiary', 'for'] as const;
+
+/** The unit of a Quantity: its code, or else its text. */
+export const unitOf = (quantity: unknown): string | undefined =>
+  textOf(at(quantity, 'code')) ?? textOf(at(quantity, 'unit'));
+
 export interface Coding {
   readonly system: string;
   readonly code: string;

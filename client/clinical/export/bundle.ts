@@ -7,6 +7,7 @@ import { composeSummary, summaryPatient, type SummaryInit } from '../fhir/ips-co
 import { compactJson } from '../json-bytes.ts';
 import { RecordsError } from '../records-error.ts';
 import { textOf } from '../resource.ts';
+import { readFixedBlocks } from '../import/streams/text-decoding.ts';
 
 /** A resource as it was kept. */
 export interface ExportEntry {
@@ -116,20 +117,9 @@ export async function* bundleOf(
 /** http://hl7.org/fhir/R4/binary.html, with a few hundred kilobytes of it in memory. */
 async function* binaryOf({ contentType, pieces }: ExportFile): AsyncGenerator<Uint8Array> {
   yield utf8(`{"resourceType":"Binary","contentType":${JSON.stringify(contentType)},"data":"`);
-  const waiting = new Uint8Array(BASE64_BYTES);
-  let length = 0;
-  for await (const piece of pieces()) {
-    for (let at = 0; at < piece.length;) {
-      const taken = piece.subarray(at, at + BASE64_BYTES - length);
-      waiting.set(taken, length);
-      length += taken.length;
-      at += taken.length;
-      if (length < BASE64_BYTES) continue;
-      yield utf8(toBase64(waiting));
-      length = 0;
-    }
-  }
-  yield utf8(`${toBase64(waiting.subarray(0, length))}"}`);
+  for await (const block of readFixedBlocks(pieces(), { bytesRead: 0 }, BASE64_BYTES))
+    yield utf8(toBase64(block));
+  yield utf8('"}');
 }
 
 /** One resource a line (FHIR Bulk Data): white space between tokens goes, everything else stays as it was kept. */

@@ -1,7 +1,7 @@
 import { csvCell } from './csv-cell.ts';
 import { createRecordContext } from '../display/record-context.ts';
 import { measurementOf } from '../display/measurements/series.ts';
-import { at, numberOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, numberOf, objectsOf, textOf, unitOf, type JsonObject, type Resource } from '../resource.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
 
 /** What one person has of one measure in one unit. */
@@ -72,7 +72,7 @@ function valuesIn(part: JsonObject): Pick<Values, 'system' | 'code' | 'unit' | '
   const [system, code] = [textOf(coding?.['system']), textOf(coding?.['code'])];
   if (system === undefined || code === undefined) return [];
   const quantity = part['valueQuantity'] ?? at(part, 'valueSampledData', 'origin');
-  const unit = textOf(at(quantity, 'code')) ?? textOf(at(quantity, 'unit')) ?? '';
+  const unit = unitOf(quantity) ?? '';
   const value = numberOf(at(part, 'valueQuantity', 'value')) ?? numberOf(part['valueInteger']);
   const bound = textOf(at(part, 'valueQuantity', 'comparator'));
   const one = value === undefined ? undefined : [{ value, ...(bound === undefined ? {} : { bound }) }];

@@ -1,10 +1,12 @@
 import {
   at,
   isObject,
+  lookupOwn,
   numberOf,
   objectsOf,
   resourceTypeOf,
   textOf,
+  unitOf,
   type JsonObject,
   type Resource,
 } from '../resource.ts';
@@ -184,8 +186,7 @@ function yearOf(date: string, year: number): string | undefined {
 
 /** Whether a quantity is a time that nobody under 90 has lived. */
 function isOldAge(quantity: JsonObject): boolean {
-  const unit = textOf(quantity['code']) ?? textOf(quantity['unit']) ?? '';
-  const years = Object.hasOwn(YEARS, unit.toLowerCase()) ? (YEARS[unit.toLowerCase()] ?? 0) : 0;
+  const years = lookupOwn(YEARS, unitOf(quantity)?.toLowerCase() ?? '') ?? 0;
   return (numberOf(quantity['value']) ?? 0) * years > AGE_YEARS_MAX;
 }
 
@@ -226,7 +227,7 @@ function filterValue(value: unknown, member: string, depth: number, how: Passing
 /** The resource with nothing in it that Safe Harbor names; undefined when its type has no list, and for an age over 89. */
 export function deidentify(resource: Resource, how: DeidentifyOptions): Resource | undefined {
   const type = resourceTypeOf(resource);
-  const members = Object.hasOwn(ALLOWED_MEMBERS, type) ? ALLOWED_MEMBERS[type] : undefined;
+  const members = lookupOwn(ALLOWED_MEMBERS, type);
   if (!members || revealsAgeOver89(resource)) return undefined;
   const kept: Record<string, unknown> = {};
   const id = textOf(resource['id']);

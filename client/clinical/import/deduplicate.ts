@@ -1,9 +1,7 @@
 import { RecordsError } from '../records-error.ts';
-import type { Checkpoint, ImportFormat, ImportItem, ImportOptions, ParsedItem } from './import-item.ts';
-import { digest64, DigestSet } from './digest-set.ts';
+import type { ImportFormat, ImportItem, ImportOptions, ParsedItem } from './import-item.ts';
+import { digest64, digestHex, DigestSet } from './digest-set.ts';
 import type { ByteCounter } from './streams/byte-reader.ts';
-
-const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0');
 
 /**
  * Turns what an importer finds into items: what came before is a duplicate, what the checkpoint says was handed over
@@ -26,32 +24,21 @@ export async function* deduplicate(
     const isNew = one.kind !== 'record' || seen.add(...digest);
     items += 1;
     [high, low] = [Math.imul(high ^ digest[0], 2_654_435_761), Math.imul(low ^ digest[1], 1_597_334_677) + 1];
+    const fingerprint = digestHex([high, low]);
     if (checkpoint && items <= checkpoint.items) {
-      if (items === checkpoint.items && `${hex(high)}${hex(low)}` !== checkpoint.fingerprint)
+      if (items === checkpoint.items && fingerprint !== checkpoint.fingerprint)
         throw new RecordsError('checkpoint-mismatch');
       continue;
     }
-    const mark: Checkpoint = { format, items, fingerprint: `${hex(high)}${hex(low)}` };
-    const part = one.part === undefined ? {} : { part: one.part };
-    const place = { line: one.line, ...part, checkpoint: mark, bytesRead: counter.bytesRead };
-    if (one.kind === 'reject')
-      yield {
-        kind: 'reject',
-        code: one.code,
-        ...(one.about ? { about: one.about } : {}),
-        ...(one.withdraws ? { withdraws: one.withdraws } : {}),
-        ...place,
-      };
-    else if (isNew)
-      yield {
-        kind: 'record',
-        bytes: one.bytes,
-        resource: one.resource,
-        ...(one.url === undefined ? {} : { url: one.url }),
-        ...(one.person === undefined ? {} : { person: one.person }),
-        ...place,
-      };
-    else yield { kind: 'duplicate', ...place };
+    const progress = { checkpoint: { format, items, fingerprint }, bytesRead: counter.bytesRead };
+    if (one.kind === 'reject') yield { ...one, ...progress };
+    else if (isNew) {
+      const { key: _, ...record } = one;
+      yield { ...record, ...progress };
+    } else {
+      const part = one.part === undefined ? {} : { part: one.part };
+      yield { kind: 'duplicate', line: one.line, ...part, ...progress };
+    }
   }
   if (checkpoint && items < checkpoint.items) throw new RecordsError('checkpoint-mismatch');
 }

@@ -85,3 +85,7 @@ export function digest64(value: string | Uint8Array): readonly [number, number] 
   b = Math.imul(b ^ (b >>> 16), 2_246_822_507) ^ Math.imul(a ^ (a >>> 13), 3_266_489_909);
   return [a >>> 0, b >>> 0];
 }
+
+/** A digest as 16 hex digits. */
+export const digestHex = (words: readonly [number, number]): string =>
+  words.map((word) => (word >>> 0).toString(16).padStart(8, '0')).join('');

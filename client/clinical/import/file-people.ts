@@ -1,5 +1,5 @@
 /** Finds the patients whom a file is about, so that the user can choose whose records to import. */
-import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, objectsOf, SUBJECT_MEMBERS, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ImportItem } from './import-item.ts';
 import { matchPatients } from './patient-match.ts';
 
@@ -20,8 +20,6 @@ export interface FilePerson {
   readonly isTaken: boolean;
 }
 
-const SUBJECTS = ['subject', 'patient', 'individual', 'beneficiary', 'for'] as const;
-
 /** What a Patient or a reference says of who she is. */
 interface Named {
   readonly id: string;
@@ -38,7 +36,7 @@ const namedBy = (patient: JsonObject, id: string | undefined): Named | undefined
 /** The Patient whom a resource is about, by its id in the file; one inside the resource, or without an id, by the name. */
 function subjectOf(resource: Resource): Named | undefined {
   if (resource.resourceType === 'Patient') return namedBy(resource, textOf(resource['id']));
-  for (const member of SUBJECTS) {
+  for (const member of SUBJECT_MEMBERS) {
     const [reference, display] = [
       textOf(at(resource, member, 'reference')),
       textOf(at(resource, member, 'display')),

@@ -72,40 +72,41 @@ export const IMPORT_FORMATS = [
 ] as const;
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
-/** What an importer yields, in the order of the file. `line` counts from 1. */
-export type ImportItem =
-  | {
-      readonly kind: 'record';
-      readonly line: number;
-      /** What is to be sealed: the original bytes of a FHIR resource, or those of an Observation made here. */
-      readonly bytes: Uint8Array;
-      readonly resource: Resource;
-      /** The address that a Bundle gives a Patient: others may name her by it. */
-      readonly url?: string;
-      /** Whom the row of a table names: an own name, or what somebody is called on a device. */
-      readonly person?: string;
-      /** The file of an archive in which it stands. */
-      readonly part?: string;
-      readonly checkpoint: Checkpoint;
-      readonly bytesRead: number;
-    }
-  | {
-      readonly kind: 'duplicate';
-      readonly line: number;
-      readonly checkpoint: Checkpoint;
-      readonly bytesRead: number;
-    }
-  | {
-      readonly kind: 'reject';
-      readonly line: number;
-      readonly code: RejectCode;
-      readonly about?: RejectDetails;
-      /** Of `deleted`: what an earlier import may have stored. */
-      readonly withdraws?: Resource;
-      readonly part?: string;
-      readonly checkpoint: Checkpoint;
-      readonly bytesRead: number;
-    };
+/** Where an item stands in its file. */
+interface ItemPlace {
+  /** Counts from 1. */
+  readonly line: number;
+  /** The file of an archive in which it stands. */
+  readonly part?: string;
+}
+
+interface RecordItem extends ItemPlace {
+  readonly kind: 'record';
+  /** What is to be sealed: the original bytes of a FHIR resource, or those of an Observation made here. */
+  readonly bytes: Uint8Array;
+  readonly resource: Resource;
+  /** The address that a Bundle gives a Patient: others may name her by it. */
+  readonly url?: string;
+  /** Whom the row of a table names: an own name, or what somebody is called on a device. */
+  readonly person?: string;
+}
+
+interface RejectItem extends ItemPlace {
+  readonly kind: 'reject';
+  readonly code: RejectCode;
+  readonly about?: RejectDetails;
+  /** Of `deleted`: what an earlier import may have stored. */
+  readonly withdraws?: Resource;
+}
+
+/** What a parser has found, before duplicates are sorted out by `key`, or by their bytes where there is none. */
+export type ParsedItem = (RecordItem & { readonly key?: string }) | RejectItem;
+
+/** What an importer yields, in the order of the file. */
+export type ImportItem = (RecordItem | RejectItem | (ItemPlace & { readonly kind: 'duplicate' })) & {
+  readonly checkpoint: Checkpoint;
+  readonly bytesRead: number;
+};
 
 /** What a reason is about, for the person whose file it is; never for a log. */
 export interface RejectDetails {
@@ -141,28 +142,6 @@ export interface ImportOptions {
 
 /** Bytes of a file, in any pieces: a browser's `File.stream()`, a Node stream, a list. */
 export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-
-/** What an importer has found, before duplicates are sorted out. */
-export type ParsedItem =
-  | {
-      readonly kind: 'record';
-      readonly line: number;
-      readonly bytes: Uint8Array;
-      readonly resource: Resource;
-      readonly url?: string;
-      readonly person?: string;
-      readonly key?: string;
-      readonly part?: string;
-    }
-  | {
-      readonly kind: 'reject';
-      readonly line: number;
-      readonly code: RejectCode;
-      readonly about?: RejectDetails;
-      /** Of `deleted`: what an earlier import may have stored. */
-      readonly withdraws?: Resource;
-      readonly part?: string;
-    };
 
 /** Collects warnings, so that each is reported once with its count. */
 export class WarningCounter {

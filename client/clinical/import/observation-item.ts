@@ -1,9 +1,7 @@
 import { encodeResource, type Authored } from '../fhir/encode-resource.ts';
 import { RecordsError } from '../records-error.ts';
 import type { ParsedItem, RejectDetails } from './import-item.ts';
-import { digest64 } from './digest-set.ts';
-
-const hex = (word: number): string => word.toString(16).padStart(8, '0');
+import { digest64, digestHex } from './digest-set.ts';
 
 /**
  * A reading as an Observation of ours, or the reason why it is none: the import goes on. Its id comes out of `key`,
@@ -15,9 +13,8 @@ export function observationItem(
   make: (id: string) => Authored<'Observation'>,
   about: RejectDetails = {},
 ): ParsedItem {
-  const [high, low] = digest64(key);
   try {
-    const resource = make(`r-${hex(high)}${hex(low)}`);
+    const resource = make(`r-${digestHex(digest64(key))}`);
     return { kind: 'record', line, bytes: encodeResource(resource), resource, key };
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;

@@ -31,16 +31,13 @@ export async function* parseFile(
   options: OpenRecordsOptions,
   counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const hasHalves = head.subarray(0, 64).includes(0);
+  const isUtf16 = head.subarray(0, 64).includes(0);
+  const [json, jsonCounter] = isUtf16 ? [inUtf8(source, counter), { bytesRead: 0 }] : [source, counter];
   switch (kind) {
     case 'bundle':
-      return yield* hasHalves
-        ? parseFhirJson(inUtf8(source, counter), { bytesRead: 0 })
-        : parseFhirJson(source, counter);
+      return yield* parseFhirJson(json, jsonCounter);
     case 'ndjson':
-      return yield* hasHalves
-        ? parseFhirNdjson(inUtf8(source, counter), { bytesRead: 0 })
-        : parseFhirNdjson(source, counter);
+      return yield* parseFhirNdjson(json, jsonCounter);
     case 'apple-health':
       return yield* parseAppleHealthExport(source, options.subject, counter);
     case 'csv':
@@ -48,11 +45,7 @@ export async function* parseFile(
     case 'xlsx':
       return yield* parseXlsx(source, options, counter);
     case 'json':
-      return yield* parseJsonTable(
-        hasHalves ? inUtf8(source, counter) : source,
-        options,
-        hasHalves ? { bytesRead: 0 } : counter,
-      );
+      return yield* parseJsonTable(json, options, jsonCounter);
     case 'fhir-xml':
       return yield* parseFhirJson([await convertFhirXml(source, counter)], { bytesRead: 0 });
     case 'cda':

@@ -1,6 +1,15 @@
 /** Handles entries of a file that delete an earlier record or mark it as entered in error. */
 import { isEnteredInError } from '../display/record-context.ts';
-import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import {
+  at,
+  isObject,
+  lookupOwn,
+  objectsOf,
+  SUBJECT_MEMBERS,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '../resource.ts';
 import { bundleEntryKey } from './fhir/bundle-entries.ts';
 import type { ImportItem } from './import-item.ts';
 
@@ -15,9 +24,8 @@ export function deletedResource(entry: JsonObject): RetractedResource | undefine
   return { resourceType, id, meta: lastUpdated === undefined ? {} : { lastUpdated } };
 }
 
-const SUBJECTS = ['subject', 'patient', 'individual', 'beneficiary', 'for'];
 const subjectOf = (resource: Resource): string | undefined =>
-  SUBJECTS.map((member) => textOf(at(resource, member, 'reference'))).find((one) => one !== undefined);
+  SUBJECT_MEMBERS.map((member) => textOf(at(resource, member, 'reference'))).find((one) => one !== undefined);
 const updatedOf = (resource: Resource): number =>
   Date.parse(textOf(at(resource, 'meta', 'lastUpdated')) ?? '');
 
@@ -46,9 +54,7 @@ function inError(system: string): JsonObject {
 
 /** The stored resource as it holds from now on: everybody who finds it still reads what was taken back. */
 export function enteredInErrorCopy(stored: Resource, { meta }: RetractedResource): Resource {
-  const struck = Object.hasOwn(ENTERED_IN_ERROR_MEMBERS, stored.resourceType)
-    ? ENTERED_IN_ERROR_MEMBERS[stored.resourceType]
-    : undefined;
+  const struck = lookupOwn(ENTERED_IN_ERROR_MEMBERS, stored.resourceType);
   // FHIR R4, ait-2 and con-5: what was entered in error has no clinical status.
   const { clinicalStatus: _, ...kept } = stored;
   return {

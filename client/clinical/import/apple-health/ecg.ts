@@ -2,7 +2,7 @@ import { encodeResource } from '../../fhir/encode-resource.ts';
 import { recordEcg } from '../../vitals/measure.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
-import { digest64 } from '../digest-set.ts';
+import { digest64, digestHex } from '../digest-set.ts';
 import type { ByteCounter } from '../streams/byte-reader.ts';
 import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { parseNumberCell } from '../table/parse-value.ts';
@@ -47,9 +47,7 @@ export async function* parseAppleEcg(
   });
   if (microvolts.length === 0 || hertz <= 0) return yield { kind: 'reject', line: 1, code: 'bad-value' };
   const key = `ecg|${effective}|${microvolts.length}`;
-  const id = `r-${digest64(key)
-    .map((word) => word.toString(16).padStart(8, '0'))
-    .join('')}`;
+  const id = `r-${digestHex(digest64(key))}`;
   const result =
     values[values.indexOf(values.find((value) => parseTimeCell(value)?.clock !== undefined) ?? '') + 1];
   const ecg = recordEcg(

@@ -28,6 +28,7 @@ import { deduplicate } from '../deduplicate.ts';
 import type { ByteCounter } from '../streams/byte-reader.ts';
 import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
+import { lookupOwn } from '../../resource.ts';
 
 /** More text than any element of an export has between two tags: beyond it the file is no export. */
 const ELEMENT_LENGTH_MAX = 4 * 1024 * 1024;
@@ -112,7 +113,7 @@ class ExportReader {
 
   #record(attributes: Readonly<Record<string, string>>, line: number): void {
     const type = attributes['type'] ?? '';
-    const sign = Object.hasOwn(SIGNS, type) ? SIGNS[type] : undefined;
+    const sign = lookupOwn(SIGNS, type);
     const isPressure = type === SYSTOLIC || type === DIASTOLIC;
     // What stands in a correlation stands at the top level as well (the export's own DTD says so).
     if (this.#inCorrelation > 0 && !isPressure) return;
@@ -131,14 +132,7 @@ class ExportReader {
     const source = attributes['sourceName'] ?? '';
     if (sign === STEPS && !this.#steps.isCountedBy(source, Date.parse(start), Date.parse(end)))
       return this.#warnings.add('not-a-reading', line, { column });
-    const tag = {
-      type,
-      source,
-      unit: attributes['unit'] ?? '',
-      start,
-      end,
-      value,
-    };
+    const tag = { type, source, unit: attributes['unit'] ?? '', start, end, value };
     if (sign) this.items.push(this.#reading(sign, tag, line, column));
     else this.items.push(...this.#pressures.add({ ...tag, isUpper: type === SYSTOLIC, line }));
   }

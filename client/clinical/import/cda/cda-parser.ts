@@ -5,7 +5,7 @@ import { RecordsError } from '../../records-error.ts';
 import { extractCdaNarrative, parseHl7Date } from './narrative.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
-import { digest64 } from '../digest-set.ts';
+import { digest64, digestHex } from '../digest-set.ts';
 import type { ByteCounter } from '../streams/byte-reader.ts';
 
 /** Half of what a record may be: base64 adds a third. */
@@ -65,9 +65,7 @@ export async function* parseCda(
       throw new RecordsError('too-large', { bytesMax: DOCUMENT_BYTES_MAX });
   }
   const narrative = extractCdaNarrative(document);
-  const id = digest64(document)
-    .map((word) => word.toString(16).padStart(8, '0'))
-    .join('');
+  const id = digestHex(digest64(document));
   const title = narrative.title.slice(0, 120) || 'Clinical document';
   const readable = [title, narrative.people.join('\n'), '', narrative.text].join('\n').trim();
   // It is kept in UTF-8, whatever it came in.

@@ -9,6 +9,8 @@ import {
   jsonElements,
   jsonMemberStart,
   jsonValueSpan,
+  tryParseJson,
+  withoutBom,
   type JsonSpan,
 } from '../../json-bytes.ts';
 import { RecordsError } from '../../records-error.ts';
@@ -36,8 +38,8 @@ const OPEN_ARRAY = 0x5b;
 /** Line of a position in a text that is gone through once. */
 type LineAt = (position: number) => number;
 
-function lineCounter(bytes: Uint8Array, first = 1): LineAt {
-  let [line, counted] = [first, 0];
+function lineCounter(bytes: Uint8Array): LineAt {
+  let [line, counted] = [1, 0];
   return (position) => {
     for (; counted < position; counted += 1) if (bytes[counted] === 0x0a) line += 1;
     return line;
@@ -69,6 +71,15 @@ function* parseResourceSpan(
   }
 }
 
+/** The same for a value inside a larger text. */
+const parseResourceAt = (
+  bytes: Uint8Array,
+  { start, end }: JsonSpan,
+  lineAt: LineAt,
+  depth: number,
+): Generator<ParsedItem> =>
+  parseResourceSpan(lineAt(start), bytes.slice(start, end), (at) => lineAt(start + at), depth);
+
 /** What is known of a JSON text once it was parsed; the parsed text itself is large, and is not kept. */
 interface JsonOutline {
   /** `list` for a list, empty for what is no FHIR. */
@@ -80,13 +91,8 @@ interface JsonOutline {
 
 /** Undefined for what is no JSON. @throws RecordsError `not-a-bundle` */
 function outlineJson(bytes: Uint8Array): JsonOutline | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes));
-  } catch {
-    // The engine's message quotes the text, which is a patient's data.
-    return undefined;
-  }
+  const value = tryParseJson(bytes);
+  if (value === undefined) return undefined;
   if (Array.isArray(value)) return { type: 'list', standings: [], hasNextPage: false };
   const type = isObject(value) && typeof value['resourceType'] === 'string' ? value['resourceType'] : '';
   if (!isObject(value) || type !== 'Bundle') return { type, standings: [], hasNextPage: false };
@@ -129,14 +135,7 @@ function* parseBundleEntry(
     return yield { kind: 'reject', line, code: 'ambiguous' };
   }
   if (!span) return;
-  const { start } = span;
-  const items = parseResourceSpan(
-    lineAt(start),
-    bytes.slice(start, span.end),
-    (at) => lineAt(start + at),
-    depth + 1,
-  );
-  for (const one of items)
+  for (const one of parseResourceAt(bytes, span, lineAt, depth + 1))
     yield one.kind === 'record' && one.resource.resourceType === 'Patient' && one.url === undefined
       ? { ...one, ...urlOf(bytes, element) }
       : one;
@@ -178,24 +177,15 @@ export function importNdjson(source: ByteSource, options: ImportOptions = {}): A
 
 /** The resources of a JSON list. */
 function* parseResourceList(bytes: Uint8Array, lineAt: LineAt): Generator<ParsedItem> {
-  for (const { start, end } of jsonElements(bytes, jsonValueSpan(bytes, 0)))
-    yield* parseResourceSpan(lineAt(start), bytes.slice(start, end), (at) => lineAt(start + at), 0);
+  for (const span of jsonElements(bytes, jsonValueSpan(bytes, 0)))
+    yield* parseResourceAt(bytes, span, lineAt, 0);
 }
 
-const isJson = (bytes: Uint8Array): boolean => {
-  try {
-    JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-    return true;
-  } catch {
-    return false;
-  }
-};
+const isJson = (bytes: Uint8Array): boolean => tryParseJson(withoutBom(bytes)) !== undefined;
 
 /** One JSON text. @throws RecordsError as `importBundle` */
 export async function* parseFhirJson(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
-  const whole = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
-  const marked = whole[0] === 0xef && whole[1] === 0xbb && whole[2] === 0xbf;
-  const bytes = marked ? whole.subarray(3) : whole;
+  const bytes = withoutBom(await readAllBytes(source, counter, BUNDLE_BYTES_MAX));
   const lineAt = lineCounter(bytes);
   const overview = outlineJson(bytes);
   if (overview === undefined) return yield* parseMalformedJson(bytes, lineAt);
@@ -254,10 +244,7 @@ function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt)
       return;
     }
     if (start > 0) yield* parseBundleEntry(bytes, element, { lineAt, depth: 0 });
-    else {
-      const slice = bytes.slice(element.start, element.end);
-      yield* parseResourceSpan(lineAt(element.start), slice, (at) => lineAt(element.start + at), 0);
-    }
+    else yield* parseResourceAt(bytes, element, lineAt, 0);
   }
 }
 

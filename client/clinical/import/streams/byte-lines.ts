@@ -1,5 +1,6 @@
 import type { ByteSource } from '../import-item.ts';
-import type { ByteCounter } from './byte-reader.ts';
+import { joinBytes, type ByteCounter } from './byte-reader.ts';
+import { withoutBom } from '../../json-bytes.ts';
 
 const NEWLINE = 0x0a;
 
@@ -43,13 +44,6 @@ export async function* readByteLines(
 }
 
 function join(parts: readonly Uint8Array[], isFirst: boolean): Uint8Array {
-  const length = parts.reduce((sum, part) => sum + part.length, 0);
-  const bytes = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  const marked = isFirst && bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-  return bytes.subarray(marked ? 3 : 0, bytes.at(-1) === 0x0d ? -1 : undefined);
+  const bytes = isFirst ? withoutBom(joinBytes(parts)) : joinBytes(parts);
+  return bytes.at(-1) === 0x0d ? bytes.subarray(0, -1) : bytes;
 }

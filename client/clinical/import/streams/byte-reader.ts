@@ -76,11 +76,16 @@ export async function readAllBytes(
     if (counter.bytesRead > bytesMax) throw new RecordsError('too-large', { bytesMax });
     parts.push(part.slice());
   }
-  const all = new Uint8Array(counter.bytesRead);
+  return joinBytes(parts);
+}
+
+/** Like `concatBytes`, for lists that may be too long to pass as arguments. */
+export function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
+  const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
   for (const part of parts) {
-    all.set(part, at);
+    joined.set(part, at);
     at += part.length;
   }
-  return all;
+  return joined;
 }

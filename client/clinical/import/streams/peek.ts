@@ -1,4 +1,5 @@
 import type { ByteSource } from '../import-item.ts';
+import { joinBytes } from './byte-reader.ts';
 
 /** Of the beginning of a file: more than the document type of a phone's export. */
 export const PEEK_BYTES = 64 * 1024;
@@ -23,12 +24,7 @@ export async function peek(source: ByteSource): Promise<Peeked> {
     parts.push(next.value.slice());
     length += next.value.length;
   }
-  const head = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    head.set(part, at);
-    at += part.length;
-  }
+  const head = joinBytes(parts);
   const all = async function* (): AsyncGenerator<Uint8Array> {
     try {
       yield head;

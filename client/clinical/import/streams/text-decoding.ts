@@ -1,5 +1,5 @@
 import type { ByteSource } from '../import-item.ts';
-import type { ByteCounter } from './byte-reader.ts';
+import { joinBytes, type ByteCounter } from './byte-reader.ts';
 
 /** What is decoded at a time. Always cut at the same places, so that the result does not depend on the pieces that come. */
 const BLOCK_BYTES = 64 * 1024;
@@ -94,7 +94,7 @@ export async function* decodeTextStream(
   knownIn: (text: string) => number = () => 0,
 ): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
-  let rest = new Uint8Array(0);
+  let rest: Uint8Array = new Uint8Array(0);
   let isFirst = true;
   let declared: string | undefined;
   for await (const block of readFixedBlocks(source, counter)) {
@@ -108,9 +108,7 @@ export async function* decodeTextStream(
       yield decoder.decode(block, { stream: true });
       continue;
     }
-    const bytes = new Uint8Array(rest.length + block.length);
-    bytes.set(rest);
-    bytes.set(block, rest.length);
+    const bytes = joinBytes([rest, block]);
     const end = endOfWhole(bytes);
     rest = bytes.slice(end);
     try {

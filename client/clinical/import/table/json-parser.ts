@@ -5,6 +5,7 @@ import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
 import { parseFhirJson } from '../fhir/json-parser.ts';
 import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
+import { tryParseJson, withoutBom } from '../../json-bytes.ts';
 
 /** The members of an object as columns; of an object within it, each by its own name. */
 function cellsOf(row: JsonObject): Record<string, unknown> {
@@ -29,15 +30,6 @@ function tablesIn(value: unknown): JsonObject[][] {
 const isFhir = (value: unknown): boolean =>
   objectsOf(value).some((one) => typeof one['resourceType'] === 'string');
 
-/** UTF-8 or nothing: what is no JSON is for the reader of FHIR to name. */
-function parsed(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-  } catch {
-    return undefined;
-  }
-}
-
 /**
  * Readings as JSON, as apps and devices write them: a list of objects is a table, whose headings are the names of the
  * members. Lines are counted in readings.
@@ -49,7 +41,8 @@ export async function* parseJsonTable(
   counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
   const bytes = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
-  const value = parsed(bytes);
+  // What is not JSON is left to the FHIR parser, which says what is wrong.
+  const value = tryParseJson(withoutBom(bytes));
   const tables = isFhir(value) ? [] : tablesIn(value);
   if (tables.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
   for (const table of tables) {

@@ -21,6 +21,9 @@ import {
 import { inferDateOrder, parseTimeCell, type DateOrder, type TimeCell } from './parse-time.ts';
 import { parseTimeZone, resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
 
+/** The first rows of a table, from which its conventions are inferred. */
+type SampleRows = readonly (readonly string[])[];
+
 export interface ImportColumn extends ColumnHeading {
   readonly index: number;
 }
@@ -29,8 +32,6 @@ export interface MeasureColumn extends ImportColumn {
   readonly role: VitalSign | 'pressure';
   /** Its own, the person's, the device's, or the only one that its values allow. */
   readonly unit?: string;
-  /** Nobody named the unit. */
-  readonly isUnitInferred?: true;
   /** The column with the rest, in the part of the unit: stones here, pounds there. */
   readonly rest?: number;
 }
@@ -39,18 +40,17 @@ export interface MeasureColumn extends ImportColumn {
 export interface TableLayout {
   readonly line: number;
   readonly columns: readonly ImportColumn[];
-  readonly form?: DeviceTableFormat;
+  readonly form: DeviceTableFormat | undefined;
   readonly measures: readonly MeasureColumn[];
   /** One column, or one with the date and one with the clock. */
   readonly times: readonly ImportColumn[];
-  readonly at: Readonly<
-    Partial<Record<'zone' | 'unit' | 'kind' | 'value' | 'event' | 'person' | 'control', number>>
-  >;
+  /** The index of each of these columns; -1 where the table has none. */
+  readonly at: Readonly<Record<'zone' | 'unit' | 'kind' | 'value' | 'event' | 'person' | 'control', number>>;
   /** Whom the rows are about, where a column says it. */
   readonly people: readonly string[];
-  readonly mark?: DecimalMark;
-  readonly zone?: ImportTimeZone;
-  readonly order?: DateOrder;
+  readonly mark: DecimalMark | undefined;
+  readonly zone: ImportTimeZone | undefined;
+  readonly order: DateOrder | undefined;
 }
 
 /** Whether a person may say that a column holds this. */
@@ -63,10 +63,14 @@ export const isMeasureColumn = (column: ImportColumn): column is MeasureColumn =
 /** What is known of a table before it is read: what the person said, and how its file is called. */
 export type TableHints = ImportAnswers & { readonly name?: string };
 
-const formOf = (names: readonly string[], { name = '' }: TableHints): DeviceTableFormat | undefined =>
+const formOf = (
+  columns: readonly ColumnHeading[],
+  { name = '' }: TableHints,
+): DeviceTableFormat | undefined =>
   DEVICE_TABLE_FORMATS.find(
     ({ headings, file }) =>
-      file?.test(name) !== false && headings.every((heading) => names.includes(heading)),
+      file?.test(name) !== false &&
+      headings.every((heading) => columns.some(({ words }) => words === heading)),
   );
 
 /** Beside these, sugar is what somebody ate. */
@@ -83,10 +87,7 @@ export function parseHeaderRow(row: readonly string[], answers: TableHints): Imp
     ]),
   );
   const headings = row.map(parseHeading);
-  const form = formOf(
-    headings.map(({ words }) => words),
-    answers,
-  );
+  const form = formOf(headings, answers);
   const isFood = row.filter((text) => FOOD.test(normalizeHeading(text))).length > 1;
   const columns = headings.map(({ role: found, ...plain }, index): ImportColumn => {
     const isEaten = isFood && SUGAR.test(plain.words);
@@ -126,17 +127,13 @@ export const isUnrelatedHeaderRow = (columns: readonly ImportColumn[], isAfterGa
   );
 };
 
-/** @param rows some of the first, by which the habits of the table show */
 export function inferTableLayout(
   line: number,
   columns: readonly ImportColumn[],
-  rows: readonly (readonly string[])[],
+  rows: SampleRows,
   answers: TableHints,
 ): TableLayout {
-  const form = formOf(
-    columns.map(({ words }) => words),
-    answers,
-  );
+  const form = formOf(columns, answers);
   const times = timesOf(columns, rows);
   const mark = markOf(columns, rows);
   const order = answers.dateOrder ?? orderOf(times, rows);
@@ -168,19 +165,19 @@ export function inferTableLayout(
         .map((column) => withUnit(column, rows, { answers, form, mark, hasUnits: at.unit >= 0 })),
       rows,
     ),
-    ...(form === undefined ? {} : { form }),
-    ...(mark === undefined ? {} : { mark }),
-    ...(zone === undefined ? {} : { zone }),
-    ...(order === undefined ? {} : { order }),
+    form,
+    mark,
+    zone,
+    order,
   };
 }
 
-const cellsOf = (rows: readonly (readonly string[])[], index: number): string[] =>
+const cellsOf = (rows: SampleRows, index: number): string[] =>
   rows.map((row) => (row[index] ?? '').trim()).filter((cell) => !isBlankCell(cell));
 
 function withUnit(
   column: MeasureColumn,
-  rows: readonly (readonly string[])[],
+  rows: SampleRows,
   known: {
     answers: ImportAnswers;
     form: DeviceTableFormat | undefined;
@@ -207,12 +204,12 @@ function withUnit(
   );
   const plain = quantities.filter(({ unit: own }) => own === undefined).map(({ value }) => value);
   const inferred = known.hasUnits ? undefined : inferUnit(role, plain, known.mark);
-  return inferred === undefined ? column : { ...column, unit: inferred, isUnitInferred: true };
+  return inferred === undefined ? column : { ...column, unit: inferred };
 }
 
 const BREATHS_MAX = 60;
 /** "RR" is a blood pressure in German and a respiratory rate in English: two numbers a cell, or one. */
-const breathsOr = (column: MeasureColumn, rows: readonly (readonly string[])[]): MeasureColumn => {
+const breathsOr = (column: MeasureColumn, rows: SampleRows): MeasureColumn => {
   const cells = cellsOf(rows, column.index);
   const isRate =
     column.words === 'rr' && cells.length > 0 && cells.every((cell) => Number(cell) <= BREATHS_MAX);
@@ -220,10 +217,7 @@ const breathsOr = (column: MeasureColumn, rows: readonly (readonly string[])[]):
 };
 
 /** Stones with the pounds beside them, feet with inches: two columns of one value each time. */
-function joined(
-  measures: readonly MeasureColumn[],
-  rows: readonly (readonly string[])[],
-): readonly MeasureColumn[] {
+function joined(measures: readonly MeasureColumn[], rows: SampleRows): readonly MeasureColumn[] {
   return measures.flatMap((column, i) => {
     const [before, next] = [measures[i - 1], measures[i + 1]];
     if (before && isRestOf(before, column, rows)) return [];
@@ -231,7 +225,7 @@ function joined(
   });
 }
 
-function isRestOf(column: MeasureColumn, next: MeasureColumn, rows: readonly (readonly string[])[]): boolean {
+function isRestOf(column: MeasureColumn, next: MeasureColumn, rows: SampleRows): boolean {
   const [part, count] = minorUnit(column.unit ?? '') ?? [];
   if (part === undefined || count === undefined || next.unit !== part || next.role !== column.role)
     return false;
@@ -239,16 +233,13 @@ function isRestOf(column: MeasureColumn, next: MeasureColumn, rows: readonly (re
   return (numbers[0] ?? []).every(Number.isInteger) && (numbers[1] ?? []).every((rest) => rest < count);
 }
 
-const isStrange = (column: ImportColumn, rows: readonly (readonly string[])[]): boolean =>
+const isStrange = (column: ImportColumn, rows: SampleRows): boolean =>
   cellsOf(rows, column.index).length > 0 && timesIn(column, rows).length === 0;
 
 const fitsSign = (unit: string, sign: VitalSign): boolean =>
   convertUnit(1, knownUnit(unit) ?? unit, sign.ucum) !== undefined;
 
-function markOf(
-  columns: readonly ImportColumn[],
-  rows: readonly (readonly string[])[],
-): DecimalMark | undefined {
+function markOf(columns: readonly ImportColumn[], rows: SampleRows): DecimalMark | undefined {
   const marks = new Set<DecimalMark>();
   for (const { index } of columns.filter((column) => isMeasureColumn(column) || column.role === 'value'))
     for (const cell of cellsOf(rows, index)) {
@@ -258,11 +249,11 @@ function markOf(
   return marks.size === 1 ? [...marks][0] : undefined;
 }
 
-const timesIn = (column: ImportColumn, rows: readonly (readonly string[])[]): TimeCell[] =>
+const timesIn = (column: ImportColumn, rows: SampleRows): TimeCell[] =>
   cellsOf(rows, column.index).flatMap((cell) => parseTimeCell(cell) ?? []);
 
 /** The column that has date and clock; otherwise one for each. */
-function timesOf(columns: readonly ImportColumn[], rows: readonly (readonly string[])[]): ImportColumn[] {
+function timesOf(columns: readonly ImportColumn[], rows: SampleRows): ImportColumn[] {
   const named = columns
     .filter(({ role }) => role === 'time')
     .toSorted((a, b) => timeColumnRank(a.words) - timeColumnRank(b.words));
@@ -278,10 +269,7 @@ function timesOf(columns: readonly ImportColumn[], rows: readonly (readonly stri
   return found.length === 0 ? named.slice(0, 1) : [...new Set(found)];
 }
 
-function orderOf(
-  times: readonly ImportColumn[],
-  rows: readonly (readonly string[])[],
-): DateOrder | undefined {
+function orderOf(times: readonly ImportColumn[], rows: SampleRows): DateOrder | undefined {
   const shown = new Set(
     times.flatMap((column) => timesIn(column, rows)).flatMap((time) => inferDateOrder(time) ?? []),
   );

@@ -1,5 +1,6 @@
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
 import { STEPS, type VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { lookupOwn } from '../../resource.ts';
 
 /** What parts whole from fraction in a table, where its numbers show it. */
 export type DecimalMark = '.' | ',';
@@ -61,7 +62,7 @@ const MINOR_UNITS: Readonly<Record<string, readonly [string, number]>> = {
 
 /** The unit in which people write what is left of a whole number of this one; undefined when they do not. */
 export const minorUnit = (ucum: string): readonly [string, number] | undefined =>
-  Object.hasOwn(MINOR_UNITS, ucum) ? MINOR_UNITS[ucum] : undefined;
+  lookupOwn(MINOR_UNITS, ucum);
 
 /** A quantity written in two units, converted to the smaller one. */
 function inParts(cell: string): CellQuantity | undefined {

@@ -64,10 +64,7 @@ export class TableSection {
 
   /** Whether this row can be no other heading: its time is one. */
   isData({ fields }: CsvRow): boolean {
-    return this.#columns.some(
-      ({ role, index }) =>
-        role === 'time' && /\d/.test(fields?.[index] ?? '') && fields?.[index] !== undefined,
-    );
+    return this.#columns.some(({ role, index }) => role === 'time' && /\d/.test(fields?.[index] ?? ''));
   }
 
   *push(row: CsvRow): Generator<ParsedItem> {
@@ -126,22 +123,22 @@ export class TableSection {
         this.#warnings.add(isSummary ? 'column-summary' : 'column-unknown', this.#line, {
           column: text || `${index + 1}`,
         });
-    const hasValue = [...layout.measures.map(({ index }) => index), layout.at.value ?? -1].some(
+    const hasValue = [...layout.measures.map(({ index }) => index), layout.at.value].some(
       (index) => !isBlankCell(cells[index] ?? ''),
     );
     const time = this.#timeOf(cells, layout, hasValue);
     if (!hasValue) return;
     if (!this.#isWanted(line, cells, layout)) return;
     const event = layout.form?.events;
-    if (event && !event.readings.includes((cells[layout.at.event ?? -1] ?? '').toLowerCase()))
+    if (event && !event.readings.includes((cells[layout.at.event] ?? '').toLowerCase()))
       return yield { kind: 'reject', line, code: 'not-a-reading', about: { column: event.heading } };
-    const control = cells[layout.at.control ?? -1] ?? '';
+    const control = cells[layout.at.control] ?? '';
     if (!isBlankCell(control) && !NO.test(control))
       return yield {
         kind: 'reject',
         line,
         code: 'not-a-reading',
-        about: { column: layout.columns[layout.at.control ?? -1]?.text ?? '' },
+        about: { column: layout.columns[layout.at.control]?.text ?? '' },
       };
     const column = layout.times.map(({ text }) => text).join(' + ');
     if (time === undefined) {
@@ -156,9 +153,9 @@ export class TableSection {
       }
       return yield { kind: 'reject', line, code: 'bad-time', about: { column } };
     }
-    const zoned = this.#inPlace(time, cells[layout.at.zone ?? -1], layout);
+    const zoned = this.#inPlace(time, cells[layout.at.zone], layout);
     const said = toFhirDateTime(zoned, layout, this.#nowMs);
-    const person = cells[layout.at.person ?? -1] ?? '';
+    const person = cells[layout.at.person] ?? '';
     if ('iso' in said)
       for (const item of this.#values(line, cells, said.iso, layout))
         if (layout.form?.days && item.kind === 'record') this.#sum(item, said.iso, cells, layout);
@@ -169,7 +166,7 @@ export class TableSection {
 
   /** Keeps the row of a day that counts all devices, or else the one that counts most. */
   #sum(item: ParsedItem, day: string, cells: readonly string[], { form, at, measures }: TableLayout): void {
-    const isAll = cells[at.event ?? -1] === form?.days?.all;
+    const isAll = cells[at.event] === form?.days?.all;
     const count = isAll ? Infinity : Number(cells[measures[0]?.index ?? -1]);
     const most = this.#sums.get(day);
     if (most) this.#warnings.add('not-a-reading', item.line, { column: form?.days?.heading ?? '' });
@@ -178,9 +175,9 @@ export class TableSection {
 
   /** Whether a row is about the person whose record this is; of several people somebody has to say who that is. */
   #isWanted(line: number, cells: readonly string[], { at, people, columns }: TableLayout): boolean {
-    const person = cells[at.person ?? -1] ?? '';
+    const person = cells[at.person] ?? '';
     if (isBlankCell(person)) return true;
-    const about = { column: columns[at.person ?? -1]?.text ?? '' };
+    const about = { column: columns[at.person]?.text ?? '' };
     const wanted = this.#options.people ?? (people.length > 1 ? undefined : people);
     if (wanted?.includes(person)) return true;
     if (wanted === undefined) this.#warnings.add('person-missing', this.#line, { ...about, choices: people });
@@ -281,14 +278,13 @@ export class TableSection {
     cells: readonly string[],
     { measures, at, columns }: TableLayout,
   ): readonly MeasureColumn[] {
-    const value = columns[at.value ?? -1];
-    if (at.kind === undefined || at.kind < 0 || value === undefined) return measures;
+    const value = columns[at.value];
+    if (at.kind < 0 || value === undefined) return measures;
     const text = (cells[at.kind] ?? '').replace(/^HK(?:Quantity|Category)TypeIdentifier/, '');
     const kind = parseHeading(text);
     const { role } = kind;
     if (role === undefined || (typeof role !== 'object' && role !== 'pressure')) {
-      if (!isBlankCell(cells[at.value ?? -1] ?? ''))
-        this.#warnings.add('measure-unknown', line, { column: text });
+      if (!isBlankCell(cells[at.value] ?? '')) this.#warnings.add('measure-unknown', line, { column: text });
       return measures;
     }
     return [...measures, { ...value, ...(kind.unit === undefined ? {} : { unit: kind.unit }), role }];
@@ -310,7 +306,7 @@ export class TableSection {
       const isBound = /^(?:[<>≤≥]|low|high|lo|hi|niedrig|hoch)/i.test(cell);
       return { kind: 'reject', line, code: isBound ? 'not-a-number' : 'bad-value', about };
     }
-    const inRow = knownUnit(cells[at.unit ?? -1] ?? '');
+    const inRow = knownUnit(cells[at.unit] ?? '');
     const unit =
       quantity.unit ??
       column.unit ??

@@ -1,5 +1,11 @@
 import { formatSerialDate, type SpreadsheetEpoch } from './serial-date.ts';
 
+export interface XmlHandlers {
+  open(name: string, said: (attribute: string) => string | undefined): void;
+  close?(name: string): void;
+  text?(text: string): void;
+}
+
 /** How the number in a cell is shown. */
 export interface CellFormat {
   readonly hasDate: boolean;
@@ -32,12 +38,7 @@ function formatOf(code: string): CellFormat {
 }
 
 /** The formats of a workbook, in the order in which its cells name them. */
-export function readCellFormats(
-  read: (handlers: {
-    open(name: string, said: (attribute: string) => string | undefined): void;
-    close(name: string): void;
-  }) => void,
-): readonly CellFormat[] {
+export function readCellFormats(read: (handlers: XmlHandlers) => void): readonly CellFormat[] {
   const codes = new Map<string, string>();
   const formats: CellFormat[] = [];
   let isOfCells = false;

@@ -1,7 +1,7 @@
 import { unzipSync } from 'fflate';
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../../records-error.ts';
-import { readCellFormats, workbookCellText, type CellFormat } from './xlsx-cells.ts';
+import { readCellFormats, workbookCellText, type CellFormat, type XmlHandlers } from './xlsx-cells.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
 
 /** Packed and unpacked; tables of measurements are far smaller. */
@@ -9,14 +9,8 @@ export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
 export const WORKBOOK_PART_BYTES_MAX = 256 * 1024 * 1024;
 const SLICE_BYTES = 64 * 1024;
 
-interface Handlers {
-  open(name: string, said: (attribute: string) => string | undefined): void;
-  close?(name: string): void;
-  text?(text: string): void;
-}
-
 /** Reads XML slice by slice; yields after each, so that what was found can be handed on. */
-function* walk(bytes: Uint8Array, handlers: Handlers): Generator<void> {
+function* walk(bytes: Uint8Array, handlers: XmlHandlers): Generator<void> {
   if (bytes.length === 0) return;
   const parser = new SaxesParser();
   const decoder = new TextDecoder();
@@ -35,7 +29,7 @@ function* walk(bytes: Uint8Array, handlers: Handlers): Generator<void> {
   parser.close();
 }
 
-const all = (bytes: Uint8Array, handlers: Handlers): void => {
+const all = (bytes: Uint8Array, handlers: XmlHandlers): void => {
   for (const _ of walk(bytes, handlers));
 };
 
