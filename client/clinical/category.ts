@@ -1,4 +1,4 @@
-import { codingsOf, isObject, objectsOf, resourceTypeOf, textOf } from './resource.ts';
+import { codingsOf, isObject, lookupOwn, objectsOf, resourceTypeOf, textOf } from './resource.ts';
 import { LOINC, VITAL_SIGN_CODES } from './vitals/vital-sign-codes.ts';
 
 /**
@@ -92,14 +92,9 @@ const BY_CODE: Readonly<Record<string, Category>> = {
 
 function categoryByCode(resource: unknown): Category | undefined {
   if (!isObject(resource)) return undefined;
-  const codes = objectsOf(resource['category'])
+  return objectsOf(resource['category'])
     .flatMap((concept) => objectsOf(concept['coding']))
-    .flatMap((coding) => textOf(coding['code']) ?? []);
-  for (const code of codes) {
-    const category = Object.hasOwn(BY_CODE, code) ? BY_CODE[code] : undefined;
-    if (category !== undefined) return category;
-  }
-  return undefined;
+    .flatMap((coding) => lookupOwn(BY_CODE, textOf(coding['code']) ?? '') ?? [])[0];
 }
 
 /**
@@ -117,5 +112,5 @@ export function categoryOf(resource: unknown): Category {
     return codings.some((c) => c.system === LOINC && VITAL_SIGN_CODES.has(c.code)) ? 'vital-signs' : 'other';
   }
   if (type === 'DiagnosticReport') return categoryByCode(resource) ?? 'document';
-  return (Object.hasOwn(BY_TYPE, type) ? BY_TYPE[type] : undefined) ?? 'other';
+  return lookupOwn(BY_TYPE, type) ?? 'other';
 }

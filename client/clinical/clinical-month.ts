@@ -1,4 +1,4 @@
-import { at, resourceTypeOf, textOf } from './resource.ts';
+import { at, lookupOwn, resourceTypeOf, textOf } from './resource.ts';
 
 type Path = readonly string[];
 
@@ -89,8 +89,7 @@ export function clinicalMonthOf(resource: unknown): string {
 
 /** When it happened, as it was written; '' when it does not say. A year alone counts: a later field is about something else. */
 export function clinicalDateOf(resource: unknown): string {
-  const type = resourceTypeOf(resource);
-  const paths = (Object.hasOwn(DATES, type) ? DATES[type] : undefined) ?? OTHERWISE;
+  const paths = lookupOwn(DATES, resourceTypeOf(resource)) ?? OTHERWISE;
   for (const path of paths) {
     const text = textOf(at(resource, ...path));
     if (text !== undefined) return text;

@@ -26,18 +26,15 @@ export {
 } from './fhir/encode-resource.ts';
 export { CONSENT_CATEGORY, consentOf, consentRecord, type GrantFacts } from './fhir/consent.ts';
 export {
-  KEY_INFORMATION_ENTRY_KINDS,
   keyInformationResource,
   toKeyInformationEntry,
   type KeyInformationEntry,
-  type KeyInformationEntryKind,
 } from './fhir/key-information-entry.ts';
 export {
   MESSAGE_LENGTH_MAX,
   messageKeyword,
   messageResource,
   messageTextOf,
-  type MessageInit,
   type MessageParty,
 } from './fhir/communication.ts';
 export type { SummaryEntry, SummaryInit } from './fhir/ips-composition.ts';
@@ -81,13 +78,11 @@ export {
   type RejectDetails,
 } from './import/import-item.ts';
 export { openRecords, type OpenedFile } from './import/open-records.ts';
-export type { OpenRecordsOptions } from './import/parse-file.ts';
 export { convertFhirXml } from './import/fhir/xml-parser.ts';
 export {
   buildImportOverview,
   importFailure,
   ImportOverviewBuilder,
-  type ImportKindSummary,
   type ImportOverview,
   type SkippedImportItem,
 } from './import/overview.ts';
@@ -98,7 +93,7 @@ export {
   subjectPatientId,
   type FilePerson,
 } from './import/file-people.ts';
-export { previewResource, type ResourcePreview } from './import/record-preview.ts';
+export { previewResource } from './import/record-preview.ts';
 export { enteredInErrorCopy, isRetractedBy, retractionIn } from './import/retraction.ts';
 export { REJECT_TEXTS, rejectText, unitName } from './import/reject-messages.ts';
 export { flagsOf } from './vitals/legacy-flags.ts';

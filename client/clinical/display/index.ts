@@ -8,42 +8,21 @@
  * - `renderDisplayLine(display, words)` prints it; `ENGLISH_DISPLAY_MESSAGES` has our words, another language the same keys.
  */
 export { bannerLines, buildPatientBanner, type PatientBannerData } from './summary/patient-banner.ts';
-export {
-  ENGLISH_DISPLAY_MESSAGES,
-  type DisplayMessage,
-  type DisplayMessageKey,
-  type DisplayMessages,
-} from './english.ts';
+export { ENGLISH_DISPLAY_MESSAGES, type DisplayMessages } from './english.ts';
 export { upcomingAppointments, type UpcomingAppointment } from './summary/upcoming-appointments.ts';
 export {
-  absencePhrase,
   buildKeyInformation,
   KEY_INFORMATION_CATEGORIES,
-  KEY_INFORMATION_CODES,
   KEY_INFORMATION_KEYWORDS,
-  KEY_INFORMATION_SECTIONS,
   keyInformationPhrases,
-  type KeyInformationGroup,
   type KeyInformationSectionId,
 } from './summary/key-information.ts';
 export { headPhrase, renderDisplayLine, timePhrase, valuePhrase } from './line.ts';
 export { parseJsonKeepingDecimals } from './datatypes/decimal.ts';
 export { renderPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
 export { displayResource, otherSubjects } from './display-resource.ts';
-export type {
-  DisplayKind,
-  DisplayPart,
-  DisplayStatus,
-  DisplayTime,
-  ResourceDisplay,
-  ResultFlag,
-} from './types.ts';
-export {
-  createRecordContext,
-  isSamePerson,
-  type RecordContext,
-  type RecordContextInit,
-} from './record-context.ts';
+export type { DisplayPart, DisplayStatus, ResourceDisplay, ResultFlag } from './types.ts';
+export { createRecordContext, isSamePerson, type RecordContext } from './record-context.ts';
 export {
   latestValues,
   RECORD_SYSTEM,
@@ -59,7 +38,6 @@ export { READING_TAG } from './measurements/plausibility.ts';
 export { patientSummarySections, type SummarySection } from './summary/patient-summary.ts';
 export {
   emergencyViewLines,
-  keyInformationLines,
   latestValueLines,
   latestValuePhrase,
   patientSummaryLines,

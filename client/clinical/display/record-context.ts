@@ -3,6 +3,7 @@ import {
   isObject,
   objectsOf,
   resourceTypeOf,
+  SUBJECT_MEMBERS,
   textOf,
   type JsonObject,
   type Resource,
@@ -38,7 +39,7 @@ export interface RecordContextInit {
    */
   readonly isOneSource?: boolean;
   /** Who the patient is by her account, as a Patient: then no file of somebody else makes the record hers. */
-  readonly known?: Resource;
+  readonly known?: Resource | undefined;
 }
 
 /** `Type/id` of a reference, whatever stands before and behind it; `urn:uuid:` as it is. */
@@ -54,15 +55,13 @@ const ownKey = (resource: JsonObject): string | undefined => {
   return id === undefined ? undefined : `${resourceTypeOf(resource)}/${id}`;
 };
 
-const SUBJECTS = ['subject', 'patient', 'individual', 'beneficiary', 'for'] as const;
-
 /** Whether two references name the same thing. */
 export const isSameReference = (a: unknown, b: unknown): boolean =>
   keyOf(a) !== undefined && keyOf(a) === keyOf(b);
 
 /** Whom a resource names as its subject. */
 export const resourceSubject = (resource: JsonObject): unknown =>
-  SUBJECTS.map((member) => resource[member]).find(
+  SUBJECT_MEMBERS.map((member) => resource[member]).find(
     (one) => keyOf(one) !== undefined || textOf(at(one, 'display')) !== undefined,
   );
 

@@ -1,5 +1,5 @@
 /** Interprets the status and the modifier extensions of a resource, which can change its meaning. */
-import { isObject, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { firstConceptCode } from './datatypes/codeable-concept.ts';
 import type { DisplayMessageKey } from './english.ts';
 import { keyedPhrase, type Phrase } from './phrase.ts';
@@ -129,13 +129,13 @@ export const hasKnownOwnModifiers = (element: JsonObject): boolean =>
  * Whether every modifier of a resource is one that we read. FHIR R4 (extensibility, conformance rules): who does not
  * know a modifierExtension or the rules that implicitRules names must not act on the resource as if they were not there.
  */
-export function hasOnlyKnownModifiers(resource: Resource | JsonObject, depth = 0): boolean {
+export function hasOnlyKnownModifiers(resource: JsonObject, depth = 0): boolean {
   if (depth > 8) return true;
   if (!hasKnownOwnModifiers(resource)) return false;
   return Object.entries(resource).every(
     ([member, child]) =>
       member === 'contained' ||
       member === 'extension' ||
-      objectsOf(child).every((one) => !isObject(one) || hasOnlyKnownModifiers(one, depth + 1)),
+      objectsOf(child).every((one) => hasOnlyKnownModifiers(one, depth + 1)),
   );
 }

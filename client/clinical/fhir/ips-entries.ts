@@ -44,11 +44,7 @@ export function linkSummaryEntries(
 ): { patient: SummaryEntry; entries: SummaryEntry[] } {
   const { known, unknown, nowMs, freshUrl } = init;
   const urls = new Map(entries.map(({ fullUrl, resource }) => [fullUrl, resource]));
-  const context = createRecordContext([...urls.values()], {
-    nowMs,
-    urls,
-    ...(known === undefined ? {} : { known }),
-  });
+  const context = createRecordContext([...urls.values()], { nowMs, urls, known });
   const resource = context.patient ?? unknown;
   const patient = entries.find((entry) => entry.resource === resource) ?? { fullUrl: freshUrl(), resource };
   const urlOfResource = new Map(entries.map(({ fullUrl, resource: one }) => [one, fullUrl]));

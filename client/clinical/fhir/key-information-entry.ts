@@ -1,4 +1,4 @@
-import { codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { personReference } from './consent.ts';
 
 /** What people write into the key information by hand. */
@@ -164,9 +164,8 @@ export function toKeyInformationEntry(resource: Resource): KeyInformationEntry |
   };
 }
 
-const nameIn = (concept: unknown): string => {
-  const [coding] = objectsOf(objectsOf(concept)[0]?.['coding']);
-  return (
-    textOf(objectsOf(concept)[0]?.['text']) ?? textOf(coding?.['display']) ?? textOf(coding?.['code']) ?? ''
-  );
-};
+const nameIn = (concept: unknown): string =>
+  textOf(at(concept, 'text')) ??
+  textOf(at(concept, 'coding', 'display')) ??
+  textOf(at(concept, 'coding', 'code')) ??
+  '';

@@ -1,7 +1,7 @@
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
-import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
 /** Keywords of one record: one search tag each, and an anchor takes 64 tags a record (consensus/ledger). */
@@ -84,9 +84,8 @@ function translationsOf(primitive: unknown): string[] {
 }
 
 function collectCoding(coding: JsonObject, found: Found): void {
-  const system = textOf(coding['system']);
   const code = textOf(coding['code']);
-  const prefix = system !== undefined && Object.hasOwn(CLINICAL, system) ? CLINICAL[system] : undefined;
+  const prefix = lookupOwn(CLINICAL, textOf(coding['system']) ?? '');
   if (prefix === undefined || code === undefined) return;
   found.codes.add(`${prefix}:${code}`);
   const display = textOf(coding['display']);

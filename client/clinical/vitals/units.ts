@@ -1,4 +1,5 @@
 import { vitalSignOf, type VitalSign } from './vital-sign-codes.ts';
+import { lookupOwn } from '../resource.ts';
 
 /** `value * factor + offset` gives the value in the unit to which it is converted. */
 interface Conversion {
@@ -93,8 +94,7 @@ export const ucumOf = (written: string): string => knownUnit(written) ?? written
  */
 export function convertUnit(value: number, from: string, to: string): number | undefined {
   if (from === to) return value;
-  const row = Object.hasOwn(CONVERSIONS, to) ? CONVERSIONS[to] : undefined;
-  const conversion = row && Object.hasOwn(row, from) ? row[from] : undefined;
+  const conversion = lookupOwn(lookupOwn(CONVERSIONS, to) ?? {}, from);
   if (!conversion) return undefined;
   // Twelve digits: what binary fractions add behind them is not a measurement.
   return Number((value * conversion.factor + (conversion.offset ?? 0)).toPrecision(12));

@@ -64,12 +64,9 @@ const common = {
 
 const text = z.optional(z.string().check(z.minLength(1), z.maxLength(200)));
 
-const single = (sign: VitalSign) =>
-  z.strictObject({
-    ...common,
-    code: once(z.strictObject({ coding: z.tuple([loinc(sign.code)]), text })),
-    valueQuantity: quantity(sign),
-  });
+const conceptOf = (code: string) => once(z.strictObject({ coding: z.tuple([loinc(code)]), text }));
+const measured = (sign: VitalSign) => ({ code: conceptOf(sign.code), valueQuantity: quantity(sign) });
+const single = (sign: VitalSign) => z.strictObject({ ...common, ...measured(sign) });
 const oxygenSaturationSchema = z.strictObject({
   ...common,
   code: z.strictObject({
@@ -79,16 +76,11 @@ const oxygenSaturationSchema = z.strictObject({
   valueQuantity: quantity(OXYGEN_SATURATION),
 });
 
-const component = (sign: VitalSign) =>
-  z.strictObject({
-    code: once(z.strictObject({ coding: z.tuple([loinc(sign.code)]), text })),
-    valueQuantity: quantity(sign),
-  });
 const bloodPressureSchema = z
   .strictObject({
     ...common,
-    code: once(z.strictObject({ coding: z.tuple([loinc(BLOOD_PRESSURE_PANEL.code)]), text })),
-    component: z.tuple([component(SYSTOLIC), component(DIASTOLIC)]),
+    code: conceptOf(BLOOD_PRESSURE_PANEL.code),
+    component: z.tuple([z.strictObject(measured(SYSTOLIC)), z.strictObject(measured(DIASTOLIC))]),
   })
   .check(
     z.refine((o) => o.component[0].valueQuantity.value > o.component[1].valueQuantity.value, {

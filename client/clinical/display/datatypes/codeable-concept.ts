@@ -1,10 +1,9 @@
 import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import { vitalSignOf } from '../../vitals/vital-sign-codes.ts';
+import { LOINC, vitalSignOf } from '../../vitals/vital-sign-codes.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import type { DisplayMessageKey } from '../english.ts';
 
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
-const LOINC = 'http://loinc.org';
 
 /** What people call a code system: a code without a name says nothing until one knows whose it is. */
 const SYSTEMS: readonly (readonly [RegExp, string])[] = [

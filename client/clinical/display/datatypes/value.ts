@@ -1,4 +1,4 @@
-import { isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { isObject, lookupOwn, objectsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
 import { conceptName, nonEmptyText, stripSemanticTag } from './codeable-concept.ts';
 import { decimalOf, decimalText } from './decimal.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
@@ -64,7 +64,7 @@ export function quantityText(quantity: unknown): Phrase {
   }
   const comparator = textOf(quantity['comparator']) ?? '';
   const sign = lookupOwn(COMPARATORS, comparator) ?? '';
-  const code = textOf(quantity['code']) ?? textOf(quantity['unit']) ?? '';
+  const code = unitOf(quantity) ?? '';
   if (PERIODS.has(code) && Number.isInteger(number))
     return [sign, keyedPhrase(`length.${code}` as 'length.d', { count: number })];
   const unit = quantityUnitText(quantity);
@@ -91,9 +91,7 @@ export function ratioText(ratio: JsonObject): Phrase {
   // A titre is read as one number: 1:20480.
   if (isTitre) return [above, ':', String(isObject(denominator) ? decimalOf(denominator['value']) : '')];
   const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
-  const period = isObject(denominator)
-    ? (textOf(denominator['code']) ?? textOf(denominator['unit']) ?? '')
-    : '';
+  const period = isObject(denominator) ? (unitOf(denominator) ?? '') : '';
   if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', keyedPhrase(`per.${period}` as 'per.d')];
   const unit = quantityUnitText(denominator);
   return [above, '/', one && unit !== '' ? unit : below];
@@ -116,6 +114,9 @@ const ofObject =
   (value, language) =>
     isObject(value) ? read(value, language) : '';
 
+const plainPhrase = (value: unknown): string => nonEmptyText(value) ?? '';
+const datePhrase = (value: unknown): Phrase => plainPhrase(value) && { date: plainPhrase(value) };
+
 /** How each data type of a `[x]` element reads. */
 const READERS: Readonly<Record<string, Reader>> = {
   Quantity: quantityText,
@@ -135,9 +136,9 @@ const READERS: Readonly<Record<string, Reader>> = {
   Range: ofObject(rangeText),
   Ratio: ofObject(ratioText),
   Period: fhirPeriodText,
-  DateTime: (value) => (nonEmptyText(value) === undefined ? '' : { date: nonEmptyText(value) ?? '' }),
-  Date: (value) => (nonEmptyText(value) === undefined ? '' : { date: nonEmptyText(value) ?? '' }),
-  Instant: (value) => (nonEmptyText(value) === undefined ? '' : { date: nonEmptyText(value) ?? '' }),
+  DateTime: datePhrase,
+  Date: datePhrase,
+  Instant: datePhrase,
   Time: (value) => nonEmptyText(value)?.replace(/^(\d\d:\d\d):00$/, '$1') ?? '',
   Reference: ofObject(({ display }) => nonEmptyText(display) ?? ''),
   Attachment: ofObject((file) => nonEmptyText(file['title']) ?? nonEmptyText(file['contentType']) ?? ''),
@@ -148,11 +149,11 @@ const READERS: Readonly<Record<string, Reader>> = {
     return count === 0 ? '' : keyedPhrase('readings', { count });
   }),
   Code: conceptName,
-  String: (value) => nonEmptyText(value) ?? '',
-  Markdown: (value) => nonEmptyText(value) ?? '',
-  Uri: (value) => nonEmptyText(value) ?? '',
-  Url: (value) => nonEmptyText(value) ?? '',
-  Canonical: (value) => nonEmptyText(value) ?? '',
+  String: plainPhrase,
+  Markdown: plainPhrase,
+  Uri: plainPhrase,
+  Url: plainPhrase,
+  Canonical: plainPhrase,
 };
 
 /** What an element with a choice of types says, e.g. `value` for any `value[x]`; '' when it is not there. */
@@ -165,12 +166,6 @@ export function choiceText(part: JsonObject, element: string, language: string):
     if (!isEmptyPhrase(text)) return text;
   }
   return '';
-}
-
-/** Why there is no value: the reason in words, or that none was given. */
-export function absentText(part: JsonObject, language: string): Phrase {
-  const reason = conceptName(part['dataAbsentReason'], language);
-  return isEmptyPhrase(reason) ? '' : reason;
 }
 
 /** Notes that people wrote beside a finding. */

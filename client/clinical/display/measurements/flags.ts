@@ -1,4 +1,4 @@
-import { at, codingsOf, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, codingsOf, isObject, objectsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
 import { convertUnit, measuredSignOf, ucumOf } from '../../vitals/units.ts';
 import { LOINC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
@@ -120,8 +120,7 @@ const YEARS: Readonly<Record<string, number>> = {
 };
 function yearsOf(age: unknown): number | undefined {
   const value = decimalOf(at(age, 'value'));
-  const unit = textOf(at(age, 'code')) ?? textOf(at(age, 'unit')) ?? 'a';
-  return value === undefined ? undefined : value * (YEARS[unit] ?? 1);
+  return value === undefined ? undefined : value * (YEARS[unitOf(age) ?? 'a'] ?? 1);
 }
 
 /** `3.5 - 5.0`, `< 14`, `> 60`, when that is all that a range has. */
@@ -139,18 +138,18 @@ function writtenBounds(text: unknown): ReferenceRange {
 
 /** The laboratory's own ranges that are of people like her, in the unit of the value. */
 export function referenceRanges(part: JsonObject, measured: PatientDemographics): ReferenceRange[] {
-  const unitOf = (quantity: unknown): string | undefined => {
-    const unit = textOf(at(quantity, 'code')) ?? textOf(at(quantity, 'unit'));
+  const ucumIn = (quantity: unknown): string | undefined => {
+    const unit = unitOf(quantity);
     return unit === undefined ? undefined : ucumOf(unit);
   };
-  const unit = unitOf(part['valueQuantity']);
+  const unit = ucumIn(part['valueQuantity']);
   return objectsOf(part['referenceRange'])
     .filter((range) => appliesToPatient(range, measured))
     .map((range): ReferenceRange => {
       if (range['low'] === undefined && range['high'] === undefined) return writtenBounds(range['text']);
       const [low, high] = [range['low'], range['high']].map((side) => {
         const value = decimalOf(at(side, 'value'));
-        const own = unitOf(side);
+        const own = ucumIn(side);
         if (value === undefined || own === undefined || unit === undefined || own === unit) return value;
         return convertUnit(value, own, unit);
       });
@@ -164,6 +163,15 @@ export const vitalSignOfPart = (part: JsonObject): VitalSign | undefined =>
   codingsOf(part['code'])
     .flatMap(({ system, code }) => (system === LOINC ? (measuredSignOf(code) ?? []) : []))
     .at(0);
+
+/** The quantity of a part in the unit of its sign; undefined when it has no sign, or no unit that converts. */
+export function vitalSignValue(part: JsonObject): { sign: VitalSign; value: number } | undefined {
+  const sign = vitalSignOfPart(part);
+  const [number, unit] = [decimalOf(at(part, 'valueQuantity', 'value')), unitOf(part['valueQuantity'])];
+  if (sign === undefined || number === undefined || unit === undefined) return undefined;
+  const value = convertUnit(number, ucumOf(unit), sign.ucum);
+  return value === undefined ? undefined : { sign, value };
+}
 
 /**
  * What one value says about being outside the usual: its own interpretation first, then the laboratory's range for
@@ -183,12 +191,8 @@ export function flagsOfPart(part: JsonObject, measured: PatientDemographics): re
     outside(value, comparator, bounds),
   );
   if (first !== undefined) return others.every((flags) => flags[0] === first[0]) ? first : [];
-  const sign = vitalSignOfPart(part);
-  const unit = textOf(quantity['code']) ?? textOf(quantity['unit']);
-  const converted = sign && unit !== undefined ? convertUnit(value, ucumOf(unit), sign.ucum) : undefined;
-  return sign === undefined || converted === undefined
-    ? []
-    : flagsByNormalRange(converted, sign, measured, comparator);
+  const known = vitalSignValue(part);
+  return known === undefined ? [] : flagsByNormalRange(known.value, known.sign, measured, comparator);
 }
 
 /** By our own table: a value in the sign's unit against what is usual at her age. */

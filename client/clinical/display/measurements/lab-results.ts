@@ -1,4 +1,4 @@
-import { codingsOf, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { codingsOf, objectsOf, unitOf, type JsonObject } from '../../resource.ts';
 import { ucumOf } from '../../vitals/units.ts';
 import { LOINC, OBSERVATION_CATEGORY } from '../../vitals/vital-sign-codes.ts';
 import { wordsOf } from '../../search/tokenizer.ts';
@@ -103,7 +103,7 @@ function testOf(
   resource: JsonObject,
   quantity: JsonObject,
 ): Pick<LabResultSeries, 'key' | 'keyword'> {
-  const unit = ucumOf(textOf(quantity['code']) ?? textOf(quantity['unit']) ?? '').replaceAll(/\s/g, '');
+  const unit = ucumOf(unitOf(quantity) ?? '').replaceAll(/\s/g, '');
   const code = loincOf(part);
   // Of a panel without a code for each of its tests all are found by the panel.
   const whole = loincOf(resource);

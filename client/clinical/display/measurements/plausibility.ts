@@ -1,8 +1,6 @@
 import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { vitalSignOfPart } from './flags.ts';
-import { decimalOf } from '../datatypes/decimal.ts';
+import { vitalSignValue } from './flags.ts';
 
 /** System of the tags that a gateway puts on what it seals: `segment`, `day`, and the flags of the readings. */
 export const READING_TAG = 'urn:phr-mesh:reading';
@@ -22,12 +20,7 @@ export const isPlausible = (value: number, { plausible: [low, high] }: VitalSign
 export function isImplausible(observation: JsonObject): boolean {
   if (gatewayQualityFlags(observation).includes('implausible')) return true;
   return [observation, ...objectsOf(observation['component'])].some((part) => {
-    const sign = vitalSignOfPart(part);
-    const quantity = part['valueQuantity'];
-    const value = decimalOf(at(quantity, 'value'));
-    const unit = textOf(at(quantity, 'code')) ?? textOf(at(quantity, 'unit'));
-    if (sign === undefined || value === undefined || unit === undefined) return false;
-    const converted = convertUnit(value, ucumOf(unit), sign.ucum);
-    return converted !== undefined && !isPlausible(converted, sign);
+    const known = vitalSignValue(part);
+    return known !== undefined && !isPlausible(known.value, known.sign);
   });
 }

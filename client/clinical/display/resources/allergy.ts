@@ -47,22 +47,15 @@ export function allergySubstance(allergy: JsonObject, language: string): Phrase 
   return joinPhrases([...new Set(substances)]);
 }
 
-const STATES: Readonly<Record<string, 'resolved' | 'inactive'>> = {
-  resolved: 'resolved',
-  inactive: 'inactive',
-};
+const ENDED = ['resolved', 'inactive'] as const;
 
 export const allergyRule: DisplayRule = (allergy, { language }) => {
   const absence = absenceStatement(allergy);
+  const recorded = asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language));
   if (absence !== undefined)
-    return {
-      kind: 'allergy',
-      standing: 'excluded',
-      statement: absence.text,
-      time: asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language)),
-    };
+    return { kind: 'allergy', standing: 'excluded', statement: absence.text, time: recorded };
   const verification = firstConceptCode(allergy['verificationStatus']).toLowerCase();
-  const state = STATES[firstConceptCode(allergy['clinicalStatus']).toLowerCase()];
+  const state = ENDED.find((one) => one === firstConceptCode(allergy['clinicalStatus']).toLowerCase());
   const isRefuted = verification === 'refuted';
   const substance = allergySubstance(allergy, language);
   const reactions = joinPhrases(allergyReactions(allergy, language), '; ');
@@ -82,6 +75,6 @@ export const allergyRule: DisplayRule = (allergy, { language }) => {
       isRefuted ? keyedPhrase('refuted') : '',
     ],
     value: reactions,
-    time: onset ?? lastTime ?? asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language)),
+    time: onset ?? lastTime ?? recorded,
   };
 };

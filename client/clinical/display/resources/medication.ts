@@ -9,9 +9,15 @@ import {
 } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { dosageText } from '../datatypes/dosage.ts';
-import { statusFields, statusReasonPhrase, type DisplayDraft, type DisplayRule } from './rule.ts';
+import {
+  INTENT_LABELS,
+  reasonPhrases,
+  statusFields,
+  statusReasonPhrase,
+  type DisplayDraft,
+  type DisplayRule,
+} from './rule.ts';
 import { displayTimeAt, isUnknownSystemCode, phrasesAt, referenceText } from '../datatypes/element.ts';
-import type { DisplayMessageKey } from '../english.ts';
 import { decimalOf, decimalText } from '../datatypes/decimal.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { DisplayTime } from '../types.ts';
@@ -48,12 +54,6 @@ export function medicationPhrase(resource: JsonObject, context: RecordContext): 
 /** The end of a period that lies behind the reader: real systems leave such drugs `active` for years. */
 const isOver = (end: string | null | undefined, nowMs: number): boolean =>
   (fhirDateEndMs(end ?? '') ?? Infinity) < nowMs;
-
-const INTENTS: Readonly<Record<string, DisplayMessageKey>> = {
-  proposal: 'proposed',
-  plan: 'planned',
-  option: 'option',
-};
 
 export const isDoNotPerform = (resource: JsonObject): boolean =>
   resource['doNotPerform'] === true ||
@@ -121,7 +121,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
   const draft = drugDraft(request, context, request['dosageInstruction'], start);
   // US Core: what a patient takes by her own choice is a reported "plan".
   const isReported = request['reportedBoolean'] === true || isObject(request['reportedReference']);
-  const intent = isReported ? undefined : INTENTS[firstConceptCode(request['intent'])];
+  const intent = isReported ? undefined : INTENT_LABELS[firstConceptCode(request['intent'])];
   const over = last !== undefined && isOver(last, context.nowMs) && draft.standing === 'current';
   const standing =
     intent !== undefined && draft.standing === 'current' ? 'proposed' : over ? 'ended' : draft.standing;
@@ -144,9 +144,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
       ...(draft.qualifiers ?? []),
       isReported ? keyedPhrase('reported') : '',
       valid === undefined ? '' : keyedPhrase('valid-until', { end: { date: valid } }),
-      ...conceptNames(request['reasonCode'], context.language).map((reason) =>
-        keyedPhrase('because', { reason }),
-      ),
+      ...reasonPhrases(request, context.language),
     ],
   };
 };
@@ -156,12 +154,7 @@ export const medicationStatementRule: DisplayRule = (statement, context) => {
   const draft = drugDraft(statement, context, statement['dosage'], time);
   return {
     ...draft,
-    qualifiers: [
-      ...(draft.qualifiers ?? []),
-      ...conceptNames(statement['reasonCode'], context.language).map((reason) =>
-        keyedPhrase('because', { reason }),
-      ),
-    ],
+    qualifiers: [...(draft.qualifiers ?? []), ...reasonPhrases(statement, context.language)],
   };
 };
 

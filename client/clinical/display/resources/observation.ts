@@ -18,7 +18,7 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.
 import type { DisplayPart, ResultFlag } from '../types.ts';
 import { isEnteredInError, type RecordContext } from '../record-context.ts';
 import { isImplausible } from '../measurements/plausibility.ts';
-import { absentText, choiceText, quantityUnitText, unitText } from '../datatypes/value.ts';
+import { choiceText, quantityUnitText, unitText } from '../datatypes/value.ts';
 
 export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
 
@@ -130,7 +130,7 @@ function resultOf(part: JsonObject, language: string): Phrase {
   const row = rowText(part);
   const value = isEmptyPhrase(row) ? choiceText(part, 'value', language) : row;
   const findings = interpretationFindings(part, language);
-  const absent = absentText(part, language);
+  const absent = conceptName(part['dataAbsentReason'], language);
   const missing = isEmptyPhrase(absent) ? '' : keyedPhrase('no-result', { reason: absent });
   return joinPhrases([isEmptyPhrase(value) ? missing : value, ...findings]);
 }

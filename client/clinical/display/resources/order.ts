@@ -8,6 +8,8 @@ import {
 } from '../datatypes/codeable-concept.ts';
 import {
   endIfExpired,
+  INTENT_LABELS,
+  reasonPhrases,
   statusFields,
   statusReasonPhrase,
   type DisplayDraft,
@@ -24,11 +26,6 @@ import { statusRuleOf } from '../status.ts';
 import { timingText } from '../datatypes/timing.ts';
 import { choiceText } from '../datatypes/value.ts';
 
-const INTENTS: Readonly<Record<string, DisplayMessageKey>> = {
-  proposal: 'proposed',
-  plan: 'planned',
-  option: 'option',
-};
 /** What already says that something shall not be done: "Do not: do not resuscitate" would say the opposite. */
 const NEGATIVE = /^\s*(do not|don['’]t|not |no |dnr\b|dnar\b|dnacpr\b|nicht|kein|ne pas|no )/i;
 
@@ -57,7 +54,7 @@ const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
 export const orderRule: DisplayRule = (order, context) => {
   const { language } = context;
   const status = statusFields(order, true);
-  const intent = INTENTS[firstConceptCode(order['intent'])];
+  const intent = INTENT_LABELS[firstConceptCode(order['intent'])];
   const what = whatOf(order, context);
   const isForbidden = isDoNotPerform(order) && !(typeof what === 'string' && NEGATIVE.test(what));
   const priority = firstConceptCode(order['priority']);
@@ -85,7 +82,7 @@ export const orderRule: DisplayRule = (order, context) => {
         ? ''
         : keyedPhrase(`priority.${priority}` as DisplayMessageKey),
       bodySitePhrase(order['bodySite'], language),
-      ...conceptNames(order['reasonCode'], language).map((reason) => keyedPhrase('because', { reason })),
+      ...reasonPhrases(order, language),
       statusReasonPhrase(order, language),
       order['asNeededBoolean'] === true ? keyedPhrase('as-needed') : '',
     ],
@@ -135,27 +132,31 @@ export const nutritionRule: DisplayRule = (order, context) => {
   };
 };
 
+const LENS_MEMBERS = {
+  SPH: 'sphere',
+  CYL: 'cylinder',
+  AX: 'axis',
+  ADD: 'add',
+  PWR: 'power',
+  BC: 'backCurve',
+  DIA: 'diameter',
+};
+
 /** Spectacles and contact lenses as opticians write them, each eye by its name. */
 export const lensRule: DisplayRule = (prescription, context) => {
   const lenses = objectsOf(prescription['lensSpecification']);
-  const values = (lens: JsonObject): Phrase =>
-    joinPhrases(
-      (
-        [
-          ['SPH', 'sphere'],
-          ['CYL', 'cylinder'],
-          ['AX', 'axis'],
-          ['ADD', 'add'],
-          ['PWR', 'power'],
-          ['BC', 'backCurve'],
-          ['DIA', 'diameter'],
-        ] as const
-      ).map(([name, member]) => (lens[member] === undefined ? '' : `${name} ${decimalText(lens[member])}`)),
+  const values = (lens: JsonObject): Phrase[] =>
+    Object.entries(LENS_MEMBERS).map(([name, member]) =>
+      lens[member] === undefined ? '' : `${name} ${decimalText(lens[member])}`,
     );
   const prisms = (lens: JsonObject): Phrase[] =>
     objectsOf(lens['prism']).map(
       ({ amount, base }) => `prism ${decimalText(amount)} ${firstConceptCode(base)}`,
     );
+  const eyeOf = (lens: JsonObject): Phrase => {
+    const eye = firstConceptCode(lens['eye']);
+    return eye === 'left' || eye === 'right' ? keyedPhrase(eye) : '';
+  };
   const status = statusFields(prescription);
   return {
     kind: 'order',
@@ -163,13 +164,12 @@ export const lensRule: DisplayRule = (prescription, context) => {
     labels: [...status.labels, keyedPhrase('prescribed')],
     statement: joinPhrases(uniquePhrases(phrasesAt(prescription, 'lensSpecification.product', context))),
     parts: lenses.map((lens) => ({
-      name:
-        firstConceptCode(lens['eye']) === 'left'
-          ? keyedPhrase('left')
-          : firstConceptCode(lens['eye']) === 'right'
-            ? keyedPhrase('right')
-            : '',
-      value: joinPhrases([values(lens), ...prisms(lens), ...phrasesAt(lens, 'duration', context)]),
+      name: eyeOf(lens),
+      value: joinPhrases([
+        joinPhrases(values(lens)),
+        ...prisms(lens),
+        ...phrasesAt(lens, 'duration', context),
+      ]),
       flags: [],
     })),
     time: displayTimeAt(prescription, ['dateWritten', 'created'], context.language),
@@ -191,7 +191,7 @@ export const procedureRule: DisplayRule = (procedure, context) => {
       ...conceptNames(procedure['complication'], language).map((one) =>
         keyedPhrase('complication', { complication: one }),
       ),
-      ...conceptNames(procedure['reasonCode'], language).map((reason) => keyedPhrase('because', { reason })),
+      ...reasonPhrases(procedure, language),
     ],
     time: displayTimeAt(procedure, ['performed', 'occurrence'], language),
   };

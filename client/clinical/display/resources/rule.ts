@@ -5,6 +5,7 @@ import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import type { DisplayKind, ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
+import type { DisplayMessageKey } from '../english.ts';
 
 /** The result of one type's rule; `displayResource` adds the parts that all types share. */
 export type DisplayDraft = Partial<Omit<ResourceDisplay, 'type' | 'isSafe' | 'kind' | 'statement'>> & {
@@ -37,3 +38,14 @@ export const statusReasonPhrase = (resource: JsonObject, language: string): Phra
     ...conceptNames(resource['cancelationReason'], language),
     ...objectsOf(resource['statusReasonCodeableConcept']).flatMap((one) => conceptNames(one, language)),
   ]);
+
+/** Why a thing was ordered or done: `for hypertension`. */
+export const reasonPhrases = (resource: JsonObject, language: string): Phrase[] =>
+  conceptNames(resource['reasonCode'], language).map((reason) => keyedPhrase('because', { reason }));
+
+/** Labels for the intents of a request that is not an order yet. */
+export const INTENT_LABELS: Readonly<Record<string, DisplayMessageKey>> = {
+  proposal: 'proposed',
+  plan: 'planned',
+  option: 'option',
+};

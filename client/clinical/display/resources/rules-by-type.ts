@@ -1,12 +1,4 @@
-import {
-  at,
-  isObject,
-  lookupOwn,
-  objectsOf,
-  resourceTypeOf,
-  textOf,
-  type JsonObject,
-} from '../../resource.ts';
+import { at, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { allergyRule } from './allergy.ts';
 import { conceptName, conceptNames, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { conditionRule } from './condition.ts';
@@ -190,7 +182,7 @@ const familyRule: DisplayRule = (history, context) => {
     kind: 'family',
     ...statusFields(history),
     labels: [keyedPhrase('family')],
-    statement: joinPhrases([isEmptyPhrase(relation) ? '' : relation, ...phrasesAt(history, 'name', context)]),
+    statement: joinPhrases([relation, ...phrasesAt(history, 'name', context)]),
     qualifiers: [isDead ? joinPhrases([keyedPhrase('died'), age], ' ') : ''],
     value: joinPhrases(conditions, '; '),
     time: displayTimeAt(history, ['date'], language),
@@ -233,7 +225,5 @@ const RULES: Readonly<Record<string, DisplayRule>> = {
   VisionPrescription: lensRule,
 };
 
-export const displayRuleFor = (resource: JsonObject): DisplayRule => {
-  const type = resourceTypeOf(resource);
-  return (isObject(resource) ? lookupOwn(RULES, type) : undefined) ?? genericRule;
-};
+export const displayRuleFor = (resource: JsonObject): DisplayRule =>
+  lookupOwn(RULES, resourceTypeOf(resource)) ?? genericRule;

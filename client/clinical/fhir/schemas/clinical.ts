@@ -7,6 +7,7 @@ import {
   identifierSchema,
   instantSchema,
   listSchema,
+  optionalList,
   periodSchema,
   quantitySchema,
   rangeSchema,
@@ -36,7 +37,7 @@ const referenceRange = z
     low: z.optional(quantitySchema),
     high: z.optional(quantitySchema),
     type: z.optional(conceptSchema),
-    appliesTo: z.optional(listSchema(conceptSchema)),
+    appliesTo: optionalList(conceptSchema),
     age: z.optional(rangeSchema),
     text: z.optional(textSchema),
   })
@@ -47,8 +48,8 @@ const component = z
     code: conceptSchema,
     ...values,
     dataAbsentReason: z.optional(conceptSchema),
-    interpretation: z.optional(listSchema(conceptSchema)),
-    referenceRange: z.optional(listSchema(referenceRange)),
+    interpretation: optionalList(conceptSchema),
+    referenceRange: optionalList(referenceRange),
   })
   .check(z.refine(hasOneOf('value')));
 
@@ -57,28 +58,28 @@ export const observationSchema = z
   .strictObject({
     resourceType: z.literal('Observation'),
     ...resourceMembers,
-    identifier: z.optional(listSchema(identifierSchema)),
-    partOf: z.optional(listSchema(referenceSchema)),
+    identifier: optionalList(identifierSchema),
+    partOf: optionalList(referenceSchema),
     status: z.enum(['registered', 'preliminary', 'final', 'amended', 'corrected', 'cancelled']),
-    category: z.optional(listSchema(conceptSchema)),
+    category: optionalList(conceptSchema),
     code: conceptSchema,
     subject: referenceSchema,
     encounter: z.optional(referenceSchema),
     effectiveDateTime: z.optional(dateTimeSchema),
     effectivePeriod: z.optional(periodSchema),
     issued: z.optional(instantSchema),
-    performer: z.optional(listSchema(referenceSchema)),
+    performer: optionalList(referenceSchema),
     ...values,
     dataAbsentReason: z.optional(conceptSchema),
-    interpretation: z.optional(listSchema(conceptSchema)),
-    note: z.optional(listSchema(annotationSchema)),
+    interpretation: optionalList(conceptSchema),
+    note: optionalList(annotationSchema),
     bodySite: z.optional(conceptSchema),
     method: z.optional(conceptSchema),
     device: z.optional(referenceSchema),
-    referenceRange: z.optional(listSchema(referenceRange)),
-    hasMember: z.optional(listSchema(referenceSchema)),
-    derivedFrom: z.optional(listSchema(referenceSchema)),
-    component: z.optional(listSchema(component)),
+    referenceRange: optionalList(referenceRange),
+    hasMember: optionalList(referenceSchema),
+    derivedFrom: optionalList(referenceSchema),
+    component: optionalList(component),
   })
   .check(z.refine(hasOneOf('value')))
   .check(z.refine(hasOneOf('effective')))
@@ -91,19 +92,19 @@ export const diagnosticReportSchema = z
   .strictObject({
     resourceType: z.literal('DiagnosticReport'),
     ...resourceMembers,
-    identifier: z.optional(listSchema(identifierSchema)),
+    identifier: optionalList(identifierSchema),
     status: z.enum(['registered', 'partial', 'preliminary', 'final', 'amended', 'corrected', 'cancelled']),
-    category: z.optional(listSchema(conceptSchema)),
+    category: optionalList(conceptSchema),
     code: conceptSchema,
     subject: referenceSchema,
     effectiveDateTime: z.optional(dateTimeSchema),
     effectivePeriod: z.optional(periodSchema),
     issued: z.optional(instantSchema),
-    performer: z.optional(listSchema(referenceSchema)),
-    result: z.optional(listSchema(referenceSchema)),
+    performer: optionalList(referenceSchema),
+    result: optionalList(referenceSchema),
     conclusion: z.optional(textSchema),
-    conclusionCode: z.optional(listSchema(conceptSchema)),
-    presentedForm: z.optional(listSchema(attachmentSchema)),
+    conclusionCode: optionalList(conceptSchema),
+    presentedForm: optionalList(attachmentSchema),
   })
   .check(z.refine(hasOneOf('effective')));
 
@@ -111,12 +112,12 @@ export const diagnosticReportSchema = z
 export const allergyIntoleranceSchema = z.strictObject({
   resourceType: z.literal('AllergyIntolerance'),
   ...resourceMembers,
-  identifier: z.optional(listSchema(identifierSchema)),
+  identifier: optionalList(identifierSchema),
   /** ait-1: present unless entered in error, and we write no errors. */
   clinicalStatus: conceptSchema,
   verificationStatus: z.optional(conceptSchema),
   type: z.optional(z.enum(['allergy', 'intolerance'])),
-  category: z.optional(listSchema(z.enum(['food', 'medication', 'environment', 'biologic']))),
+  category: optionalList(z.enum(['food', 'medication', 'environment', 'biologic'])),
   criticality: z.optional(z.enum(['low', 'high', 'unable-to-assess'])),
   code: conceptSchema,
   patient: referenceSchema,
@@ -125,17 +126,15 @@ export const allergyIntoleranceSchema = z.strictObject({
   recorder: z.optional(referenceSchema),
   asserter: z.optional(referenceSchema),
   lastOccurrence: z.optional(dateTimeSchema),
-  note: z.optional(listSchema(annotationSchema)),
-  reaction: z.optional(
-    listSchema(
-      z.strictObject({
-        substance: z.optional(conceptSchema),
-        manifestation: listSchema(conceptSchema),
-        description: z.optional(textSchema),
-        onset: z.optional(dateTimeSchema),
-        severity: z.optional(z.enum(['mild', 'moderate', 'severe'])),
-      }),
-    ),
+  note: optionalList(annotationSchema),
+  reaction: optionalList(
+    z.strictObject({
+      substance: z.optional(conceptSchema),
+      manifestation: listSchema(conceptSchema),
+      description: z.optional(textSchema),
+      onset: z.optional(dateTimeSchema),
+      severity: z.optional(z.enum(['mild', 'moderate', 'severe'])),
+    }),
   ),
 });
 
@@ -143,20 +142,20 @@ export const allergyIntoleranceSchema = z.strictObject({
 export const conditionSchema = z.strictObject({
   resourceType: z.literal('Condition'),
   ...resourceMembers,
-  identifier: z.optional(listSchema(identifierSchema)),
+  identifier: optionalList(identifierSchema),
   clinicalStatus: conceptSchema,
   verificationStatus: z.optional(conceptSchema),
-  category: z.optional(listSchema(conceptSchema)),
+  category: optionalList(conceptSchema),
   severity: z.optional(conceptSchema),
   code: conceptSchema,
-  bodySite: z.optional(listSchema(conceptSchema)),
+  bodySite: optionalList(conceptSchema),
   subject: referenceSchema,
   onsetDateTime: z.optional(dateTimeSchema),
   abatementDateTime: z.optional(dateTimeSchema),
   recordedDate: z.optional(dateTimeSchema),
   recorder: z.optional(referenceSchema),
   asserter: z.optional(referenceSchema),
-  note: z.optional(listSchema(annotationSchema)),
+  note: optionalList(annotationSchema),
 });
 
 /** http://hl7.org/fhir/R4/medicationstatement.html */
@@ -164,7 +163,7 @@ export const medicationStatementSchema = z
   .strictObject({
     resourceType: z.literal('MedicationStatement'),
     ...resourceMembers,
-    identifier: z.optional(listSchema(identifierSchema)),
+    identifier: optionalList(identifierSchema),
     status: z.enum(['active', 'completed', 'intended', 'stopped', 'on-hold', 'unknown', 'not-taken']),
     medicationCodeableConcept: z.optional(conceptSchema),
     medicationReference: z.optional(referenceSchema),
@@ -173,17 +172,15 @@ export const medicationStatementSchema = z
     effectivePeriod: z.optional(periodSchema),
     dateAsserted: z.optional(dateTimeSchema),
     informationSource: z.optional(referenceSchema),
-    reasonCode: z.optional(listSchema(conceptSchema)),
-    note: z.optional(listSchema(annotationSchema)),
-    dosage: z.optional(
-      listSchema(
-        z.strictObject({
-          text: z.optional(textSchema),
-          patientInstruction: z.optional(textSchema),
-          route: z.optional(conceptSchema),
-          doseAndRate: z.optional(listSchema(z.strictObject({ doseQuantity: quantitySchema }))),
-        }),
-      ),
+    reasonCode: optionalList(conceptSchema),
+    note: optionalList(annotationSchema),
+    dosage: optionalList(
+      z.strictObject({
+        text: z.optional(textSchema),
+        patientInstruction: z.optional(textSchema),
+        route: z.optional(conceptSchema),
+        doseAndRate: optionalList(z.strictObject({ doseQuantity: quantitySchema })),
+      }),
     ),
   })
   .check(z.refine(hasOneOf('effective')))

@@ -8,6 +8,7 @@ import {
   identifierSchema,
   instantSchema,
   listSchema,
+  optionalList,
   periodSchema,
   referenceSchema,
   resourceMembers,
@@ -18,12 +19,12 @@ import {
 const provision = z.strictObject({
   type: z.enum(['deny', 'permit']),
   period: z.optional(periodSchema),
-  actor: z.optional(listSchema(z.strictObject({ role: conceptSchema, reference: referenceSchema }))),
-  action: z.optional(listSchema(conceptSchema)),
-  securityLabel: z.optional(listSchema(codingSchema)),
-  purpose: z.optional(listSchema(codingSchema)),
-  class: z.optional(listSchema(codingSchema)),
-  code: z.optional(listSchema(conceptSchema)),
+  actor: optionalList(z.strictObject({ role: conceptSchema, reference: referenceSchema })),
+  action: optionalList(conceptSchema),
+  securityLabel: optionalList(codingSchema),
+  purpose: optionalList(codingSchema),
+  class: optionalList(codingSchema),
+  code: optionalList(conceptSchema),
   dataPeriod: z.optional(periodSchema),
 });
 
@@ -32,15 +33,15 @@ export const consentSchema = z
   .strictObject({
     resourceType: z.literal('Consent'),
     ...resourceMembers,
-    identifier: z.optional(listSchema(identifierSchema)),
+    identifier: optionalList(identifierSchema),
     status: z.enum(['draft', 'proposed', 'active', 'rejected', 'inactive']),
     scope: conceptSchema,
     category: listSchema(conceptSchema),
     patient: referenceSchema,
     dateTime: dateTimeSchema,
-    performer: z.optional(listSchema(referenceSchema)),
-    organization: z.optional(listSchema(referenceSchema)),
-    policy: z.optional(listSchema(z.strictObject({ authority: z.optional(uriSchema), uri: uriSchema }))),
+    performer: optionalList(referenceSchema),
+    organization: optionalList(referenceSchema),
+    policy: optionalList(z.strictObject({ authority: z.optional(uriSchema), uri: uriSchema })),
     policyRule: z.optional(conceptSchema),
     provision,
   })
@@ -48,26 +49,26 @@ export const consentSchema = z
 
 const agent = z.strictObject({
   type: conceptSchema,
-  role: z.optional(listSchema(conceptSchema)),
+  role: optionalList(conceptSchema),
   who: referenceSchema,
   altId: z.optional(textSchema),
   name: z.optional(textSchema),
   requestor: z.boolean(),
-  policy: z.optional(listSchema(uriSchema)),
+  policy: optionalList(uriSchema),
   network: z.optional(
     z.strictObject({ address: textSchema, type: z.optional(z.enum(['1', '2', '3', '4', '5'])) }),
   ),
-  purposeOfUse: z.optional(listSchema(conceptSchema)),
+  purposeOfUse: optionalList(conceptSchema),
 });
 
 const entity = z.strictObject({
   what: z.optional(referenceSchema),
   type: codingSchema,
   role: z.optional(codingSchema),
-  securityLabel: z.optional(listSchema(codingSchema)),
+  securityLabel: optionalList(codingSchema),
   name: z.optional(textSchema),
   query: z.optional(base64Schema),
-  detail: z.optional(listSchema(z.strictObject({ type: textSchema, valueString: textSchema }))),
+  detail: optionalList(z.strictObject({ type: textSchema, valueString: textSchema })),
 });
 
 /** http://hl7.org/fhir/R4/auditevent.html */
@@ -75,20 +76,20 @@ export const auditEventSchema = z.strictObject({
   resourceType: z.literal('AuditEvent'),
   ...resourceMembers,
   type: codingSchema,
-  subtype: z.optional(listSchema(codingSchema)),
+  subtype: optionalList(codingSchema),
   action: z.optional(z.enum(['C', 'R', 'U', 'D', 'E'])),
   period: z.optional(periodSchema),
   recorded: instantSchema,
   outcome: z.enum(['0', '4', '8', '12']),
   outcomeDesc: z.optional(textSchema),
-  purposeOfEvent: z.optional(listSchema(conceptSchema)),
+  purposeOfEvent: optionalList(conceptSchema),
   agent: listSchema(agent),
   source: z.strictObject({
     site: z.optional(textSchema),
     observer: referenceSchema,
-    type: z.optional(listSchema(codingSchema)),
+    type: optionalList(codingSchema),
   }),
-  entity: z.optional(listSchema(entity)),
+  entity: optionalList(entity),
 });
 
 /** http://hl7.org/fhir/R4/provenance.html */
@@ -98,9 +99,9 @@ export const provenanceSchema = z.strictObject({
   target: listSchema(referenceSchema),
   occurredDateTime: z.optional(dateTimeSchema),
   recorded: instantSchema,
-  policy: z.optional(listSchema(uriSchema)),
+  policy: optionalList(uriSchema),
   activity: z.optional(conceptSchema),
-  reason: z.optional(listSchema(conceptSchema)),
+  reason: optionalList(conceptSchema),
   agent: listSchema(
     z.strictObject({
       type: z.optional(conceptSchema),
@@ -108,24 +109,20 @@ export const provenanceSchema = z.strictObject({
       onBehalfOf: z.optional(referenceSchema),
     }),
   ),
-  entity: z.optional(
-    listSchema(
-      z.strictObject({
-        role: z.enum(['derivation', 'revision', 'quotation', 'source', 'removal']),
-        what: referenceSchema,
-      }),
-    ),
+  entity: optionalList(
+    z.strictObject({
+      role: z.enum(['derivation', 'revision', 'quotation', 'source', 'removal']),
+      what: referenceSchema,
+    }),
   ),
-  signature: z.optional(
-    listSchema(
-      z.strictObject({
-        type: listSchema(codingSchema),
-        when: instantSchema,
-        who: referenceSchema,
-        targetFormat: z.optional(codeSchema),
-        sigFormat: z.optional(codeSchema),
-        data: z.optional(base64Schema),
-      }),
-    ),
+  signature: optionalList(
+    z.strictObject({
+      type: listSchema(codingSchema),
+      when: instantSchema,
+      who: referenceSchema,
+      targetFormat: z.optional(codeSchema),
+      sigFormat: z.optional(codeSchema),
+      data: z.optional(base64Schema),
+    }),
   ),
 });

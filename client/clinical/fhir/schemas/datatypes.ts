@@ -21,6 +21,8 @@ export const decimalSchema = z.number();
 export const listSchema = <T extends z.ZodMiniType>(schema: T) =>
   z.array(schema).check(z.minLength(1), z.maxLength(LIST_MAX));
 
+export const optionalList = <T extends z.ZodMiniType>(schema: T) => z.optional(listSchema(schema));
+
 export const codingSchema = z.strictObject({
   system: z.optional(uriSchema),
   version: z.optional(textSchema),
@@ -31,7 +33,7 @@ export const codingSchema = z.strictObject({
 
 /** A concept says something: a coding or a text. */
 export const conceptSchema = z
-  .strictObject({ coding: z.optional(listSchema(codingSchema)), text: z.optional(textSchema) })
+  .strictObject({ coding: optionalList(codingSchema), text: z.optional(textSchema) })
   .check(z.refine((concept) => concept.coding !== undefined || concept.text !== undefined));
 
 export const periodSchema = z
@@ -105,9 +107,9 @@ export const humanNameSchema = z.strictObject({
   use: z.optional(z.enum(['usual', 'official', 'temp', 'nickname', 'anonymous', 'old', 'maiden'])),
   text: z.optional(textSchema),
   family: z.optional(textSchema),
-  given: z.optional(listSchema(textSchema)),
-  prefix: z.optional(listSchema(textSchema)),
-  suffix: z.optional(listSchema(textSchema)),
+  given: optionalList(textSchema),
+  prefix: optionalList(textSchema),
+  suffix: optionalList(textSchema),
 });
 
 export const contactPointSchema = z.strictObject({
@@ -119,7 +121,7 @@ export const contactPointSchema = z.strictObject({
 export const addressSchema = z.strictObject({
   use: z.optional(z.enum(['home', 'work', 'temp', 'old', 'billing'])),
   text: z.optional(textSchema),
-  line: z.optional(listSchema(textSchema)),
+  line: optionalList(textSchema),
   city: z.optional(textSchema),
   state: z.optional(textSchema),
   postalCode: z.optional(textSchema),
@@ -156,9 +158,9 @@ export const narrativeSchema = z.strictObject({
 });
 
 export const metaSchema = z.strictObject({
-  profile: z.optional(listSchema(uriSchema)),
-  security: z.optional(listSchema(codingSchema)),
-  tag: z.optional(listSchema(codingSchema)),
+  profile: optionalList(uriSchema),
+  security: optionalList(codingSchema),
+  tag: optionalList(codingSchema),
   lastUpdated: z.optional(instantSchema),
 });
 

@@ -9,7 +9,7 @@ import {
   dateTimeSchema,
   humanNameSchema,
   identifierSchema,
-  listSchema,
+  optionalList,
   periodSchema,
   referenceSchema,
   resourceMembers,
@@ -24,19 +24,19 @@ const communication = z.strictObject({ language: conceptSchema, preferred: z.opt
 export const patientSchema = z.strictObject({
   resourceType: z.literal('Patient'),
   ...resourceMembers,
-  identifier: z.optional(listSchema(identifierSchema)),
+  identifier: optionalList(identifierSchema),
   active: z.optional(z.boolean()),
-  name: z.optional(listSchema(humanNameSchema)),
-  telecom: z.optional(listSchema(contactPointSchema)),
+  name: optionalList(humanNameSchema),
+  telecom: optionalList(contactPointSchema),
   gender: z.optional(genderSchema),
   birthDate: z.optional(dateSchema),
   deceasedBoolean: z.optional(z.boolean()),
   deceasedDateTime: z.optional(dateTimeSchema),
-  address: z.optional(listSchema(addressSchema)),
+  address: optionalList(addressSchema),
   maritalStatus: z.optional(conceptSchema),
-  photo: z.optional(listSchema(attachmentSchema)),
-  communication: z.optional(listSchema(communication)),
-  generalPractitioner: z.optional(listSchema(referenceSchema)),
+  photo: optionalList(attachmentSchema),
+  communication: optionalList(communication),
+  generalPractitioner: optionalList(referenceSchema),
   managingOrganization: z.optional(referenceSchema),
 });
 
@@ -44,24 +44,22 @@ export const patientSchema = z.strictObject({
 export const practitionerSchema = z.strictObject({
   resourceType: z.literal('Practitioner'),
   ...resourceMembers,
-  identifier: z.optional(listSchema(identifierSchema)),
+  identifier: optionalList(identifierSchema),
   active: z.optional(z.boolean()),
-  name: z.optional(listSchema(humanNameSchema)),
-  telecom: z.optional(listSchema(contactPointSchema)),
-  address: z.optional(listSchema(addressSchema)),
+  name: optionalList(humanNameSchema),
+  telecom: optionalList(contactPointSchema),
+  address: optionalList(addressSchema),
   gender: z.optional(genderSchema),
   birthDate: z.optional(dateSchema),
-  qualification: z.optional(
-    listSchema(
-      z.strictObject({
-        identifier: z.optional(listSchema(identifierSchema)),
-        code: conceptSchema,
-        period: z.optional(periodSchema),
-        issuer: z.optional(referenceSchema),
-      }),
-    ),
+  qualification: optionalList(
+    z.strictObject({
+      identifier: optionalList(identifierSchema),
+      code: conceptSchema,
+      period: z.optional(periodSchema),
+      issuer: z.optional(referenceSchema),
+    }),
   ),
-  communication: z.optional(listSchema(conceptSchema)),
+  communication: optionalList(conceptSchema),
 });
 
 /** http://hl7.org/fhir/R4/organization.html; org-1 wants an identifier or a name. */
@@ -69,13 +67,13 @@ export const organizationSchema = z
   .strictObject({
     resourceType: z.literal('Organization'),
     ...resourceMembers,
-    identifier: z.optional(listSchema(identifierSchema)),
+    identifier: optionalList(identifierSchema),
     active: z.optional(z.boolean()),
-    type: z.optional(listSchema(conceptSchema)),
+    type: optionalList(conceptSchema),
     name: z.optional(textSchema),
-    alias: z.optional(listSchema(textSchema)),
-    telecom: z.optional(listSchema(contactPointSchema)),
-    address: z.optional(listSchema(addressSchema)),
+    alias: optionalList(textSchema),
+    telecom: optionalList(contactPointSchema),
+    address: optionalList(addressSchema),
     partOf: z.optional(referenceSchema),
   })
   .check(z.refine(({ identifier, name }) => identifier !== undefined || name !== undefined));
@@ -84,33 +82,31 @@ export const organizationSchema = z
 export const deviceSchema = z.strictObject({
   resourceType: z.literal('Device'),
   ...resourceMembers,
-  identifier: z.optional(listSchema(identifierSchema)),
+  identifier: optionalList(identifierSchema),
   status: z.optional(z.enum(['active', 'inactive', 'entered-in-error', 'unknown'])),
   manufacturer: z.optional(textSchema),
   manufactureDate: z.optional(dateTimeSchema),
   expirationDate: z.optional(dateTimeSchema),
   lotNumber: z.optional(textSchema),
   serialNumber: z.optional(textSchema),
-  deviceName: z.optional(
-    listSchema(
-      z.strictObject({
-        name: textSchema,
-        type: z.enum([
-          'udi-label-name',
-          'user-friendly-name',
-          'patient-reported-name',
-          'manufacturer-name',
-          'model-name',
-          'other',
-        ]),
-      }),
-    ),
+  deviceName: optionalList(
+    z.strictObject({
+      name: textSchema,
+      type: z.enum([
+        'udi-label-name',
+        'user-friendly-name',
+        'patient-reported-name',
+        'manufacturer-name',
+        'model-name',
+        'other',
+      ]),
+    }),
   ),
   modelNumber: z.optional(textSchema),
   partNumber: z.optional(textSchema),
   type: z.optional(conceptSchema),
-  version: z.optional(listSchema(z.strictObject({ type: z.optional(conceptSchema), value: codeSchema }))),
+  version: optionalList(z.strictObject({ type: z.optional(conceptSchema), value: codeSchema })),
   patient: z.optional(referenceSchema),
   owner: z.optional(referenceSchema),
-  note: z.optional(listSchema(z.strictObject({ text: textSchema }))),
+  note: optionalList(z.strictObject({ text: textSchema })),
 });
