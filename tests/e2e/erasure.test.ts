@@ -174,7 +174,10 @@ describe('erasure over four nodes', () => {
     const ofGrant = must(grant).shares.flatMap(({ boxes: held }) => held);
     const ofDeposit = [deposit.sealed, ...deposit.shares.flatMap(({ boxes: held }) => held)];
     const boxes = [...ofDeposit, ...ofGrant].map((box) => digestOf(box));
-    for (const digest of boxes) expect(holdersOf(digest).length).toBeGreaterThan(1);
+    await pollUntilDefined(
+      () => boxes.every((digest) => holdersOf(digest).length > 1) || undefined,
+      'shares copied',
+    );
     await patient.emergencies.renew({ patient: id });
     await patient.submit('grant.revoke', { grant: must(grant).id });
     await pollUntilDefined(

@@ -176,8 +176,7 @@ export class Care {
     const assignment = await this.assignment(patient, doctor, options);
     if (assignment?.status !== 'proposed' && assignment?.status !== 'active')
       throw new ClientError('not-found', { what: 'assignment' });
-    if (writeName && (await this.#keyrings.person(patient, options)).profile !== null)
-      await this.#writeName(options);
+    if (writeName) await this.#writeName(options);
     await this.#keyrings.loadToSeal(patient, options);
     this.#keyrings.ensureSeeds(patient, CATEGORIES);
     if (assignment.status === 'proposed')
