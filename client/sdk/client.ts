@@ -5,7 +5,7 @@ import { Account } from './account/account.ts';
 import { unlockAccount } from './account/unlock.ts';
 import { withFormerKeys } from './key-rotation/former-roots.ts';
 import type { AccountAccess } from './key-rotation/key-replacement.ts';
-import { certifiedHeadSchema, ClientError, statusSchema, type NodeStatus } from '#node/api';
+import { ClientError, statusSchema, type NodeStatus } from '#node/api';
 import type { StoredBlock } from './transport/block-client.ts';
 import { Connection, type ConnectionInit } from './connection.ts';
 import type { CallOptions } from './transport/call-options.ts';
@@ -178,8 +178,7 @@ export function createClient(init: ConnectionInit): PhrClient {
       return connection.evidence.files;
     },
     status: async (options = {}) => {
-      const ask = (path: string): Promise<NodeStatus> =>
-        api.json({ method: 'GET', path }, statusSchema, options, 'no-session');
+      const ask = (path: string): Promise<NodeStatus> => api.get(path, statusSchema, options, 'no-session');
       const status = await ask('/status/details').catch((error: unknown) => {
         // Release 0.1.0 has no details.
         if (error instanceof ClientError && error.api?.code === 'not-found') return ask('/status');
@@ -188,11 +187,7 @@ export function createClient(init: ConnectionInit): PhrClient {
       if (status.fork) await state.acceptFork(fromBase64Url(status.fork.evidence), init.genesis);
       return status;
     },
-    head: async (options = {}) => {
-      const request = { method: 'GET', path: '/head' } as const;
-      const answer = await api.json(request, certifiedHeadSchema, options, 'no-session');
-      return await state.acceptHead(fromBase64Url(answer.header), fromBase64Url(answer.certificate), options);
-    },
+    head: (options = {}) => state.fetchHead(options),
     signIn: (options) => session.signIn(options),
     signOut: (options) => session.signOut(options),
     read: (keys, options) => state.read(keys, options),
@@ -213,7 +208,7 @@ export function createClient(init: ConnectionInit): PhrClient {
     erasure: bindMethods(
       new Erasure(connection, (patient, options) => upkeep.afterErasure(patient, options)),
     ),
-    files: bindMethods(new Files(connection, { keyrings, records, sharing })),
+    files: bindMethods(new Files({ connection, keyrings, records, sharing })),
     guardians: bindMethods(new Guardians(connection, keyrings)),
     identities: bindMethods(new Identities(connection)),
     mail: bindMethods(new EmailSubscriptions(connection)),
@@ -230,7 +225,7 @@ export function createClient(init: ConnectionInit): PhrClient {
 function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): AccountAccess {
   const { keptKeyrings: _, ...shared } = init;
   const { baseUrl, backend, genesis: genesisBytes, members, fetch } = init;
-  const node = { baseUrl, backend, genesisBytes, members, chainId, vault, ...(fetch && { fetch }) };
+  const node = { baseUrl, backend, genesisBytes, members, chainId, vault, fetch };
   return {
     clientOf: (keys) => createClient({ ...shared, vault, keys }),
     withFormerKeys: (keys, options) => withFormerKeys(node, keys, options),

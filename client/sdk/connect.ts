@@ -38,15 +38,9 @@ export type ConnectInit = KeysOrUnlock &
  */
 export async function connect(init: ConnectInit, options: CallOptions = {}): Promise<PhrClient> {
   const { node: baseUrl, backend = nobleBackend, genesis, vault = emptyVault(), members } = init;
-  const fetchFunction: typeof fetch = init.fetch ?? ((input, request) => globalThis.fetch(input, request));
-  const api = new NodeHttpClient(baseUrl, fetchFunction);
-  const { node: nodeId } = await api.json(
-    { method: 'GET', path: '/status' },
-    statusSchema,
-    options,
-    'no-session',
-  );
-  const shared = { baseUrl, backend, fetch: fetchFunction, vault, members, isNodeIdClaimed: true };
+  const api = new NodeHttpClient(baseUrl, init.fetch);
+  const { node: nodeId } = await api.get('/status', statusSchema, options, 'no-session');
+  const shared = { baseUrl, backend, fetch: init.fetch, vault, members, isNodeIdClaimed: true };
   const accountNode = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
   const opened = init.keys ?? (await unlockAccount(accountNode, init.unlock, options));
   const keys = await withFormerKeys(accountNode, opened, options);

@@ -90,12 +90,7 @@ export class Connection {
     this.reportStore = init.reportStore;
     this.writeName = init.writeName ?? false;
     this.#keys = init.keys;
-    // Wrapped, because a browser's fetch refuses to be called as a method of something else.
-    const given = init.fetch;
-    this.api = new NodeHttpClient(
-      init.baseUrl,
-      given ?? ((input, options) => globalThis.fetch(input, options)),
-    );
+    this.api = new NodeHttpClient(init.baseUrl, init.fetch);
     this.session = new Session(this);
     this.api.onUnauthorized = (options) => this.session.renew(options);
     this.evidence = new ClientEvidenceStore();

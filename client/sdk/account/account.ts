@@ -121,7 +121,7 @@ export class Account {
 
   async wraps(options: CallOptions = {}): Promise<CredentialInfo[]> {
     const { api } = this.#connection;
-    const { wraps } = await api.json({ method: 'GET', path: '/wraps' }, wrapsSchema, options);
+    const { wraps } = await api.get('/wraps', wrapsSchema, options);
     return wraps.map((wrap) => {
       const label = this.#openLabel(wrap.lookup, wrap.label);
       return { ...wrap, label: label ?? '', isStale: label === undefined };
@@ -139,8 +139,11 @@ export class Account {
    */
   async lastView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
     const secrets = this.#viewSecrets(name);
-    const request = { method: 'GET', path: `/views/${toHex(secrets.lookup)}` } as const;
-    const { box } = await this.#connection.api.json(request, keptViewSchema, options);
+    const { box } = await this.#connection.api.get(
+      `/views/${toHex(secrets.lookup)}`,
+      keptViewSchema,
+      options,
+    );
     try {
       return box === null ? undefined : openAccountBox(secrets, fromBase64Url(box), VIEW_BYTES_MAX);
     } catch {
@@ -165,7 +168,7 @@ export class Account {
 
   async sessions(options: CallOptions = {}): Promise<SessionInfo[]> {
     const { api } = this.#connection;
-    return (await api.json({ method: 'GET', path: '/sessions' }, sessionsSchema, options)).sessions;
+    return (await api.get('/sessions', sessionsSchema, options)).sessions;
   }
 
   async endSession(id: string, options: CallOptions = {}): Promise<void> {

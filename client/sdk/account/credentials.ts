@@ -82,8 +82,12 @@ export async function changeCredential(
   change: CredentialChange,
   options: CallOptions,
 ): Promise<void> {
-  const request = { method: 'POST', path: '/session/challenge', json: { person: toHex(keys.id) } } as const;
-  const { challenge } = await api.json(request, challengeSchema, options);
+  const { challenge } = await api.post(
+    '/session/challenge',
+    { person: toHex(keys.id) },
+    challengeSchema,
+    options,
+  );
   const signer = { chainId, nodeId: fromHex(nodeId), person: keys.id };
   const digest = credentialChangeDigest(signer, fromBase64Url(challenge), change);
   const signature = toBase64Url(signTagged(backend, DOMAIN.credential, digest, keys.sign.secretKey));

@@ -17,7 +17,7 @@ export class EmailSubscriptions {
   }
 
   async find(options: CallOptions = {}): Promise<MailPreferences> {
-    return await this.#connection.api.json({ method: 'GET', path: '/mail' }, mailSchema, options);
+    return await this.#connection.api.get('/mail', mailSchema, options);
   }
 
   /** Gives whether that counts at once; else a code was mailed to the address, for `confirm`. */
@@ -43,7 +43,6 @@ export class EmailSubscriptions {
   }
 
   async #ask(path: string, json: unknown, options: CallOptions): Promise<boolean> {
-    const request = { method: 'POST', path, json } as const;
-    return (await this.#connection.api.json(request, mailAskedSchema, options)).isConfirmed;
+    return (await this.#connection.api.post(path, json, mailAskedSchema, options)).isConfirmed;
   }
 }

@@ -46,10 +46,15 @@ export async function hardenPassphrase(
 ): Promise<HardenedSecrets> {
   const item = blindSecrets(backend, secrets);
   const json = { blinded: toHex(item.blinded), isNew };
-  const request = { method: 'POST', path: '/unlock/evaluations', json } as const;
   let answer;
   try {
-    answer = await api.json(request, hardeningSchema, options, isNew ? undefined : 'no-session');
+    answer = await api.post(
+      '/unlock/evaluations',
+      json,
+      hardeningSchema,
+      options,
+      isNew ? undefined : 'no-session',
+    );
   } catch (error) {
     // A node of the first release.
     throw error instanceof ClientError && error.api?.code === 'not-found' ? noOtherInstitution() : error;

@@ -37,7 +37,7 @@ export interface AccountNode
   extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members' | 'isNodeIdClaimed'> {
   readonly baseUrl: string;
   readonly backend: Backend;
-  readonly fetch?: typeof fetch;
+  readonly fetch?: typeof fetch | undefined;
   /** Canonical genesis bytes, if the caller has them: else the node gives those of this chain. */
   readonly genesisBytes?: Uint8Array;
 }
@@ -74,10 +74,7 @@ export async function unlockAccount(
   options: CallOptions = {},
 ): Promise<PersonKeys> {
   const secrets = await deriveAccountSecrets(node, unlock);
-  const api = new NodeHttpClient(
-    node.baseUrl,
-    node.fetch ?? ((input, init) => globalThis.fetch(input, init)),
-  );
+  const api = new NodeHttpClient(node.baseUrl, node.fetch);
   try {
     const isTyped = unlock.kind === 'passphrase';
     const opened = isTyped
@@ -112,8 +109,13 @@ async function fetchWrappedRoot(
   { lookup }: AccountSecrets,
   options: CallOptions,
 ): Promise<{ box: Uint8Array; isFormer: boolean }> {
-  const request = { method: 'POST', path: '/unlock', json: { lookup: toHex(lookup) } } as const;
-  const { box, isFormer = false } = await api.json(request, unlockedSchema, options, 'no-session');
+  const { box, isFormer = false } = await api.post(
+    '/unlock',
+    { lookup: toHex(lookup) },
+    unlockedSchema,
+    options,
+    'no-session',
+  );
   return { box: fromBase64Url(box), isFormer };
 }
 
@@ -160,8 +162,7 @@ async function connectionTo(
   const { baseUrl, backend, chainId, nodeId, fetch, vault, members, isNodeIdClaimed } = node;
   let genesis = node.genesisBytes;
   if (genesis === undefined) {
-    const request = { method: 'GET', path: '/genesis' } as const;
-    genesis = fromBase64Url((await api.json(request, genesisSchema, options, 'no-session')).genesis);
+    genesis = fromBase64Url((await api.get('/genesis', genesisSchema, options, 'no-session')).genesis);
   }
   const connection = new Connection({
     baseUrl,
@@ -186,9 +187,14 @@ async function resolveRecoveredKeys(
   keys: PersonKeys,
   options: CallOptions,
 ): Promise<PersonKeys> {
-  const request = { method: 'POST', path: '/unlock/recovered', json: { keys: toHex(keys.id) } } as const;
   try {
-    const { person } = await api.json(request, recoveredSchema, options, 'no-session');
+    const { person } = await api.post(
+      '/unlock/recovered',
+      { keys: toHex(keys.id) },
+      recoveredSchema,
+      options,
+      'no-session',
+    );
     return person === null ? keys : keysUnderId(keys, fromHex(person));
   } catch (error) {
     // A node of an earlier release.

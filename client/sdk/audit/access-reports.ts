@@ -7,6 +7,7 @@ import { isTransientError } from '../transport/retry.ts';
 import { SEARCH_WINDOW_MS, type Hit } from '../search/search.ts';
 import { ReportQueue } from './report-queue.ts';
 import { ReportSender, type AccessReport } from './report-sender.ts';
+import { chunks, uniqueIds } from '../collections.ts';
 
 /** As much of a hit as an audit line names. */
 export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;
@@ -129,13 +130,8 @@ export function buildAccessReports(
   ids: readonly Uint8Array[],
   action: ReportAction,
 ): AccessReport[] {
-  const distinct = [...new Map(ids.map((id) => [toHex(id), id])).values()];
-  const count = Math.max(1, Math.ceil(distinct.length / REPORT_RECORDS_MAX));
-  return Array.from({ length: count }, (_, i) => ({
-    patient,
-    records: distinct.slice(i * REPORT_RECORDS_MAX, (i + 1) * REPORT_RECORDS_MAX),
-    action,
-  }));
+  const parts = ids.length === 0 ? [[]] : chunks(uniqueIds(ids), REPORT_RECORDS_MAX);
+  return parts.map((records) => ({ patient, records, action }));
 }
 
 function reportsOf(records: readonly ReportedRecord[], action: ReportAction): AccessReport[] {

@@ -101,8 +101,7 @@ export class Audit {
    * word and not proven; other nodes have lists of their own.
    */
   async refusals(options: CallOptions = {}): Promise<NodeRefusal[]> {
-    const request = { method: 'GET', path: '/refusals' } as const;
-    return (await this.#connection.api.json(request, refusalsSchema, options)).refusals;
+    return (await this.#connection.api.get('/refusals', refusalsSchema, options)).refusals;
   }
 
   /**

@@ -25,6 +25,8 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { AccessReport, ReportSender } from './report-sender.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
+import { uniqueIds } from '../collections.ts';
 
 /** Storage that outlives the process or the tab. Names are lower-case hex, and entries are sealed. */
 export interface ReportStore {
@@ -44,7 +46,7 @@ const REPORT_BYTES_MAX = 4096;
 export class ReportQueue {
   readonly #connection: Connection;
   readonly #sender: ReportSender;
-  #flushed: Promise<unknown> = Promise.resolve();
+  readonly #flushes = new SerialQueue();
 
   constructor(connection: Connection, sender: ReportSender) {
     this.#connection = connection;
@@ -63,7 +65,7 @@ export class ReportQueue {
     const { known: _, ...options } = asked;
     const { clock, keys, reportStore, state } = this.#connection;
     if (reportStore === undefined || !(await this.takesLateReports(options))) return false;
-    const patients = [...new Map(reports.map(({ patient }) => [toHex(patient), patient])).values()];
+    const patients = uniqueIds(reports.map(({ patient }) => patient));
     const { get, header } = await state.read(patients.flatMap(inChargeKeys), options);
     const namers = patients.flatMap((patient) => readCovers(get, patient).map(({ by }) => by));
     const people = await state.read([keys.id, ...patients, ...namers].map(stateKeys.person), options);
@@ -105,9 +107,7 @@ export class ReportQueue {
    */
   flush(options: CallOptions): Promise<void> {
     // Two at once would send each line twice.
-    const mine = this.#flushed.then(() => this.#flush(options));
-    this.#flushed = mine.catch(() => undefined);
-    return mine;
+    return this.#flushes.run(() => this.#flush(options));
   }
 
   async #flush(options: CallOptions): Promise<void> {

@@ -19,6 +19,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readKeyringRecipients } from '../keyring/recipients.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { uniqueBy } from '../collections.ts';
 
 /** The argument of `care.enrolDevice`: the device's answer, and what it may write. */
 export interface EnrolDeviceInit extends DeviceAnswer {
@@ -73,7 +74,7 @@ export class Care {
       options,
     );
     // Asked again after an end: only the newest of a pair can be open.
-    const newest = [...new Map(asked.map((one) => [pairOf(one), one])).values()];
+    const newest = uniqueBy(asked, pairOf);
     const assignments = await readEntriesById(
       this.#connection,
       newest,

@@ -1,27 +1,13 @@
-import {
-  decode,
-  DOMAIN,
-  encode,
-  equalBytes,
-  expectList,
-  expectMap,
-  hash,
-  openBox,
-  sealBox,
-  type CID,
-} from '#crypto';
+import { decode, encode, equalBytes, expectList, expectMap, type CID } from '#crypto';
 import { readFormerKeys, readPerson, stateKeys, type Guardianship, type Person } from '#consensus/ledger';
-import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { Profiles } from '../people/profile.ts';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { messageContext, openFrom, sealTo } from '../sharing/sealed-note.ts';
 
 const NAME_LENGTH_MAX = 200;
 const BLOCK_BYTES_MAX = 8 * 1024;
-
-const contextOf = ({ chainId }: Connection, from: Uint8Array, to: Uint8Array): Uint8Array =>
-  hash(DOMAIN.message, chainId, from, to);
 
 /**
  * Tells patient and guardian who the other is, sealed in the block that a proposal links: the names of patients are known to
@@ -43,18 +29,13 @@ export async function storeGuardianshipNames(
   const boxFor = async (to: Person, other: Person) => {
     const name = await nameOf(profiles, other, options);
     if (name === '') return [];
-    const box = sealBox(backend, {
-      sender: { id: keys.id, secretKey: keys.sign.secretKey },
-      recipientSeal: to.keys.seal,
-      context: contextOf(connection, keys.id, to.id),
-      plaintext: encode({ name, salt: backend.random(16) }),
-    });
+    const plaintext = encode({ name, salt: backend.random(16) });
+    const box = sealTo(connection, to.keys, messageContext(connection, keys.id, to.id), plaintext);
     return [{ to: to.id, box }];
   };
   const boxes = [...(await boxFor(patient, guardian)), ...(await boxFor(guardian, patient))];
   if (boxes.length === 0) return null;
-  const [link] = await blocks.put([{ codec: 'raw', bytes: encode({ version: 1, boxes }) }], options);
-  return link ?? null;
+  return await blocks.putRaw(encode({ version: 1, boxes }), options);
 }
 
 async function nameOf(profiles: Profiles, person: Person, options: CallOptions): Promise<string> {
@@ -75,7 +56,7 @@ export async function openGuardianshipName(
   options: CallOptions,
 ): Promise<string> {
   if (reason === null) return '';
-  const { backend, blocks, keys, state } = connection;
+  const { blocks, keys, state } = connection;
   const block = await blocks.get(reason, options);
   const { get } = await state.read([stateKeys.person(createdBy), stateKeys.keyHistory(createdBy)], options);
   const holders = [readPerson(get, createdBy)?.keys ?? [], readFormerKeys(get, createdBy)].flat();
@@ -85,10 +66,8 @@ export async function openGuardianshipName(
     const entries = expectList(boxes, 1, 2, 'boxes').map((value) => expectMap(value, ['to', 'box'], 'box'));
     const mine = entries.find(({ to }) => to instanceof Uint8Array && equalBytes(to, keys.id))?.box;
     if (!(mine instanceof Uint8Array)) return '';
-    const context = contextOf(connection, createdBy, keys.id);
-    const plaintext = tryEachKey(signKeys, (senderPublicKey) =>
-      openBox(backend, { senderPublicKey, senderId: createdBy, recipient: keys.seal, context, box: mine }),
-    );
+    const context = messageContext(connection, createdBy, keys.id);
+    const plaintext = openFrom(connection, { id: createdBy, signKeys }, context, mine);
     const { name } = expectMap(decode(plaintext, BLOCK_BYTES_MAX), ['name', 'salt'], 'name');
     return typeof name === 'string' ? name.slice(0, NAME_LENGTH_MAX) : '';
   } catch {

@@ -118,8 +118,7 @@ export class Consortium {
 
   /** What was backed up of this client's node: its operator's word, for administrators of its institution. */
   async backups(options: CallOptions = {}): Promise<NodeBackup[]> {
-    const request = { method: 'GET', path: '/backups' } as const;
-    return (await this.#connection.api.json(request, backupsSchema, options)).backups;
+    return (await this.#connection.api.get('/backups', backupsSchema, options)).backups;
   }
 
   /** What an institution declared last; undefined while it said nothing. */

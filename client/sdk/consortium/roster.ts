@@ -1,4 +1,4 @@
-import { equalBytes, fromBase64Url, fromHex, type PublicKeys } from '#crypto';
+import { equalBytes, fromHex, type PublicKeys } from '#crypto';
 import {
   CONSORTIUM,
   epochAt,
@@ -14,6 +14,7 @@ import {
 import { ClientError, institutionsSchema, rosterKeys } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { decodeStateEvidence } from '../ledger/proven-state.ts';
 
 /** An institution that belongs, is to belong or did, proven. */
 export interface RosterEntry {
@@ -37,10 +38,9 @@ export async function readRoster(
   { api, genesis, state }: Connection,
   options: CallOptions,
 ): Promise<RosterEntry[]> {
-  const request = { method: 'GET', path: '/institutions' } as const;
   let answer;
   try {
-    answer = await api.json(request, institutionsSchema, options, 'no-session');
+    answer = await api.get('/institutions', institutionsSchema, options, 'no-session');
   } catch (error) {
     // Before block 1 there is nothing to prove, and the members are those of the genesis.
     const code = error instanceof ClientError ? error.api?.code : undefined;
@@ -49,15 +49,8 @@ export async function readRoster(
   }
   const institutions = answer.institutions.map((id) => fromHex(id));
   const admissions = answer.admissions.map((id) => fromHex(id));
-  const { get, height } = await state.accept(
-    {
-      header: fromBase64Url(answer.header),
-      certificate: fromBase64Url(answer.certificate),
-      proof: fromBase64Url(answer.proof),
-    },
-    rosterKeys(institutions, admissions),
-    options,
-  );
+  const keys = rosterKeys(institutions, admissions);
+  const { get, height } = await state.accept(decodeStateEvidence(answer), keys, options);
   if (readCount(get, 'institutions', CONSORTIUM) !== institutions.length)
     throw new ClientError('proof-invalid', { what: 'institutions' });
   const { members } = epochAt(get, height + 1);

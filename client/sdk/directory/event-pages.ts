@@ -6,6 +6,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NonEmptyBlock } from '#node/api';
 import { summarizeEvents, type LedgerEventSummary } from './ledger-events.ts';
+import { chunks } from '../collections.ts';
 
 /** A page ends with the block that brings it to this many events or blocks. */
 const PAGE_EVENTS = 1_000;
@@ -80,8 +81,8 @@ async function* scanBlocks(
   { heights, rest }: ScanPlan,
   options: CallOptions,
 ): AsyncGenerator<CertifiedBlock> {
-  for (let i = 0; i < heights.length; i += BLOCKS_AT_ONCE)
-    yield* await mapConcurrently(heights.slice(i, i + BLOCKS_AT_ONCE), (at) => chain.block(at, options));
+  for (const part of chunks(heights, BLOCKS_AT_ONCE))
+    yield* await mapConcurrently(part, (at) => chain.block(at, options));
   for (let to = rest; to > 0; to -= BLOCKS_AT_ONCE) {
     const blocks: CertifiedBlock[] = [];
     const from = Math.max(1, to - BLOCKS_AT_ONCE + 1);

@@ -4,6 +4,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { advanceListHead, deriveDirectoryEntries, EMPTY_LIST_HEAD, type ListHead } from '#node/api';
 import type { DirectoryListSource, ListPage, ListPageRequest } from './remote-lists.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
 
 interface LocalList {
   readonly lines: Uint8Array[];
@@ -21,16 +22,14 @@ export class LocalDirectoryLists implements DirectoryListSource {
   readonly #remembered = new Map<string, Uint8Array>();
   #upTo = 0;
   #parent: Uint8Array | undefined;
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   constructor(connection: Connection) {
     this.#chain = new CertifiedBlocks(connection);
   }
 
   async read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]> {
-    const turn = this.#tail.then(() => this.#readOn(options));
-    this.#tail = turn.catch(() => undefined);
-    await turn;
+    await this.#queue.run(() => this.#readOn(options));
     return asked.map(({ list, before }) => {
       const known = this.#lists.get(toHex(list)) ?? { lines: [], ends: [EMPTY_LIST_HEAD] };
       const to = before?.count ?? known.lines.length;

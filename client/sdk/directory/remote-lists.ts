@@ -10,6 +10,7 @@ import {
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { ListHeadVerifier } from './list-head-verifier.ts';
+import { chunks } from '../collections.ts';
 
 /** Lines of one list that follow each other. */
 export interface ListPage {
@@ -44,8 +45,8 @@ export class RemoteDirectoryLists implements DirectoryListSource {
 
   async read(asked: readonly ListPageRequest[], lines: number, options: CallOptions): Promise<ListPage[]> {
     const found: ListPage[] = [];
-    for (let i = 0; i < asked.length; i += DIRECTORY_LISTS_MAX)
-      found.push(...(await this.#readSome(asked.slice(i, i + DIRECTORY_LISTS_MAX), lines, options)));
+    for (const part of chunks(asked, DIRECTORY_LISTS_MAX))
+      found.push(...(await this.#readSome(part, lines, options)));
     return found;
   }
 
@@ -64,7 +65,7 @@ export class RemoteDirectoryLists implements DirectoryListSource {
       lines: Math.max(1, Math.min(lines, Math.floor(DIRECTORY_LINES_MAX / asked.length))),
     };
     const askedAtHeight = state.newestHeight;
-    const answer = await api.json({ method: 'POST', path: '/directory', json }, directorySchema, options);
+    const answer = await api.post('/directory', json, directorySchema, options);
     const fresh = asked.filter(({ before }) => before === undefined).map(({ list }) => list);
     if (answer.lists.length !== asked.length || (answer.ends === undefined && fresh.length > 0))
       throw new ClientError('answer-malformed', { what: 'directory' });

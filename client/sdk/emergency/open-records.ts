@@ -39,6 +39,7 @@ import {
 import { askCurrentHolders, readHolders } from '../threshold/collect-shares.ts';
 import { search, type Hit } from '../search/search.ts';
 import { readSummaryStatus, type SummaryStatus } from './summary-status.ts';
+import { uniqueBy } from '../collections.ts';
 
 /** Every patient has one emergency compartment; its generation is a label that no release tells. */
 export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as const;
@@ -102,12 +103,13 @@ export async function openEmergencyRecords(
       total: hits.length,
     });
   }
+  const lies = batches.flatMap(({ releases }) => releases.lies);
   return {
     records: batches.flatMap(({ records }) => records),
     complete: summary === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
     summary,
     receipts: batches.map(({ receipt }) => receipt),
-    liars: distinct(batches.flatMap(({ releases }) => releases.lies)),
+    liars: uniqueBy(lies, ({ node }) => toHex(node)),
     refusals: batches.at(-1)?.releases.refusals ?? [],
   };
 }
@@ -229,7 +231,3 @@ async function releaseOnce(
 }
 
 const releaseOf = ({ release: one }: CollectedReleases['honest'][number]): typeof one => one;
-
-const distinct = (liars: readonly FalseRelease[]): FalseRelease[] => [
-  ...new Map(liars.map((faulty) => [toHex(faulty.node), faulty])).values(),
-];

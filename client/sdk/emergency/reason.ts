@@ -1,6 +1,5 @@
 import {
   decode,
-  DOMAIN,
   encode,
   equalBytes,
   expectBytes,
@@ -8,11 +7,7 @@ import {
   expectList,
   expectMap,
   expectText,
-  hash,
-  openBox,
   personIdOf,
-  sealBox,
-  toHex,
   type CID,
 } from '#crypto';
 import {
@@ -29,9 +24,9 @@ import {
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { readRoster } from '../consortium/roster.ts';
-import { purposeCommitment } from '../sharing/sealed-note.ts';
+import { messageContext, openFrom, purposeCommitment, sealTo } from '../sharing/sealed-note.ts';
+import { uniqueIds } from '../collections.ts';
 
 /** Letters of a reason. */
 const REASON_LENGTH_MAX = 2000;
@@ -45,9 +40,6 @@ export type EmergencyReasonText =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'sealed' }
   | { readonly kind: 'none' };
-
-const contextOf = ({ chainId }: Connection, doctor: Uint8Array, to: Uint8Array): Uint8Array =>
-  hash(DOMAIN.message, chainId, doctor, to);
 
 /**
  * Seals a doctor's reason to everybody who may judge it, and stores the block that the request links: patient and
@@ -68,21 +60,14 @@ export async function storeSealedReason(
 ): Promise<CID> {
   const { text, salt, patient } = init;
   if (text.length > REASON_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'text too long' });
-  const { backend, keys, blocks } = connection;
+  const { keys, blocks } = connection;
   const readers = await readersOf(connection, patient, init.readers, options);
   const plaintext = encode({ version: 1, text, salt });
-  const boxes = readers.map(({ id, keys: { seal } }) => ({
-    to: id,
-    box: sealBox(backend, {
-      sender: { id: keys.id, secretKey: keys.sign.secretKey },
-      recipientSeal: seal,
-      context: contextOf(connection, keys.id, id),
-      plaintext,
-    }),
+  const boxes = readers.map((reader) => ({
+    to: reader.id,
+    box: sealTo(connection, reader.keys, messageContext(connection, keys.id, reader.id), plaintext),
   }));
-  const [link] = await blocks.put([{ codec: 'raw', bytes: encode({ version: 1, boxes }) }], options);
-  if (!link) throw new ClientError('answer-malformed', { what: 'store' });
-  return link;
+  return await blocks.putRaw(encode({ version: 1, boxes }), options);
 }
 
 /** People who are active now, each once, in the order in which they must not be left out. */
@@ -117,7 +102,7 @@ async function readersOf(
     ...named,
     ...readCovers(proven.get, patient.id).map(({ doctor }) => doctor),
   ];
-  const distinct = [...new Map(ids.map((id) => [toHex(id), id])).values()].slice(0, READERS_MAX);
+  const distinct = uniqueIds(ids).slice(0, READERS_MAX);
   const people = await state.read(distinct.map(stateKeys.person), options);
   return distinct.flatMap((id) => {
     const person = readPerson(people.get, id);
@@ -136,7 +121,7 @@ export async function openSealedReason(
 ): Promise<EmergencyReasonText> {
   const { doctor, text: link, textCommitment, height } = emergency;
   if (link === null) return { kind: 'none' };
-  const { backend, blocks, keys, state } = connection;
+  const { blocks, keys, state } = connection;
   const block = await blocks.get(link, options);
   const proven = await state.read([stateKeys.person(doctor), stateKeys.keyHistory(doctor)], options);
   const signKeys = readSignKeysAt(proven.get, doctor, height);
@@ -144,10 +129,8 @@ export async function openSealedReason(
     const boxes = boxesOf(block);
     const mine = boxes.find(({ to }) => equalBytes(to, keys.id));
     if (mine === undefined) return { kind: 'sealed' };
-    const context = contextOf(connection, doctor, keys.id);
-    const plaintext = tryEachKey(signKeys, (senderPublicKey) =>
-      openBox(backend, { senderPublicKey, senderId: doctor, recipient: keys.seal, context, box: mine.box }),
-    );
+    const context = messageContext(connection, doctor, keys.id);
+    const plaintext = openFrom(connection, { id: doctor, signKeys }, context, mine.box);
     const map = expectMap(decode(plaintext, REASON_BYTES_MAX), ['version', 'text', 'salt'], 'reason');
     expectInteger(map.version, 1, 1, 'version');
     const text = expectText(map.text, REASON_LENGTH_MAX, 'text');

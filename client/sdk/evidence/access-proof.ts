@@ -47,6 +47,7 @@ import { fetchInclusionProof, isSignedBy, verifyInclusionProof } from '../ledger
 import { joinedHolders, shareHoldersOf, type ConvertedAccess } from '../threshold/verify-conversion.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { uniqueIds } from '../collections.ts';
 
 /** Everything that shows, without a network, that an access request was committed, by whom, for what. */
 export interface AccessProof extends CommittedTransaction {
@@ -68,7 +69,7 @@ export interface VerifiedAccess {
 
 /** Ids of the records of a request, each once, in the order of the items. */
 export function requestedRecordIds(body: Pick<AccessRequestBody, 'items'>): Uint8Array[] {
-  return [...new Map(body.items.map(({ record }) => [toHex(record), record])).values()];
+  return uniqueIds(body.items.map(({ record }) => record));
 }
 
 /** What has to be proven from the state, in the order in which it is asked; `joined` hold shares and came later. */

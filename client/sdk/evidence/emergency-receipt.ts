@@ -44,6 +44,7 @@ import { fetchInclusionProof, isSignedBy, verifyInclusionProof } from '../ledger
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { joinedHolders, shareHoldersOf, type HolderInstitution } from '../threshold/verify-conversion.ts';
+import { uniqueIds } from '../collections.ts';
 /** What the receipt of an emergency proves to anybody who has the genesis. */
 export interface VerifiedEmergency {
   /** Id of the request's transaction: the line in the patient's audit list. */
@@ -172,7 +173,7 @@ function checkEmergencyReceipt(
     height: block.height,
     timeMs: block.time,
     expiresAtMs,
-    records: [...new Map(first.items.map(({ record }) => [toHex(record), record])).values()],
+    records: uniqueIds(first.items.map(({ record }) => record)),
     nodes: answers.map(({ node }) => node),
     nodeNames: answers.map(({ node }) => resolveInstitutionName(genesis, node, holders)),
   };

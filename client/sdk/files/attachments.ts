@@ -3,6 +3,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { fileInUrl } from './manifest.ts';
 import type { FileLocation, Files, StoredFile } from './files.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
+import { uniqueBy } from '../collections.ts';
 
 type ReferencingRecord = Pick<OpenedRecord, 'hit' | 'resource'>;
 
@@ -44,7 +45,7 @@ export async function openAttached(
   init: { readonly patient: Uint8Array; readonly records: readonly ReferencingRecord[] },
   options: CallOptions = {},
 ): Promise<AttachedFiles> {
-  const named = [...new Map(listAttachedFiles(init.records).map((one) => [one.file, one])).values()];
+  const named = uniqueBy(listAttachedFiles(init.records), (one) => one.file);
   const found: (AttachedFile & { stored: StoredFile })[] = [];
   for (const one of named) {
     try {

@@ -1,7 +1,6 @@
 import { equalBytes, fromHex, release, toHex, webBodies } from '#crypto';
 import { ERASE_RECORDS_MAX, readRecord, stateKeys } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
-import type { Connection } from '../connection.ts';
+import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import {
   decodeManifest,
@@ -11,12 +10,11 @@ import {
   partKeyword,
   type FileManifest,
 } from './manifest.ts';
-import { FileUploadTask, type FileUpload, type UploadedFile } from './upload.ts';
-import type { Keyrings } from '../keyring/keyring.ts';
+import { FileUploadTask, type FileDependencies, type FileUpload, type UploadedFile } from './upload.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
-import type { Records } from '../records/records.ts';
 import type { Hit } from '../search/search.ts';
-import type { Sharing } from '../sharing/sharing.ts';
+import { retryOnRefusal } from '../transport/retry.ts';
+import { chunks } from '../collections.ts';
 
 const ATTEMPTS_MAX = 3;
 
@@ -50,16 +48,10 @@ interface FileAccess {
 
 /** Files of any size below 2 GiB, in parts that are records of their own: memory stays at a few parts. */
 export class Files {
-  readonly #connection: Connection;
-  readonly #parts: { connection: Connection; keyrings: Keyrings; records: Records };
-  readonly #records: Records;
-  readonly #sharing: Sharing;
+  readonly #client: FileDependencies;
 
-  constructor(connection: Connection, init: { keyrings: Keyrings; records: Records; sharing: Sharing }) {
-    this.#connection = connection;
-    this.#parts = { connection, keyrings: init.keyrings, records: init.records };
-    this.#records = init.records;
-    this.#sharing = init.sharing;
+  constructor(client: FileDependencies) {
+    this.#client = client;
   }
 
   /**
@@ -68,14 +60,9 @@ export class Files {
    * @throws ClientError `file-changed`, `input-invalid`, `no-access` for who may not read what she writes
    */
   async upload(init: FileUpload, options: CallOptions = {}): Promise<UploadedFile> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await new FileUploadTask(this.#parts, init, options).run();
-      } catch (error) {
-        // The same file was sent from somewhere else at the same time: what is there now is found and left out.
-        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
-      }
-    }
+    // If the same file was sent from somewhere else meanwhile, the next attempt finds its parts and leaves them out.
+    const run = (): Promise<UploadedFile> => new FileUploadTask(this.#client, init, options).run();
+    return await retryOnRefusal(['record-exists'], ATTEMPTS_MAX, run);
   }
 
   /** A file of a patient whose seeds this person holds. @throws ClientError `not-found`, `no-access` */
@@ -91,8 +78,8 @@ export class Files {
     const { grant, category, month } = init;
     const scope = { grant, categories: [category], months: [month] };
     return await this.#open(fromHex(init.file), {
-      search: async (keywords) => (await this.#sharing.search({ ...scope, keywords }, options)).hits,
-      openEach: (hits) => this.#sharing.openSharedEach({ grant, hits }, options),
+      search: async (keywords) => (await this.#client.sharing.search({ ...scope, keywords }, options)).hits,
+      openEach: (hits) => this.#client.sharing.openSharedEach({ grant, hits }, options),
     });
   }
 
@@ -110,16 +97,15 @@ export class Files {
       ...(await reader.search(manifestKeyword(file))),
       ...(await reader.search(partKeyword(file))),
     ];
-    const { get } = await this.#connection.state.read(
+    const { get } = await this.#client.connection.state.read(
       hits.map(({ recordId }) => stateKeys.record(recordId)),
       options,
     );
     const alive = hits.filter(({ recordId }) => readRecord(get, recordId)?.erasedHeight === null);
     let height: number | null = null;
-    for (let i = 0; i < alive.length; i += ERASE_RECORDS_MAX) {
-      const records = alive.slice(i, i + ERASE_RECORDS_MAX).map(({ recordId }) => recordId);
-      const body = { patient: init.patient, records };
-      ({ height } = await this.#connection.submission.submit('record.erase', body, options));
+    for (const part of chunks(alive, ERASE_RECORDS_MAX)) {
+      const body = { patient: init.patient, records: part.map(({ recordId }) => recordId) };
+      ({ height } = await this.#client.connection.submission.submit('record.erase', body, options));
     }
     return { parts: alive.length, height };
   }
@@ -128,8 +114,8 @@ export class Files {
     const { patient, category, month } = init;
     const scope = { patient, categories: [category], months: [month] };
     return {
-      search: async (keywords) => (await this.#records.search({ ...scope, keywords }, options)).hits,
-      openEach: (hits) => this.#records.openEach(hits, options),
+      search: async (keywords) => (await this.#client.records.search({ ...scope, keywords }, options)).hits,
+      openEach: (hits) => this.#client.records.openEach(hits, options),
     };
   }
 
@@ -138,7 +124,7 @@ export class Files {
     const hits = await reader.search(partKeyword(file));
     const byId = new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
     const { mediaType, size } = manifest;
-    const sha256 = (this.#connection.backend.bodies ?? webBodies).sha256;
+    const sha256 = (this.#client.connection.backend.bodies ?? webBodies).sha256;
     return {
       mediaType,
       size,

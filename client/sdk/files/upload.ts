@@ -20,7 +20,9 @@ import {
 } from './manifest.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Records } from '../records/records.ts';
+import type { Sharing } from '../sharing/sharing.ts';
 import type { QueuedRecord, UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';
+import { chunks } from '../collections.ts';
 
 /** Parts in one go; between two goes other records of this client get their turn. */
 const PARTS_AT_ONCE = 8;
@@ -76,6 +78,14 @@ export interface UploadedFile {
   readonly known: number;
 }
 
+/** The parts of a client that files are written and read with. */
+export interface FileDependencies {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly records: Records;
+  readonly sharing: Sharing;
+}
+
 /** Where a record of the file is, or will be. */
 interface PartLocation {
   readonly nonce: Uint8Array;
@@ -86,9 +96,7 @@ interface PartLocation {
 
 /** One upload of one file (SCHEME 4: every part is a record of its own). */
 export class FileUploadTask {
-  readonly #connection: Connection;
-  readonly #keyrings: Keyrings;
-  readonly #records: Records;
+  readonly #client: FileDependencies;
   readonly #init: FileUpload;
   readonly #options: CallOptions;
   readonly #stored: number[] = [];
@@ -98,20 +106,14 @@ export class FileUploadTask {
   #phase: FileProgress['phase'] = 'reading';
   #file: string | null = null;
 
-  constructor(
-    { connection, keyrings, records }: { connection: Connection; keyrings: Keyrings; records: Records },
-    init: FileUpload,
-    options: CallOptions,
-  ) {
-    this.#connection = connection;
-    this.#keyrings = keyrings;
-    this.#records = records;
+  constructor(client: FileDependencies, init: FileUpload, options: CallOptions) {
+    this.#client = client;
     this.#init = init;
     const onProgress: CallOptions['onProgress'] = (step) => {
       this.#tell(step.what === 'waiting' ? 'waiting' : this.#phase);
     };
     this.#options = { ...options, onProgress };
-    this.#institutions = connection.genesis.institutions.length;
+    this.#institutions = client.connection.genesis.institutions.length;
   }
 
   async run(): Promise<UploadedFile> {
@@ -172,7 +174,7 @@ export class FileUploadTask {
   }
 
   #sha256(bytes: Uint8Array): Uint8Array | Promise<Uint8Array> {
-    return (this.#connection.backend.bodies ?? webBodies).sha256(bytes);
+    return (this.#client.connection.backend.bodies ?? webBodies).sha256(bytes);
   }
 
   #lengthOf(part: number): number {
@@ -193,10 +195,10 @@ export class FileUploadTask {
     numbers: readonly number[],
   ): Promise<Map<number, PartLocation>> {
     const { patient } = this.#init;
-    const { keys } = this.#connection;
-    await this.#keyrings.loadToSeal(patient, this.#options);
-    if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, [category]);
-    const compartments = this.#keyrings.compartments(patient, [category], [month]);
+    const { keys } = this.#client.connection;
+    await this.#client.keyrings.loadToSeal(patient, this.#options);
+    if (equalBytes(patient, keys.id)) this.#client.keyrings.ensureSeeds(patient, [category]);
+    const compartments = this.#client.keyrings.compartments(patient, [category], [month]);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     const locations = new Map<number, PartLocation>();
     for (let attempt = 0; attempt < ATTEMPTS_MAX && locations.size < numbers.length; attempt += 1) {
@@ -210,7 +212,7 @@ export class FileUploadTask {
           }),
         }));
       const ids = asked.flatMap(({ named }) => named.map(({ recordId }) => recordId));
-      const { get, height } = await this.#connection.state.read(
+      const { get, height } = await this.#client.connection.state.read(
         [stateKeys.schedule(), ...ids.map(stateKeys.record)],
         this.#options,
       );
@@ -257,8 +259,7 @@ export class FileUploadTask {
         },
       ];
     });
-    for (let from = 0; from < missing.length; from += PARTS_AT_ONCE) {
-      const group = missing.slice(from, from + PARTS_AT_ONCE);
+    for (const group of chunks(missing, PARTS_AT_ONCE)) {
       await this.#send(
         group.map(({ record }) => record),
         (uploaded) => {
@@ -284,7 +285,7 @@ export class FileUploadTask {
     onUploaded?: (record: UploadedRecord) => void,
   ): Promise<UploadedRecord[]> {
     if (records.length === 0) return [];
-    return await this.#records.upload(
+    return await this.#client.records.upload(
       {
         patient: this.#init.patient,
         records,

@@ -43,13 +43,15 @@ export async function withFormerKeys(
   options: CallOptions = {},
 ): Promise<PersonKeys> {
   if (keys.former !== undefined || equalBytes(keys.id, personIdOf(keys.publicKeys))) return keys;
-  const api = new NodeHttpClient(
-    node.baseUrl,
-    node.fetch ?? ((input, init) => globalThis.fetch(input, init)),
-  );
+  const api = new NodeHttpClient(node.baseUrl, node.fetch);
   const secrets = secretsOfFormerRoots(keys.root);
-  const request = { method: 'POST', path: '/unlock', json: { lookup: toHex(secrets.lookup) } } as const;
-  const { box } = await api.json(request, unlockedSchema, options, 'no-session');
+  const { box } = await api.post(
+    '/unlock',
+    { lookup: toHex(secrets.lookup) },
+    unlockedSchema,
+    options,
+    'no-session',
+  );
   try {
     const roots = openAccountBox(secrets, fromBase64Url(box));
     const former = Array.from({ length: roots.length / ROOT_BYTES }, (_, i) => {

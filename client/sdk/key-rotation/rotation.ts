@@ -1,6 +1,6 @@
 import { equalBytes, type PersonKeys } from '#crypto';
 import { signKeyChange } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { keysUnderId } from './former-keys.ts';
@@ -15,6 +15,7 @@ import {
 } from './key-replacement.ts';
 import type { Resealing } from './resealing.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { retryOnRefusal } from '../transport/retry.ts';
 
 /** How often the change is signed again when another client of the account used its nonce. */
 const ATTEMPTS_MAX = 5;
@@ -72,12 +73,8 @@ export class Rotation {
   async #submit({ publicKeys, sign }: PersonKeys, options: CallOptions): Promise<Submitted> {
     const { backend, chainId, keys, submission } = this.#connection;
     const signature = signKeyChange(backend, chainId, keys.id, publicKeys, sign.secretKey);
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await submission.submitLast('person.rotate-keys', { keys: publicKeys, signature }, options);
-      } catch (error) {
-        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'nonce-used', 'nonce-ahead')) throw error;
-      }
-    }
+    return await retryOnRefusal(['nonce-used', 'nonce-ahead'], ATTEMPTS_MAX, () =>
+      submission.submitLast('person.rotate-keys', { keys: publicKeys, signature }, options),
+    );
   }
 }

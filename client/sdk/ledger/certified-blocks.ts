@@ -45,8 +45,7 @@ export class CertifiedBlocks {
    * @throws ClientError `proof-invalid`, `ledger-forked`, `refused` when the node has no block of this height.
    */
   async block(height: number, options: CallOptions = {}): Promise<CertifiedBlock> {
-    const request = { method: 'GET', path: `/ledger/${height}` } as const;
-    const answer = await this.#connection.api.json(request, ledgerBlockSchema, options);
+    const answer = await this.#connection.api.get(`/ledger/${height}`, ledgerBlockSchema, options);
     return await this.#verified(answer, height, options);
   }
 
@@ -60,8 +59,7 @@ export class CertifiedBlocks {
 
   /** Blocks from `first` on, as many as the node gives at once, none above `last`. @throws ClientError as `block` */
   async #fetchPage(first: number, last: number, options: CallOptions): Promise<CertifiedBlock[]> {
-    const request = { method: 'GET', path: `/chain/${first}` } as const;
-    const { blocks } = await this.#connection.api.json(request, ledgerBlocksSchema, options);
+    const { blocks } = await this.#connection.api.get(`/chain/${first}`, ledgerBlocksSchema, options);
     const wanted = blocks.slice(0, last - first + 1).map((answer, i) => ({ answer, height: first + i }));
     return await mapConcurrently(wanted, ({ answer, height }) => this.#verified(answer, height, options));
   }

@@ -13,6 +13,7 @@ import { decodeCertifiedTransaction, type CertifiedBlock } from './certified-blo
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
 
 /** Events that a replay keeps in memory; a longer chain is audited with `phr audit` and a node of one's own. */
 export const REPLAY_EVENTS_MAX = 250_000;
@@ -63,7 +64,7 @@ export class ChainReplay {
   #transactions = 0;
   #signers = { min: Number.POSITIVE_INFINITY, max: 0 };
   #laterRounds = 0;
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   constructor(client: Pick<PhrClient, 'backend' | 'chain' | 'chainId' | 'genesis'>) {
     this.#client = client;
@@ -90,9 +91,7 @@ export class ChainReplay {
    * @throws ClientError `proof-invalid` with the height when the node's chain does not follow the rules; `rules-unknown`
    */
   catchUp(options: CallOptions = {}): Promise<ReplayReport> {
-    const mine = this.#tail.then(() => this.#catchUpNow(options));
-    this.#tail = mine.catch(() => undefined);
-    return mine;
+    return this.#queue.run(() => this.#catchUpNow(options));
   }
 
   async #catchUpNow(options: CallOptions): Promise<ReplayReport> {

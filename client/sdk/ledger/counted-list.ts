@@ -1,7 +1,7 @@
 import { listCountKey, listItemKey, readCount, readItem, type Get, type ListName } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { toHex } from '#crypto';
+import { uniqueIds } from '../collections.ts';
 
 /** The newest entries of a list, and the number of older ones. */
 export interface NewestItems<T> {
@@ -84,5 +84,5 @@ export async function readNewest(
   const items = slots.flatMap(
     ({ list, owner, position }) => readItem(proven.get, list, owner, position) ?? [],
   );
-  return { entries: [...new Map(items.map((id) => [toHex(id), id])).values()], older };
+  return { entries: uniqueIds(items), older };
 }

@@ -28,8 +28,7 @@ export async function fetchInclusionProof(
   isWanted: (transaction: DecodedTransaction) => boolean,
   options: CallOptions,
 ): Promise<CommittedTransaction> {
-  const request = { method: 'GET', path: `/ledger/${height}` } as const;
-  const answer = await api.json(request, ledgerBlockSchema, options);
+  const answer = await api.get(`/ledger/${height}`, ledgerBlockSchema, options);
   const certificate = fromBase64Url(answer.certificate);
   const block = blockOf(fromBase64Url(answer.block));
   const header = encodeHeader(block.header);

@@ -124,8 +124,7 @@ export class MemberHistory {
   /** All or nothing: a chain of changes that breaks, or does not pass what is known, leaves this history as it was. */
   async #follow(options: CallOptions): Promise<void> {
     const { api, genesis, signatures, vault } = this.#init;
-    const request = { method: 'GET', path: '/changes' } as const;
-    const answer = await api.json(request, setChangesSchema, options, 'no-session');
+    const answer = await api.get('/changes', setChangesSchema, options, 'no-session');
     const history = new ValidatorHistory(signatures.backend, genesis);
     try {
       // What was verified before comes first: a change that contradicts it is refused.

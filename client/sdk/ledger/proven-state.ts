@@ -10,6 +10,7 @@ import {
   type SetChange,
 } from '#consensus/ledger';
 import {
+  certifiedHeadSchema,
   ClientError,
   encodeTwoCertificates,
   provenStateSchema,
@@ -25,6 +26,7 @@ import { ReadBatcher } from '../transport/read-batcher.ts';
 import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
 import type { MemberHistory } from './member-history.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
+import { chunks } from '../collections.ts';
 
 /** Heights whose certified head is remembered, to notice two certificates for one height. */
 const HEADS_REMEMBERED = 256;
@@ -41,6 +43,14 @@ export interface ProvenValues {
   readonly get: Get;
 }
 
+interface ProvenStateParts {
+  readonly api: NodeHttpClient;
+  readonly backend: Backend;
+  readonly genesis: Genesis;
+  readonly evidence: ClientEvidenceStore;
+  readonly history: MemberHistory;
+}
+
 const getter =
   (values: ReadonlyMap<string, Uint8Array | undefined>): Get =>
   (key) => {
@@ -54,11 +64,7 @@ const getter =
  * checked against the validator set of their height, followed from the genesis, and no head may be older than one seen before.
  */
 export class ProvenState {
-  readonly #api: NodeHttpClient;
-  readonly #backend: Backend;
-  readonly #genesis: Genesis;
-  readonly #evidence: ClientEvidenceStore;
-  readonly #history: MemberHistory;
+  readonly #parts: ProvenStateParts;
   readonly #heads = new Map<number, EncodedHead & { readonly hash: Uint8Array }>();
   /** The one that was verified last, or is being verified. */
   #last: (EncodedHead & { readonly verified: Promise<Header> }) | undefined;
@@ -66,21 +72,8 @@ export class ProvenState {
   #newestHeight: number;
   #forkedAt: number | undefined;
 
-  constructor(
-    parts: {
-      api: NodeHttpClient;
-      backend: Backend;
-      genesis: Genesis;
-      evidence: ClientEvidenceStore;
-      history: MemberHistory;
-    },
-    newestHeight: number,
-  ) {
-    this.#api = parts.api;
-    this.#backend = parts.backend;
-    this.#genesis = parts.genesis;
-    this.#evidence = parts.evidence;
-    this.#history = parts.history;
+  constructor(parts: ProvenStateParts, newestHeight: number) {
+    this.#parts = parts;
     this.#newestHeight = newestHeight;
   }
 
@@ -91,12 +84,12 @@ export class ProvenState {
 
   /** Who decides a height, as far as the changes were followed. */
   validatorsAt(height: number): ValidatorSet {
-    return this.#history.validatorsAt(height);
+    return this.#parts.history.validatorsAt(height);
   }
 
   /** The changes of the members so far: what others need, with the genesis, to verify heads of this network. */
   get changes(): readonly SetChange[] {
-    return this.#history.changes;
+    return this.#parts.history.changes;
   }
 
   /**
@@ -118,10 +111,16 @@ export class ProvenState {
     return header;
   }
 
+  /** The newest head that the node shows, verified. It needs no session. @throws ClientError as `acceptHead` */
+  async fetchHead(options: CallOptions): Promise<Header> {
+    const answer = await this.#parts.api.get('/head', certifiedHeadSchema, options, 'no-session');
+    return await this.acceptHead(fromBase64Url(answer.header), fromBase64Url(answer.certificate), options);
+  }
+
   /** Takes in a node's proof that two blocks of one height are certified. @throws ClientError `ledger-forked`, or `proof-invalid` when it is none */
   async acceptFork(file: Uint8Array, genesisBytes: Uint8Array): Promise<never> {
-    const { height } = verifyTwoCertificates(this.#backend, genesisBytes, file);
-    if (this.#forkedAt === undefined) this.#evidence.keep(file);
+    const { height } = verifyTwoCertificates(this.#parts.backend, genesisBytes, file);
+    if (this.#forkedAt === undefined) this.#parts.evidence.keep(file);
     this.#forkedAt ??= height;
     throw new ClientError('ledger-forked', { height });
   }
@@ -175,13 +174,13 @@ export class ProvenState {
 
   /** See `MemberHistory.expect`. */
   async expect(heads: readonly EncodedHead[]): Promise<void> {
-    await this.#history.expect(heads);
+    await this.#parts.history.expect(heads);
   }
 
   /** A block of a set's last height that is certified and promises another set than came is a fork as well. */
   async #knownHead(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<Header> {
     try {
-      return await this.#history.verifiedHead(header, certificate, options);
+      return await this.#parts.history.verifiedHead(header, certificate, options);
     } catch (error) {
       const cause = error instanceof ClientError ? error.cause : undefined;
       if (!(cause instanceof LedgerError && cause.facts['field'] === 'nextValidatorsHash')) throw error;
@@ -197,17 +196,18 @@ export class ProvenState {
   async #forked(known: EncodedHead, head: EncodedHead, options: CallOptions): Promise<never> {
     const { height } = decodeHeader(head.header);
     const context = { changes: this.changes };
-    const file = encodeTwoCertificates(this.#backend, this.#genesis, [known, head], context);
+    const file = encodeTwoCertificates(this.#parts.backend, this.#parts.genesis, [known, head], context);
     if (this.#forkedAt === undefined) {
       this.#forkedAt = height;
-      this.#evidence.keep((await this.#namedFile([known, head], options)) ?? file);
+      this.#parts.evidence.keep((await this.#namedFile([known, head], options)) ?? file);
     }
     throw new ClientError('ledger-forked', { height });
   }
 
   /** The evidence file with the names of who signed both and joined later, if there are any and the node proves them. */
   async #namedFile(heads: ForkHeads, options: CallOptions): Promise<Uint8Array | undefined> {
-    const [backend, genesis, changes] = [this.#backend, this.#genesis, this.changes];
+    const { backend, genesis } = this.#parts;
+    const { changes } = this;
     const joined = unnamedSigners(backend, genesis, heads, changes);
     if (joined.length === 0) return undefined;
     try {
@@ -223,13 +223,9 @@ export class ProvenState {
   /** What the node gives for these keys, unverified. */
   async #stateOf(keys: readonly Uint8Array[], options: CallOptions): Promise<StateEvidence> {
     const asked = keys.map(toHex).toSorted();
-    const request = { method: 'POST', path: '/state', json: { keys: asked } } as const;
-    const { header, certificate, proof } = await this.#api.json(request, provenStateSchema, options);
-    return {
-      header: fromBase64Url(header),
-      certificate: fromBase64Url(certificate),
-      proof: fromBase64Url(proof),
-    };
+    return decodeStateEvidence(
+      await this.#parts.api.post('/state', { keys: asked }, provenStateSchema, options),
+    );
   }
 
   /** At most STATE_KEYS_MAX keys under one head, with the bytes that prove it to others. */
@@ -296,8 +292,7 @@ export class ProvenState {
     const values = new Map<string, Uint8Array | undefined>();
     let height = Number.POSITIVE_INFINITY;
     let header: Header | null = null;
-    for (let i = 0; i < unique.length; i += STATE_KEYS_MAX) {
-      const part = unique.slice(i, i + STATE_KEYS_MAX);
+    for (const part of chunks(unique, STATE_KEYS_MAX)) {
       try {
         const answer = await this.readWithEvidence(part, options);
         for (const [key, value] of answer.values) values.set(key, value);
@@ -306,7 +301,7 @@ export class ProvenState {
       } catch (error) {
         if (!this.#isBeforeFirstBlock(error)) throw error;
         // Before the first block, the state follows from the genesis alone.
-        const state = genesisState(this.#genesis);
+        const state = genesisState(this.#parts.genesis);
         for (const key of part) values.set(toHex(key), state.get(key));
         height = 0;
       }
@@ -319,6 +314,14 @@ export class ProvenState {
     if (this.#newestHeight > 0 || !(error instanceof ClientError) || error.code !== 'refused') return false;
     return error.api?.code === 'not-found' || error.api?.code === 'unavailable';
   }
+}
+
+export function decodeStateEvidence(answer: Readonly<Record<keyof StateEvidence, string>>): StateEvidence {
+  return {
+    header: fromBase64Url(answer.header),
+    certificate: fromBase64Url(answer.certificate),
+    proof: fromBase64Url(answer.proof),
+  };
 }
 
 function checkProof(

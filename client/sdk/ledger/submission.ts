@@ -1,4 +1,4 @@
-import { equalBytes, fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
+import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
 import {
   hashTransaction,
   isPriority,
@@ -10,11 +10,12 @@ import {
   type Transaction,
   type TransactionKind,
 } from '#consensus/ledger';
-import { certifiedHeadSchema, ClientError, isLedgerRefusal, submittedSchema } from '#node/api';
+import { ClientError, isLedgerRefusal, submittedSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { submitBatch } from './submit-batch.ts';
 import { fetchInclusionProof } from './inclusion-proof.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
 
 /** A transaction that was not taken within this many blocks is void: it cannot surprise its sender later. */
 const EXPIRY_HEIGHTS = 1_000;
@@ -31,7 +32,7 @@ export interface Submitted {
 /** Signs and submits, one transaction at a time: nonces have no gaps and no order but this one. */
 export class TransactionSubmitter {
   readonly #connection: Connection;
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   /** What was signed first under the nonces that are still to be used, as hex of its hash. */
   readonly #signed = new Map<number, string>();
 
@@ -46,9 +47,7 @@ export class TransactionSubmitter {
    * @throws ClientError `refused` with the ledger's reason, `contended`, `proof-invalid`.
    */
   submit<K extends TransactionKind>(kind: K, body: Bodies[K], options: CallOptions = {}): Promise<Submitted> {
-    const mine = this.#tail.then(() => this.#submitNow(kind, body, options));
-    this.#tail = mine.catch(() => undefined);
-    return mine;
+    return this.#queue.run(() => this.#submitNow(kind, body, options));
   }
 
   /**
@@ -63,9 +62,7 @@ export class TransactionSubmitter {
     const send = (body: Bodies[K], nonce: number, height: number): Promise<Submitted> =>
       this.#sendUnder(nonce, this.#sign(kind, body, nonce, height), options);
     const submit = (body: Bodies[K]): Promise<Submitted> => this.#submitNow(kind, body, options);
-    const mine = this.#tail.then(() => submitBatch(this.#connection, bodies, { send, submit }, options));
-    this.#tail = mine.catch(() => undefined);
-    return mine;
+    return this.#queue.run(() => submitBatch(this.#connection, bodies, { send, submit }, options));
   }
 
   async #submitNow<K extends TransactionKind>(
@@ -126,7 +123,7 @@ export class TransactionSubmitter {
     options: CallOptions,
   ): Promise<Submitted> {
     const { keys, state } = this.#connection;
-    await this.#tail;
+    await this.#queue.drained();
     const { get, height } = await state.read([stateKeys.nonce(keys.id)], options);
     return await this.send(this.#sign(kind, body, readNonce(get, keys.id), height), options);
   }
@@ -137,7 +134,7 @@ export class TransactionSubmitter {
     profile: Uint8Array | undefined,
     options: CallOptions,
   ): Promise<Submitted> {
-    const height = await headHeight(this.#connection, options);
+    const height = await headHeight(this.#connection.state, options);
     const wire = this.#sign('person.register', body, 0, height);
     return await this.send(wire, options, { use: 'no-session', profile });
   }
@@ -161,8 +158,7 @@ export class TransactionSubmitter {
   ): Promise<Submitted> {
     const transaction = toBase64Url(wire);
     const json = init.profile ? { transaction, profile: toBase64Url(init.profile) } : { transaction };
-    const request = { method: 'POST', path: '/transactions', json } as const;
-    const answer = await this.#connection.api.json(request, submittedSchema, options, init.use);
+    const answer = await this.#connection.api.post('/transactions', json, submittedSchema, options, init.use);
     const hash = hashTransaction(wire);
     if (!equalBytes(hash, fromHex(answer.hash)))
       throw new ClientError('proof-invalid', { what: 'transaction hash' });
@@ -171,14 +167,9 @@ export class TransactionSubmitter {
 }
 
 /** The height of the verified head, for who has no session yet: a client that has seen nothing would sign what is void already. */
-async function headHeight(
-  { api, state }: Pick<Connection, 'api' | 'state'>,
-  options: CallOptions,
-): Promise<number> {
+async function headHeight(state: Connection['state'], options: CallOptions): Promise<number> {
   try {
-    const request = { method: 'GET', path: '/head' } as const;
-    const answer = await api.json(request, certifiedHeadSchema, options, 'no-session');
-    await state.acceptHead(fromBase64Url(answer.header), fromBase64Url(answer.certificate), options);
+    await state.fetchHead(options);
   } catch (error) {
     // Before the first block there is none.
     if (!(error instanceof ClientError) || error.api?.code !== 'not-found') throw error;

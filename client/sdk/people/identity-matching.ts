@@ -13,6 +13,7 @@ import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { identityInputs, type Identity, type IdentityBasis } from './identity-input.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { uniqueBy } from '../collections.ts';
 
 /** Other institutions whose keys go into a person's tags: one of them in reach later is enough to find her again. */
 const WITNESSES = 2;
@@ -50,7 +51,7 @@ export class Identities {
   /** Publishes the key of this client's node on the ledger, once for good. By an administrator of it. */
   async publishKey(options: CallOptions = {}): Promise<Submitted> {
     const { api, submission } = this.#connection;
-    const said = await api.json({ method: 'GET', path: '/identity/key' }, identityKeySchema, options);
+    const said = await api.get('/identity/key', identityKeySchema, options);
     const body = { publicKey: fromHex(said.publicKey), signature: fromBase64Url(said.signature) };
     return await submission.submit('identity.publish', body, options);
   }
@@ -98,8 +99,7 @@ export class Identities {
     const inputs = identityInputs(identity);
     const items = inputs.map(({ input }) => blindIdentity(backend, input));
     const json = { applicant: toHex(about), blinded: items.map(({ blinded }) => toHex(blinded)) };
-    const request = { method: 'POST', path: '/identity/evaluations', json } as const;
-    const { answers, refusals } = await api.json(request, identitiesSchema, options);
+    const { answers, refusals } = await api.post('/identity/evaluations', json, identitiesSchema, options);
     const members = await new Consortium(this.#connection).members(options);
     const institutions = members.map(({ id }) => id);
     const published = await state.read(institutions.map(stateKeys.identityKey), options);
@@ -152,7 +152,7 @@ export class Identities {
       return isOther ? [{ institution, person, basis }] : [];
     });
     // Found by each of its witnesses.
-    return [...new Map(found.map((one) => [`${toHex(one.person)}/${one.basis}`, one])).values()];
+    return uniqueBy(found, (one) => `${toHex(one.person)}/${one.basis}`);
   }
 }
 

@@ -1,4 +1,4 @@
-import { equalBytes, toHex, type CID, type PublicKeys } from '#crypto';
+import { equalBytes, linkOf, type CID, type PublicKeys } from '#crypto';
 import {
   approvalsNeeded,
   readMove,
@@ -17,11 +17,12 @@ import {
   type NewestOptions,
 } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { profileBlock, profileLink, type Profile } from './profile.ts';
+import { profileBlock, type Profile } from './profile.ts';
 import { Directory, type ListedPerson } from '../directory/directory.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readRoster } from '../consortium/roster.ts';
 import { storeSealedNote } from '../sharing/sealed-note.ts';
+import { uniqueIds } from '../collections.ts';
 
 /** The argument of `people.register`. */
 export interface RegisterInit {
@@ -61,7 +62,7 @@ export class People {
     const { role, home, profile } = init;
     const administrators = profile ? await this.#administratorsOf(home, options) : [];
     const block = profile && profileBlock(this.#connection, { role, administrators, profile });
-    const body = { role, home, keys: keys.publicKeys, profile: block ? profileLink(block) : null };
+    const body = { role, home, keys: keys.publicKeys, profile: block ? linkOf('raw', block) : null };
     const submitted = await submission.register(body, block, options);
     await session.signIn(options);
     const person = await this.find(keys.id, options);
@@ -119,8 +120,7 @@ export class People {
     if (profile !== undefined) {
       const administrators = await this.#administratorsOf(home, options);
       const bytes = profileBlock(this.#connection, { role: 'patient', administrators, profile });
-      await blocks.put([{ codec: 'raw', bytes }], options);
-      link = profileLink(bytes);
+      link = await blocks.putRaw(bytes, options);
     }
     return await submission.submit('person.move', { patient: keys.id, home, profile: link }, options);
   }
@@ -134,7 +134,7 @@ export class People {
   /** Patients who ask an institution to be their home, with the profile that is meant for it. */
   async moving(home: Uint8Array, options: CallOptions = {}): Promise<(Move & { patient: Person })[]> {
     const ids = await readCountedList(this.#connection, 'moves-to', home, options);
-    const distinct = [...new Map(ids.map((id) => [toHex(id), id])).values()];
+    const distinct = uniqueIds(ids);
     const proven = await this.#connection.state.read(
       distinct.flatMap((id) => [stateKeys.move(id), stateKeys.person(id)]),
       options,

@@ -8,11 +8,7 @@ import {
   expectList,
   expectMap,
   hash,
-  linkOf,
-  openBox,
   personIdOf,
-  sealBox,
-  type CID,
   type PublicKeys,
 } from '#crypto';
 
@@ -20,7 +16,7 @@ import { readFormerKeys, stateKeys, type Person, type PersonRole } from '#consen
 import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { tryEachKey } from '../key-rotation/former-keys.ts';
+import { openFrom, sealTo } from '../sharing/sealed-note.ts';
 
 export const PROFILE_RECIPIENTS_MAX = 12;
 
@@ -93,7 +89,7 @@ export function completeProfile(init: ProfileInit): Profile {
 }
 
 /** Of a box in the block of a profile. */
-export const profileBoxContext = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>
+const profileBoxContext = (chainId: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array =>
   hash(DOMAIN.profile, chainId, from, to);
 
 /** Profiles of people, each read once. */
@@ -131,17 +127,10 @@ export class Profiles {
   }
 
   #open(box: Uint8Array, senderId: Uint8Array, signKeys: readonly PublicKeys['sign'][]): Profile {
-    const { backend, chainId, keys } = this.#connection;
+    const { chainId, keys } = this.#connection;
+    const context = profileBoxContext(chainId, senderId, keys.id);
     try {
-      const plaintext = tryEachKey(signKeys, (senderPublicKey) =>
-        openBox(backend, {
-          senderPublicKey,
-          senderId,
-          recipient: keys.seal,
-          context: profileBoxContext(chainId, senderId, keys.id),
-          box,
-        }),
-      );
+      const plaintext = openFrom(this.#connection, { id: senderId, signKeys }, context, box);
       const map = expectMap(decode(plaintext, PROFILE_BYTES_MAX), ['profile', 'salt'], 'profile');
       return profileSchema.parse(map.profile);
     } catch (cause) {
@@ -182,7 +171,7 @@ const isPublic = (role: PersonRole): boolean => role !== 'patient';
  * @throws ClientError `input-invalid`
  */
 export function profileBlock(
-  { backend, chainId, keys }: Connection,
+  connection: Connection,
   init: {
     readonly role: PersonRole;
     /** Of the home institution. */
@@ -190,6 +179,7 @@ export function profileBlock(
     readonly profile: Profile;
   },
 ): Uint8Array {
+  const { backend, chainId, keys } = connection;
   const parsed = profileSchema.safeParse(init.profile);
   if (!parsed.success) throw new ClientError('input-invalid', { what: 'profile' });
   const shown = { ...parsed.data, birthDate: '', sex: '', contact: '', message: '' } satisfies Profile;
@@ -197,17 +187,10 @@ export function profileBlock(
     .slice(0, PROFILE_RECIPIENTS_MAX)
     .map((recipient) => {
       const to = recipient === keys.publicKeys ? keys.id : personIdOf(recipient);
-      const box = sealBox(backend, {
-        sender: { id: keys.id, secretKey: keys.sign.secretKey },
-        recipientSeal: recipient.seal,
-        context: profileBoxContext(chainId, keys.id, to),
-        plaintext: encode({ profile: parsed.data, salt: backend.random(16) }),
-      });
-      return { to, box };
+      const plaintext = encode({ profile: parsed.data, salt: backend.random(16) });
+      return { to, box: sealTo(connection, recipient, profileBoxContext(chainId, keys.id, to), plaintext) };
     });
   const block = encode({ version: 1, shown: isPublic(init.role) ? shown : null, boxes });
   if (block.length > PROFILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'profile' });
   return block;
 }
-
-export const profileLink = (block: Uint8Array): CID => linkOf('raw', block);

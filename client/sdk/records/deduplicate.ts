@@ -1,6 +1,6 @@
 import { equalBytes, recordIdOf, toHex, type Compartment } from '#crypto';
 import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { contentNonceOf } from './content-nonce.ts';
@@ -9,8 +9,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
 import { toSearchHit } from '../search/remote-search.ts';
 import type { Hit } from '../search/search.ts';
-import type { Records } from './records.ts';
-import type { UploadedRecord, UploadRecord } from './seal-and-upload.ts';
+import type { UploadRecord } from './seal-and-upload.ts';
 
 /** What is to be anchored yet, and what had to be opened to say so. */
 export interface UnanchoredRecords {
@@ -27,26 +26,6 @@ export interface UnanchoredInit {
   readonly records: readonly UploadRecord[];
   /** What was erased is stored anew; otherwise it stays erased, whoever imports it again. */
   readonly isRestoring?: boolean;
-}
-
-/** How often a batch is tried that another import of the same writer takes up at the same time. */
-const BATCH_ATTEMPTS_MAX = 4;
-
-/** See `Records.uploadOnce`. */
-export async function uploadIfAbsent(
-  client: Pick<Records, 'upload' | 'withoutAnchored'>,
-  init: UnanchoredInit,
-  options: CallOptions,
-): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
-  for (let attempt = 1; ; attempt += 1) {
-    const { fresh, anchored } = await client.withoutAnchored(init, options);
-    try {
-      const { patient } = init;
-      return { uploaded: await client.upload({ patient, records: fresh }, options), anchored };
-    } catch (error) {
-      if (attempt === BATCH_ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
-    }
-  }
 }
 
 /**

@@ -1,5 +1,5 @@
 import { equalBytes, toHex, type OpeningKey } from '#crypto';
-import { findUnanchored, uploadIfAbsent, type UnanchoredInit } from './deduplicate.ts';
+import { findUnanchored, type UnanchoredInit } from './deduplicate.ts';
 import {
   readKitSince,
   readRecord,
@@ -29,6 +29,11 @@ import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartm
 import type { SearchSeed } from '../search/tag-match.ts';
 import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
 import { laneStateKeys, listWriters } from '../search/record-log.ts';
+import { retryOnRefusal } from '../transport/retry.ts';
+import { chunks } from '../collections.ts';
+
+/** How often a batch is tried that another import of the same writer takes up at the same time. */
+const IMPORT_ATTEMPTS_MAX = 4;
 
 /** Some categories and months of one patient's record. */
 export interface RecordSelection {
@@ -130,7 +135,10 @@ export class Records {
     init: UnanchoredInit,
     options: CallOptions = {},
   ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
-    return await uploadIfAbsent(this, init, options);
+    return await retryOnRefusal(['record-exists'], IMPORT_ATTEMPTS_MAX, async () => {
+      const { fresh, anchored } = await this.withoutAnchored(init, options);
+      return { uploaded: await this.upload({ patient: init.patient, records: fresh }, options), anchored };
+    });
   }
 
   /**
@@ -288,8 +296,7 @@ export class Records {
    */
   async *openEach(hits: readonly Hit[], options: CallOptions = {}): AsyncGenerator<OpenedRecord> {
     const { anchored, open } = await this.#anchored(hits, options);
-    for (let at = 0; at < anchored.length; at += REPORT_RECORDS_MAX) {
-      const part = anchored.slice(at, at + REPORT_RECORDS_MAX);
+    for (const part of chunks(anchored, REPORT_RECORDS_MAX)) {
       await this.#reports.opened(
         part.map(({ hit }) => hit),
         options,
@@ -342,8 +349,7 @@ export class Records {
    * searches it, or reads it with a line in the patient's list, does.
    */
   async isWatched(options: CallOptions = {}): Promise<boolean> {
-    const request = { method: 'GET', path: '/watched' } as const;
-    return (await this.#connection.api.json(request, watchedSchema, options)).watched;
+    return (await this.#connection.api.get('/watched', watchedSchema, options)).watched;
   }
 
   /** Commits audit lines that say what is done with a patient's records, one for every 64. They are never queued. */

@@ -31,6 +31,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import { LaneCounters, nextLanePositions, type LanePositions } from './lane-counters.ts';
 import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
 
 /** An anchor stays well below the ledger's 256 KiB, receipts and envelope included. */
 const ANCHOR_BYTES_MAX = 192 * 1024;
@@ -132,7 +133,7 @@ export class Uploader {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #counters: LaneCounters;
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   constructor(connection: Connection, keyrings: Keyrings) {
     this.#connection = connection;
@@ -146,9 +147,7 @@ export class Uploader {
    * @throws ClientError `no-access`, `input-invalid`, `contended`, `refused`. What was anchored before stays anchored.
    */
   upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
-    const mine = this.#tail.then(() => this.#uploadNow(init, options));
-    this.#tail = mine.catch(() => undefined);
-    return mine;
+    return this.#queue.run(() => this.#uploadNow(init, options));
   }
 
   async #uploadNow(

@@ -24,6 +24,7 @@ import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { TAG_PADDING } from '../records/tag-padding.ts';
 import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
 import { LaneLog, WHOLE_LOG, type LogRecord, type LogWindow } from './lane-log.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
 
 /** A device that streams has hundreds of records a day: above this many its lane is asked about, not taken. */
 export const DEVICE_RECORDS_MAX = 2_000;
@@ -52,8 +53,8 @@ export class PatientLog {
 
 interface LogCacheEntry {
   readonly log: PatientLog;
-  /** The last count of the lanes that was asked for. */
-  last: Promise<unknown>;
+  /** Counts of the lanes run one at a time: an older one would undo a newer. */
+  readonly counts: SerialQueue;
   /** The count that has not begun yet. */
   next: Promise<void> | undefined;
   /** The anchors that are on their way. */
@@ -102,8 +103,8 @@ export class PatientLogCache {
     // A count that has begun may be from before what the caller knows of, and so is one of what a list has read.
     const count = (): Promise<void> =>
       options.known !== undefined
-        ? this.#inTurn(reading, () => this.#count(log, options))
-        : (reading.next ??= this.#inTurn(reading, async () => {
+        ? reading.counts.run(() => this.#count(log, options))
+        : (reading.next ??= reading.counts.run(async () => {
             reading.next = undefined;
             await this.#count(log, options);
           }));
@@ -121,7 +122,7 @@ export class PatientLogCache {
   async own(patient: Uint8Array, options: CallOptions, firstOf: () => Promise<number>): Promise<LaneLog> {
     const { keys, state } = this.#connection;
     const reading = this.#readingOf(patient);
-    const { lane, isLong } = await this.#inTurn(reading, async () => {
+    const { lane, isLong } = await reading.counts.run(async () => {
       const { get } = await state.read(laneStateKeys(patient, keys.id), options);
       const isLong = isStream(get, patient, keys.id);
       return { lane: growLane(reading.log, keys.id, get), isLong };
@@ -137,19 +138,12 @@ export class PatientLogCache {
     const known = this.#readings.get(name);
     const reading = known ?? {
       log: new PatientLog(patient),
-      last: Promise.resolve(),
+      counts: new SerialQueue(),
       next: undefined,
       answer: undefined,
     };
     this.#readings.set(name, reading);
     return reading;
-  }
-
-  /** One count after the other: an older one would undo a newer. */
-  #inTurn<T>(reading: LogCacheEntry, run: () => Promise<T>): Promise<T> {
-    const mine = reading.last.then(run);
-    reading.last = mine.catch(() => undefined);
-    return mine;
   }
 
   async #count(log: PatientLog, options: CallOptions): Promise<void> {

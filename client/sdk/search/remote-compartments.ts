@@ -213,7 +213,7 @@ async function queryTagPresence(
     const sorted = all.map((tag, at) => ({ tag, name: toHex(tag), at }));
     sorted.sort((a, b) => (a.name < b.name ? -1 : 1));
     const json = { patient: toHex(patient), tags: toBase64Url(concatBytes(...sorted.map(({ tag }) => tag))) };
-    const answer = await api.json({ method: 'POST', path: '/log/tags', json }, tagsFoundSchema, options);
+    const answer = await api.post('/log/tags', json, tagsFoundSchema, options);
     const bits = fromBase64Url(answer.found);
     if (bits.length !== length / 8) throw new ClientError('proof-invalid', { what: 'length of an answer' });
     for (const [bit, { at }] of sorted.entries())

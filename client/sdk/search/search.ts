@@ -8,6 +8,7 @@ import type { SearchSeed } from './tag-match.ts';
 import { searchLocally } from './local-search.ts';
 import { searchRemotely } from './remote-search.ts';
 import { ClientError } from '#node/api';
+import { uniqueBy } from '../collections.ts';
 
 /** One line in the patient's audit list stands for the searches of one person for so long. */
 export const SEARCH_WINDOW_MS = 3_600_000;
@@ -156,7 +157,7 @@ function parseTypedTerms(texts: readonly string[], anyOf: readonly string[]): st
   if (fault !== undefined) throw new ClientError('input-invalid', { what: fault });
   const listed = texts.flatMap(searchTermsOf);
   const either = anyOf.length === 0 ? [] : [anyOf.flatMap(searchKeywordsOf)];
-  const terms = [...new Map([...listed, ...either].map((term) => [term.join(' '), term])).values()];
+  const terms = uniqueBy([...listed, ...either], (term) => term.join(' '));
   if (terms.length === 0) throw new ClientError('input-invalid', { what: 'no keyword' });
   return terms;
 }

@@ -11,14 +11,11 @@ import {
   fromBase64Url,
   fromHex,
   hash,
-  openBox,
-  sealBox,
   toBase64Url,
   toHex,
   utf8,
 } from '#crypto';
 import { readFormerKeys, readGrant, readPerson, stateKeys, type Person } from '#consensus/ledger';
-import { tryEachKey } from '../key-rotation/former-keys.ts';
 import {
   ADVICE_BOX_BYTES_MAX,
   ADVICE_LENGTH_MAX,
@@ -29,6 +26,8 @@ import {
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { uniqueBy } from '../collections.ts';
+import { openFrom, sealTo } from './sealed-note.ts';
 
 /** One message between the issuer and the delegate of a grant. */
 export interface ConsultNote {
@@ -56,8 +55,7 @@ export class Consults {
   }
 
   async threads(options: CallOptions = {}): Promise<ConsultThread[]> {
-    const request = { method: 'GET', path: '/advice' } as const;
-    const { threads } = await this.#connection.api.json(request, adviceThreadsSchema, options);
+    const { threads } = await this.#connection.api.get('/advice', adviceThreadsSchema, options);
     return threads.map((one) => ({ ...one, grant: fromHex(one.grant), patient: fromHex(one.patient) }));
   }
 
@@ -67,10 +65,14 @@ export class Consults {
    */
   async read(grant: Uint8Array, options: CallOptions = {}): Promise<ConsultNote[]> {
     const { me, other } = await this.#parties(grant, options);
-    const request = { method: 'POST', path: '/advice/read', json: { grant: toHex(grant) } } as const;
-    const { notes } = await this.#connection.api.json(request, adviceNotesSchema, options);
+    const { notes } = await this.#connection.api.post(
+      '/advice/read',
+      { grant: toHex(grant) },
+      adviceNotesSchema,
+      options,
+    );
     // A node that gives one twice has it count once.
-    return [...new Map(notes.map((one) => [one.note, one])).values()].map(({ note, isOwn, box }) => {
+    return uniqueBy(notes, (one) => one.note).map(({ note, isOwn, box }) => {
       const id = fromHex(note);
       return { id, isOwn, said: this.#open({ grant, id, from: isOwn ? me : other }, box) };
     });
@@ -89,21 +91,16 @@ export class Consults {
     const { grant, text, after = new Uint8Array(0) } = init;
     if (text === '' || text.length > ADVICE_LENGTH_MAX)
       throw new ClientError('input-invalid', { what: 'message' });
-    const { api, backend, keys } = this.#connection;
+    const { api, keys } = this.#connection;
     const { me, other } = await this.#parties(grant, options);
     const id = draftSlot(draftKeys(keys.root, keys.id), `advice ${toHex(grant)} ${toHex(after)} ${text}`);
     const padding = new Uint8Array(STEP_BYTES - (utf8(text).length % STEP_BYTES));
     const plaintext = encode({ version: 1, text, timeMs: Date.now(), padding });
-    const sealTo = (to: Person): string =>
+    const boxFor = (to: Person): string =>
       toBase64Url(
-        sealBox(backend, {
-          sender: { id: keys.id, secretKey: keys.sign.secretKey },
-          recipientSeal: to.keys.seal,
-          context: this.#contextOf({ grant, id, from: me }, to.id),
-          plaintext,
-        }),
+        sealTo(this.#connection, to.keys, this.#contextOf({ grant, id, from: me }, to.id), plaintext),
       );
-    const json = { grant: toHex(grant), note: toHex(id), box: sealTo(other), copy: sealTo(me) };
+    const json = { grant: toHex(grant), note: toHex(id), box: boxFor(other), copy: boxFor(me) };
     await api.bytes({ method: 'POST', path: '/advice', json }, 1024, options);
   }
 
@@ -131,16 +128,9 @@ export class Consults {
   }
 
   #open(address: NoteAddress, box: string): ConsultNote['said'] {
-    const { backend, keys } = this.#connection;
-    const sealed = {
-      senderId: address.from.id,
-      recipient: keys.seal,
-      context: this.#contextOf(address, keys.id),
-    };
+    const context = this.#contextOf(address, this.#connection.keys.id);
     try {
-      const plaintext = tryEachKey(address.from.signKeys, (senderPublicKey) =>
-        openBox(backend, { ...sealed, senderPublicKey, box: fromBase64Url(box) }),
-      );
+      const plaintext = openFrom(this.#connection, address.from, context, fromBase64Url(box));
       const fields = ['version', 'text', 'timeMs', 'padding'] as const;
       const map = expectMap(decode(plaintext, ADVICE_BOX_BYTES_MAX), fields, 'advice');
       expectInteger(map.version, 1, 1, 'version');

@@ -14,6 +14,7 @@ import type { SearchCompartment } from '../search/search.ts';
 import { LISTING_KEYWORD, type SearchSeed } from '../search/tag-match.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { uniqueBy } from '../collections.ts';
 
 interface CompartmentQuery {
   readonly patient: Uint8Array;
@@ -56,9 +57,7 @@ function matchingCompartments(
       months,
     );
   });
-  return [
-    ...new Map(compartments.map((compartment) => [compartmentText(compartment.name), compartment])).values(),
-  ];
+  return uniqueBy(compartments, (compartment) => compartmentText(compartment.name));
 }
 
 /** The compartments of the one generation that began with `wanted.serial`. */

@@ -104,13 +104,8 @@ export class GrantIssuer {
       });
     const nonce = backend.random(GRANT_NONCE_BYTES);
     const grant = grantIdOf(keys.id, patient, nonce);
-    const [link] =
-      seed === undefined
-        ? []
-        : await this.#connection.blocks.put(
-            [{ codec: 'raw', bytes: sealCondition(backend, { seed, grantId: grant }, condition) }],
-            options,
-          );
+    const box = seed && sealCondition(backend, { seed, grantId: grant }, condition);
+    const link = box && (await this.#connection.blocks.putRaw(box, options));
     const sealed = await this.#seal(
       {
         patient,

@@ -36,6 +36,7 @@ import { encodeAccessReceipt } from '../evidence/access-receipt.ts';
 import { purposeCommitment } from './sealed-note.ts';
 import type { Hit } from '../search/search.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { chunks } from '../collections.ts';
 
 /** A node that signed a conversion whose proof is invalid. */
 export interface FaultyProxy {
@@ -142,10 +143,7 @@ async function* convertedBatches(
 ): AsyncGenerator<ConvertedBatch> {
   const purpose = purposeCommitment(salt, init.purpose);
   const requests = init.batches.flatMap(({ hits, ...part }) =>
-    Array.from({ length: Math.ceil(hits.length / ACCESS_ITEMS_MAX) }, (_, i) => ({
-      ...part,
-      hits: hits.slice(i * ACCESS_ITEMS_MAX, (i + 1) * ACCESS_ITEMS_MAX),
-    })),
+    chunks(hits, ACCESS_ITEMS_MAX).map((some) => ({ ...part, hits: some })),
   );
   for (const request of requests) {
     const wanted = await prepareConversionItems(connection, request, init.access !== undefined, options);

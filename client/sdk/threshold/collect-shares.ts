@@ -69,7 +69,7 @@ export async function collectShares<Honest, Lie>(
     throwIfAborted(options);
     const without = [...judged.keys()];
     const body = { ...json, ...(without.length > 0 ? { without } : {}) };
-    const answer = await api.json({ method: 'POST', path, json: body }, conversionsSchema, options);
+    const answer = await api.post(path, body, conversionsSchema, options);
     for (const { node, code } of answer.refusals) refusals.set(node, code);
     for (const text of answer.answers) {
       if (isEnough()) break;

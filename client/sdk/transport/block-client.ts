@@ -68,6 +68,13 @@ export class BlockClient {
     return links;
   }
 
+  /** Stores one block of opaque bytes and returns its link. */
+  async putRaw(bytes: Uint8Array, options: CallOptions): Promise<CID> {
+    const cid = linkOf('raw', bytes);
+    await this.put([{ codec: 'raw', bytes, cid }], options);
+    return cid;
+  }
+
   /** One block. @throws ClientError `proof-invalid` when the bytes are not those of the link. */
   async get(cid: CID, options: CallOptions = {}): Promise<Uint8Array> {
     this.#inFlight += 1;
@@ -98,7 +105,7 @@ export class BlockClient {
     options: CallOptions = {},
   ): Promise<Receipt[]> {
     const json = { patient: toHex(args.patient), headers: args.headers.map(String) };
-    const answer = await this.#api.json({ method: 'POST', path: '/receipts', json }, receiptsSchema, options);
+    const answer = await this.#api.post('/receipts', json, receiptsSchema, options);
     return answer.receipts.map((r) => ({ node: fromHex(r.node), signature: fromBase64Url(r.signature) }));
   }
 }

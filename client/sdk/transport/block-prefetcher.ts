@@ -3,6 +3,7 @@ import { ReadBatcher } from './read-batcher.ts';
 import { ClientError, STORE_READ_LINKS_MAX } from '#node/api';
 import type { CallOptions } from './call-options.ts';
 import type { NodeHttpClient } from './http-client.ts';
+import { chunks } from '../collections.ts';
 
 /** Largest block of the network (1 MiB): a longer answer is not read. */
 export const FETCHED_BLOCK_BYTES_MAX = 1024 * 1024;
@@ -68,9 +69,7 @@ export class BlockPrefetcher {
     options: CallOptions,
   ): Promise<Map<string, Uint8Array | undefined>> {
     if (names.length === 1) return new Map();
-    const parts = Array.from({ length: Math.ceil(names.length / STORE_READ_LINKS_MAX) }, (_, i) =>
-      this.#read(names.slice(i * STORE_READ_LINKS_MAX, (i + 1) * STORE_READ_LINKS_MAX), options),
-    );
+    const parts = chunks(names, STORE_READ_LINKS_MAX).map((part) => this.#read(part, options));
     const blocks = (await Promise.all(parts)).flat();
     return new Map(names.map((name, i) => [name, blocks[i]]));
   }

@@ -31,9 +31,10 @@ export class NodeHttpClient {
   /** Signs in again; resolves to false when that is not possible. Set by the connection. */
   onUnauthorized: ((options: CallOptions) => Promise<boolean>) | undefined;
 
-  constructor(baseUrl: string, fetchFunction: typeof fetch) {
+  constructor(baseUrl: string, fetchFunction?: typeof fetch) {
     this.#base = `${baseUrl.replace(/\/+$/, '')}${API_PREFIX}`;
-    this.#fetch = fetchFunction;
+    // Wrapped, because a browser's fetch refuses to be called as a method of something else.
+    this.#fetch = fetchFunction ?? ((input, init) => globalThis.fetch(input, init));
   }
 
   get hasSession(): boolean {
@@ -49,6 +50,20 @@ export class NodeHttpClient {
   endSession(): void {
     this.#token = undefined;
     this.#hasSession = false;
+  }
+
+  get<T>(path: string, schema: z.ZodMiniType<T>, options: CallOptions, use?: SessionUse): Promise<T> {
+    return this.json({ method: 'GET', path }, schema, options, use);
+  }
+
+  post<T>(
+    path: string,
+    json: unknown,
+    schema: z.ZodMiniType<T>,
+    options: CallOptions,
+    use?: SessionUse,
+  ): Promise<T> {
+    return this.json({ method: 'POST', path, json }, schema, options, use);
   }
 
   /** A JSON answer in the given shape. @throws ClientError */

@@ -1,4 +1,4 @@
-import { ClientError } from '#node/api';
+import { ClientError, isLedgerRefusal } from '#node/api';
 import type { CallOptions } from './call-options.ts';
 
 const BACKOFF_MS_FIRST = 250;
@@ -49,6 +49,21 @@ export async function withRetry<T>(
         total: Math.round(patienceMs / 1000),
       });
       await pause(Math.max(pauseMs, retryAfterMsOf(error)), signal);
+    }
+  }
+}
+
+/** Runs a task again at once when the ledger refuses it with one of these codes, at most `attemptsMax` times in all. */
+export async function retryOnRefusal<T>(
+  codes: readonly string[],
+  attemptsMax: number,
+  run: () => Promise<T>,
+): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await run();
+    } catch (error) {
+      if (attempt === attemptsMax || !isLedgerRefusal(error, ...codes)) throw error;
     }
   }
 }

@@ -22,14 +22,18 @@ export class Session {
   async signIn({ toObject, ...options }: SignInOptions = {}): Promise<{ expiresAtMs: number }> {
     const { api, backend, chainId, keys, nodeId } = this.#connection;
     const person = toHex(keys.id);
-    const asked = { method: 'POST', path: '/session/challenge', json: { person } } as const;
-    const { challenge } = await api.json(asked, challengeSchema, options, 'no-session');
+    const { challenge } = await api.post(
+      '/session/challenge',
+      { person },
+      challengeSchema,
+      options,
+      'no-session',
+    );
     const bytes = fromBase64Url(challenge).subarray(0, CHALLENGE_BYTES_MAX);
     const statement = sessionStatement(chainId, fromHex(nodeId), keys.id, bytes);
     const signature = toBase64Url(signTagged(backend, DOMAIN.session, statement, keys.sign.secretKey));
     const json = { person, challenge, signature, ...(toObject === true && { toObject }) };
-    const answered = { method: 'POST', path: '/session', json } as const;
-    const session = await api.json(answered, sessionSchema, options, 'no-session');
+    const session = await api.post('/session', json, sessionSchema, options, 'no-session');
     api.startSession(session.token);
     return { expiresAtMs: session.expiresAtMs };
   }

@@ -1,0 +1,14 @@
+import { toHex } from '#crypto';
+
+/** Consecutive parts of at most `size` items. */
+export function chunks<T>(items: readonly T[], size: number): T[][] {
+  const count = Math.ceil(items.length / size);
+  return Array.from({ length: count }, (_, i) => items.slice(i * size, (i + 1) * size));
+}
+
+/** One item for each key: the last one that has it, in the position of the first. */
+export const uniqueBy = <T>(items: readonly T[], keyOf: (item: T) => string): T[] => [
+  ...new Map(items.map((item) => [keyOf(item), item])).values(),
+];
+
+export const uniqueIds = (ids: readonly Uint8Array[]): Uint8Array[] => uniqueBy(ids, toHex);
