@@ -3,15 +3,16 @@ import { styleText } from 'node:util';
 import { Argument, Command as Commander, CommanderError, Option } from 'commander';
 import {
   EXIT,
+  jsonLine,
   UsageError,
   type CliIo,
   type Command,
   type ExitCode,
   type OptionSpec,
-  type OptionValues,
   type TextStyle,
 } from './command.ts';
 import { stripControlCharacters, wrapLine, wrapWidth } from './terminal/text.ts';
+import { Options, type OptionValues } from './options.ts';
 
 export interface CommandLine {
   readonly name: string;
@@ -45,8 +46,8 @@ export async function runCommandLine(
   const io = sanitizedIo(terminal, terminal.hasColors === true && !isJson);
   let exitCode: ExitCode = EXIT.ok;
   const program = buildProgram(line, async (command, parsed) => {
-    const values = optionValues(command, parsed, argv);
-    exitCode = (await command.run?.({ values, positionals: parsed.args, io })) ?? EXIT.ok;
+    const options = new Options(optionValues(command, parsed, argv), io.cwd);
+    exitCode = (await command.run?.({ options, positionals: parsed.args, io })) ?? EXIT.ok;
   });
   let current = program;
   for (const command of allCommands(program)) {
@@ -69,7 +70,7 @@ export async function runCommandLine(
     if (error instanceof CommanderError && error.exitCode === 0) return EXIT.ok;
     const name = commandPath(current);
     const report = commonErrorReport(error, name, io.signal) ?? line.describeError(error);
-    if (isJson) io.err(`${JSON.stringify({ error: report })}\n`);
+    if (isJson) io.err(jsonLine({ error: report }));
     else if (!isHelpShown(error)) printError(io, name, report);
     return report.exitCode;
   }

@@ -1,3 +1,5 @@
+import type { Options } from './options.ts';
+
 /** What `phr` answers to the shell. */
 export const EXIT = { ok: 0, error: 1, usage: 2, degraded: 3, unavailable: 4, interrupted: 130 } as const;
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
@@ -65,13 +67,13 @@ export const CONFIG_OPTION = {
   '--config <file>': { ...required("the node's configuration"), env: 'PHR_CONFIG' },
 };
 
-/** Option values by long name, without the dashes. */
-export type OptionValues = Record<string, string | boolean | string[] | undefined>;
-
-export interface CommandArgs {
-  values: OptionValues;
-  positionals: string[];
+export interface CommandContext {
+  options: Options;
   io: CliIo;
+}
+
+export interface CommandArgs extends CommandContext {
+  positionals: string[];
 }
 
 /** Wrong arguments or options: exit code 2. */
@@ -80,40 +82,10 @@ export class UsageError extends Error {
   readonly code = 'usage';
 }
 
-/** The text value of an option, or undefined when it was not given. */
-export function textOption(values: OptionValues, name: string): string | undefined {
-  const value = values[name];
-  return typeof value === 'string' ? value : undefined;
-}
+export const jsonLine = (value: unknown): string => `${JSON.stringify(value)}\n`;
 
-/** @throws UsageError when the option was not given */
-export function requiredOption(values: OptionValues, name: string): string {
-  const value = textOption(values, name);
-  if (value === undefined || value === '') throw new UsageError(`--${name} is missing`);
-  return value;
-}
-
-/** A whole number from `min` to `max`. @throws UsageError */
-export function numberOption(
-  values: OptionValues,
-  name: string,
-  bounds: { min: number; max: number },
-): number | undefined {
-  const text = textOption(values, name);
-  if (text === undefined) return undefined;
-  const value = /^[0-9]{1,9}$/.test(text) ? Number(text) : Number.NaN;
-  if (!(value >= bounds.min && value <= bounds.max)) {
-    throw new UsageError(`--${name} takes a whole number from ${bounds.min} to ${bounds.max}`);
-  }
-  return value;
-}
-
-export function flagOption(values: OptionValues, name: string): boolean {
-  return values[name] === true;
-}
-
-/** Every text of an option that may be given several times. */
-export function textListOption(values: OptionValues, name: string): string[] {
-  const value = values[name];
-  return Array.isArray(value) ? value : [];
+/** Ends a command that succeeded: prints the result with `--json`, and otherwise the text. */
+export function printResult({ options, io }: CommandContext, result: unknown, text: string): ExitCode {
+  io.out(options.flag('json') ? jsonLine(result) : text);
+  return EXIT.ok;
 }

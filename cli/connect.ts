@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import { CryptoError, derivePersonKeys, unwrapRoot, type Backend, type PersonKeys } from '#crypto';
 import {
   ClientError,
@@ -11,19 +10,18 @@ import {
   type Vault,
 } from '#client/sdk';
 import {
-  numberOption,
-  requiredOption,
-  textOption,
   UsageError,
   type CommandArgs,
+  type CommandContext,
   type ExitCode,
   type OptionSpec,
 } from './command.ts';
 import { readGenesisFile } from './membership/genesis-file.ts';
 import { obtainPassphrase } from './passphrase.ts';
 import { fetchNodeStatus } from './fetch-status.ts';
-import { readSmallFile, readSmallTextFile } from './files/small-file.ts';
+import { readFirstLine, readSmallFile } from './files/small-file.ts';
 import { loadNativeBackend } from './native-backend.ts';
+import { Options, type OptionValues } from './options.ts';
 
 const KEY_FILE_BYTES_MAX = 32 * 1024 * 1024;
 const STATUS_TIMEOUT_MS = 10_000;
@@ -78,8 +76,8 @@ const RETRY_MINUTES = 30;
 export const RETRY_OPTION = {
   '--patience <minutes>': `how long to wait for a node that is down or busy; 0 does not wait (default: ${RETRY_MINUTES})`,
 };
-export const retryTimeoutOption = (values: CommandArgs['values']): number =>
-  (numberOption(values, 'patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * 60_000;
+export const retryTimeoutOption = (options: Options): number =>
+  (options.integer('patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * 60_000;
 
 /**
  * The person's client at her own node. Keys stay in this process; the node must be one of the genesis, or proven to
@@ -87,24 +85,24 @@ export const retryTimeoutOption = (values: CommandArgs['values']): number =>
  * @throws UsageError, CryptoError `open-failed` for a wrong passphrase, ClientError `unreachable`
  */
 export async function connectPerson(
-  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
+  { options, io }: CommandContext,
   reportStore?: ReportStore,
 ): Promise<PhrClient> {
-  const node = parseNodeOrigin(requiredOption(values, 'node'));
+  const node = parseNodeOrigin(options.requiredText('node'));
   // What is wrong with it is said before a key is read and a node asked.
-  retryTimeoutOption(values);
-  const genesis = readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis')));
-  const unlock = await readCredential({ values, io });
+  retryTimeoutOption(options);
+  const genesis = readGenesisFile(options.requiredPath('genesis'));
+  const unlock = await readCredential({ options, io });
   const backend = await loadNativeBackend();
   const opened = await unlock(backend);
   await fetchNodeIdAt(node, io.signal);
-  const members = textOption(values, 'members');
+  const members = options.text('members');
   try {
     const open = (credential: UnlockedCredential): Promise<PhrClient> =>
       connect({ node, genesis, backend, members, reportStore, ...credential }, { signal: io.signal });
     const client = await open(opened);
     // A keystore holds only the root. After a change of keys that no longer gives the id, which the node knows.
-    const isRenamed = textOption(values, 'keystore') !== undefined && (await isUnknown(client, io.signal));
+    const isRenamed = options.text('keystore') !== undefined && (await isUnknown(client, io.signal));
     if (!isRenamed) return client;
     return await open({ unlock: { kind: 'recovery-code', code: client.account.recoveryCode() } });
   } catch (error) {
@@ -120,6 +118,12 @@ export async function connectPerson(
       );
     throw error;
   }
+}
+
+/** Connects to the same node with another credential than that of the command line. */
+export function connectAs({ options, io }: CommandContext, credential: OptionValues): Promise<PhrClient> {
+  const { node, genesis, members } = options.values;
+  return connectPerson({ options: new Options({ node, genesis, members, ...credential }, io.cwd), io });
 }
 
 /** Makes a command of an action that needs the person's client. */
@@ -139,25 +143,24 @@ type UnlockedCredential = { unlock: Unlock } | { keys: PersonKeys; vault?: Vault
 
 /** Reads what the options name before anything is asked of the network. @throws UsageError */
 async function readCredential({
-  values,
+  options,
   io,
-}: Pick<CommandArgs, 'values' | 'io'>): Promise<(backend: Backend) => Promise<UnlockedCredential>> {
-  const [option, ...others] = CREDENTIAL_OPTIONS.filter((name) => textOption(values, name) !== undefined);
+}: CommandContext): Promise<(backend: Backend) => Promise<UnlockedCredential>> {
+  const [option, ...others] = CREDENTIAL_OPTIONS.filter((name) => options.text(name) !== undefined);
   if (option === undefined || others.length > 0)
     throw new UsageError(
       `exactly one of ${CREDENTIAL_OPTIONS.map((name) => `--${name}`).join(', ')} is needed`,
     );
-  const name = requiredOption(values, option);
+  const name = options.requiredText(option);
   if (option === 'recovery-code-file') {
-    const code = readSmallTextFile(resolve(io.cwd, name)).split(/\r?\n/)[0] ?? '';
+    const code = readFirstLine(options.requiredPath(option));
     return () => Promise.resolve({ unlock: { kind: 'recovery-code', code } });
   }
-  const passphrase = await obtainPassphrase({ values, io }, { label: `Passphrase for ${name}` });
+  const passphrase = await obtainPassphrase({ options, io }, { label: `Passphrase for ${name}` });
   if (option === 'account')
     return () => Promise.resolve({ unlock: { kind: 'passphrase', name, passphrase } });
-  const bytes = readSmallFile(resolve(io.cwd, name), KEY_FILE_BYTES_MAX, '--keystore or --vault');
-  const source =
-    textOption(values, 'passphrase-file') === undefined ? 'that you typed' : 'in --passphrase-file';
+  const bytes = readSmallFile(options.requiredPath(option), KEY_FILE_BYTES_MAX, '--keystore or --vault');
+  const source = options.text('passphrase-file') === undefined ? 'that you typed' : 'in --passphrase-file';
   return async (backend) => {
     try {
       return option === 'vault'

@@ -1,7 +1,7 @@
-import { fromHex } from '#crypto';
-import type { SearchGap } from '#client/sdk';
+import { isLabel, type SearchGap } from '#client/sdk';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
-import { textOption, UsageError, type OptionValues } from './command.ts';
+import { UsageError } from './command.ts';
+import type { Options } from './options.ts';
 
 /** How far back `--to` alone reaches: as far as one range can. */
 const YEARS_BACK = 99;
@@ -15,20 +15,19 @@ export const SELECTION_OPTIONS = {
   '--to <YYYY-MM>': 'last month',
 };
 
-/** 32 bytes that an option names as hex. @throws UsageError */
-export function idOption(values: OptionValues, name: string): Uint8Array | undefined {
-  const text = textOption(values, name);
-  if (text === undefined) return undefined;
-  if (!/^[0-9a-f]{64}$/.test(text)) throw new UsageError(`--${name} takes 64 hex digits`);
-  return fromHex(text);
+/** What the selection options say. @throws UsageError */
+export function readSelection(options: Options, nowMs: number) {
+  const [patient, grant] = [options.id('patient'), options.id('grant')];
+  if (patient && grant) throw new UsageError('--patient and --grant exclude each other');
+  return { patient, grant, when: monthRangeOption(options, nowMs) };
 }
 
 /**
  * The months of `--from` and `--to`, and what has none, as a search takes them; nothing when neither is named, which is a whole
  * life. @throws UsageError
  */
-export function monthRangeOption(values: OptionValues, nowMs: number): { months?: string[] } {
-  const [first, last] = [textOption(values, 'from'), textOption(values, 'to')];
+function monthRangeOption(options: Options, nowMs: number): { months?: string[] } {
+  const [first, last] = [options.text('from'), options.text('to')];
   if (first === undefined && last === undefined) return {};
   const to = last ?? new Date(nowMs).toISOString().slice(0, 7);
   const from = first ?? `${Number(to.slice(0, 4)) - YEARS_BACK}${to.slice(4)}`;
@@ -39,25 +38,14 @@ export function monthRangeOption(values: OptionValues, nowMs: number): { months?
   }
 }
 
-const YEAR_FIRST =
-  /^(\d{4})-(\d{2})-(\d{2})(?:[T ]\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(?:Z|[+-]\d{2}:\d{2})?)?$/;
+export const LABEL_OPTION = { '--label <studies>': 'also share with these studies, separated by commas' };
 
-/**
- * Milliseconds of a date, or date and time, with the year first: any other order could name another day.
- * @throws UsageError
- */
-export function timeOption(values: OptionValues, name: string): number | undefined {
-  const text = textOption(values, name);
-  if (text === undefined) return undefined;
-  const [, year, month, day] = YEAR_FIRST.exec(text) ?? [];
-  const isReal =
-    new Date(Date.UTC(Number(year), Number(month) - 1, Number(day))).getUTCDate() === Number(day);
-  const timeMs = isReal ? Date.parse(text.replace(' ', 'T')) : Number.NaN;
-  if (Number.isNaN(timeMs))
-    throw new UsageError(
-      `--${name} takes year, month and day in this order: 2026-12-11 or 2026-12-11T08:30:00+01:00`,
-    );
-  return timeMs;
+/** @throws UsageError */
+export function labelsOption(options: Options): string[] {
+  const labels = options.text('label')?.split(',') ?? [];
+  if (!labels.every(isLabel))
+    throw new UsageError('--label takes names such as study-heart: small letters, digits and hyphens');
+  return labels;
 }
 
 const GAPS: Record<SearchGap, string> = {

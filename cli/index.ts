@@ -1,16 +1,13 @@
 export {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  numberOption,
-  textOption,
   UsageError,
   type CliIo,
   type Command,
   type CommandArgs,
   type ExitCode,
-  type OptionValues,
 } from './command.ts';
+export { Options } from './options.ts';
 export { allCommands, buildProgram, commandPath, runCommandLine, type CommandLine } from './command-line.ts';
 export { fetchNodeStatus, type StatusFailure, type StatusResult } from './fetch-status.ts';
 export { describeNetworkCondition, exitCodeForStatus } from './commands/status.ts';

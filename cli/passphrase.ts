@@ -1,5 +1,4 @@
-import { resolve } from 'node:path';
-import { textOption, UsageError, type CliIo, type CommandArgs } from './command.ts';
+import { UsageError, type CliIo, type CommandContext } from './command.ts';
 import { readSmallFile } from './files/small-file.ts';
 
 const PASSPHRASE_FILE_BYTES_MAX = 1024;
@@ -18,11 +17,11 @@ interface PassphraseRequest {
 
 /** The passphrase from the file that the option names, or else from a hidden prompt. @throws UsageError */
 export async function obtainPassphrase(
-  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
+  { options, io }: CommandContext,
   { label, option = 'passphrase-file', isNew = false }: PassphraseRequest,
 ): Promise<string> {
-  const file = textOption(values, option);
-  if (file !== undefined) return readPassphraseFile(resolve(io.cwd, file), option);
+  const file = options.path(option);
+  if (file !== undefined) return readPassphraseFile(file, option);
   const { askSecret } = io;
   if (askSecret === undefined)
     throw new UsageError(`--${option} is missing, and there is no terminal to ask for the passphrase`);

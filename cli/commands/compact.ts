@@ -1,14 +1,13 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import process from 'node:process';
 import { DATABASE_FILE, DiskSpace, lockDirectory } from '#storage';
 import { dataLayout, loadConfig } from '#node/config';
 import {
   CONFIG_OPTION,
   EXIT,
-  flagOption,
   JSON_OPTION,
-  requiredOption,
+  jsonLine,
   UsageError,
   type Command,
   type CommandArgs,
@@ -33,14 +32,14 @@ It is safe to interrupt: run the same command again to resume, unless the node h
   run: compact,
 };
 
-async function compact({ values, io }: CommandArgs): Promise<ExitCode> {
-  const { dataDir } = loadConfig(resolve(io.cwd, requiredOption(values, 'config')));
+async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
+  const { dataDir } = loadConfig(options.requiredPath('config'));
   const { ledger, lock } = dataLayout(dataDir);
   if (!existsSync(join(ledger, DATABASE_FILE))) throw new UsageError('the node has no ledger yet');
   // The node could not open files that root has made.
   if (statSync(ledger).uid !== (process.getuid?.() ?? 0))
     throw new UsageError('nothing was changed: run this as the user of the node, who owns its ledger');
-  const isJson = flagOption(values, 'json');
+  const isJson = options.flag('json');
   const release = lockDirectory(lock);
   try {
     const needed = Math.max(...Object.values(ledgerSizes(ledger))) - partialCopyBytes(ledger);
@@ -58,7 +57,7 @@ async function compact({ values, io }: CommandArgs): Promise<ExitCode> {
     const aside = readdirSync(dataDir).flatMap((name) =>
       LEFTOVER_FILES.test(name) ? join(dataDir, name) : [],
     );
-    io.out(isJson ? `${JSON.stringify({ parts, aside })}\n` : reportText(parts, aside));
+    io.out(isJson ? jsonLine({ parts, aside }) : reportText(parts, aside));
     return EXIT.ok;
   } finally {
     release();

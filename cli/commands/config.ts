@@ -1,11 +1,8 @@
-import { resolve } from 'node:path';
 import { configSchema, listSettings, traceConfig } from '#node/config';
 import {
   CONFIG_OPTION,
-  EXIT,
-  flagOption,
   JSON_OPTION,
-  requiredOption,
+  printResult,
   type Command,
   type CommandArgs,
   type ExitCode,
@@ -27,21 +24,18 @@ precedence. A running node keeps the settings that it started with.`,
   ],
 };
 
-function showConfig({ values, io }: CommandArgs): ExitCode {
-  const { config, inFile, variables } = traceConfig(resolve(io.cwd, requiredOption(values, 'config')));
+function showConfig({ options, io }: CommandArgs): ExitCode {
+  const { config, inFile, variables } = traceConfig(options.requiredPath('config'));
   const rows = listSettings(configSchema).map(({ name }) => {
     const value = valueAt(config, name);
     const source = value === undefined ? 'not set' : valueAt(inFile, name) === undefined ? 'default' : 'file';
     return { name, value, from: variables.get(name) ?? source };
   });
-  if (flagOption(values, 'json')) {
-    io.out(`${JSON.stringify(rows)}\n`);
-    return EXIT.ok;
-  }
-  const shown = rows.map((row) => ({ ...row, text: JSON.stringify(row.value) ?? '' }));
   const width = Math.max(...rows.map(({ name }) => name.length));
-  for (const { name, text, from } of shown) io.out(`${name.padEnd(width)}  ${text}  (${from})\n`);
-  return EXIT.ok;
+  const lines = rows.map(
+    ({ name, value, from }) => `${name.padEnd(width)}  ${JSON.stringify(value) ?? ''}  (${from})\n`,
+  );
+  return printResult({ options, io }, rows, lines.join(''));
 }
 
 function valueAt(config: unknown, name: string): unknown {

@@ -1,15 +1,13 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { fromHex, toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  requiredOption,
-  textOption,
+  jsonLine,
+  printResult,
   UsageError,
   type Command,
   type CommandArgs,
@@ -32,9 +30,8 @@ type Manifest = z.infer<typeof manifestSchema>;
 const sha256 = (bytes: Uint8Array | string): string => createHash('sha256').update(bytes).digest('hex');
 
 /** @throws UsageError for a file that is none, or whose hash is not that of its list */
-function readManifest({ values, io }: Pick<CommandArgs, 'values' | 'io'>): Manifest {
-  const named = textOption(values, 'manifest');
-  const file = named === undefined ? pagesManifest : resolve(io.cwd, named);
+function readManifest({ options }: CommandArgs): Manifest {
+  const file = options.path('manifest') ?? pagesManifest;
   let value: unknown;
   try {
     if (statSync(file).size > MANIFEST_BYTES_MAX) throw new RangeError('too long');
@@ -89,7 +86,7 @@ async function findDifferences(
 
 /** What the institution of this node declared on the ledger, when a key to read it with was given. */
 async function declaredRelease(args: CommandArgs): Promise<string | null | undefined> {
-  if (textOption(args.values, 'keystore') === undefined && textOption(args.values, 'vault') === undefined)
+  if (args.options.text('keystore') === undefined && args.options.text('vault') === undefined)
     return undefined;
   const client = await connectPerson(args);
   const declared = await client.consortium.declaredDashboard(client.nodeId, { signal: args.io.signal });
@@ -97,8 +94,8 @@ async function declaredRelease(args: CommandArgs): Promise<string | null | undef
 }
 
 async function verify(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
-  const origin = parseNodeOrigin(requiredOption(values, 'node'));
+  const { options, io } = args;
+  const origin = parseNodeOrigin(options.requiredText('node'));
   const manifest = readManifest(args);
   const differences = await findDifferences(origin, manifest, io.signal);
   if (differences === undefined) throw new ClientError('unreachable', { node: origin });
@@ -106,11 +103,9 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
   const isDeclared = declared === undefined ? undefined : declared === manifest.hash;
   const isSame = differences.length === 0;
   const count = Object.keys(manifest.files).length;
-  if (flagOption(values, 'json')) {
+  if (options.flag('json')) {
     const known = declared === undefined ? {} : { declared, isDeclared };
-    io.out(
-      `${JSON.stringify({ node: origin, release: manifest.hash, files: count, isSame, differences, ...known })}\n`,
-    );
+    io.out(jsonLine({ node: origin, release: manifest.hash, files: count, isSame, differences, ...known }));
   } else {
     io.out(`release   ${manifest.hash}\n`);
     io.out(
@@ -129,9 +124,7 @@ async function declare(args: CommandArgs): Promise<ExitCode> {
   const { hash } = readManifest(args);
   const client = await connectPerson(args);
   const { height } = await client.consortium.declareDashboard(fromHex(hash), { signal: args.io.signal });
-  if (flagOption(args.values, 'json')) args.io.out(`${JSON.stringify({ release: hash, height })}\n`);
-  else args.io.out(`declared in block ${height}\nrelease   ${hash}\n`);
-  return EXIT.ok;
+  return printResult(args, { release: hash, height }, `declared in block ${height}\nrelease   ${hash}\n`);
 }
 
 const OPTIONS = {

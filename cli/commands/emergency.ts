@@ -1,20 +1,17 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { fromHex, toHex } from '#crypto';
+import { join } from 'node:path';
+import { toHex } from '#crypto';
 import { EMERGENCY_REASONS, EMERGENCY_VERDICTS, verdictOf } from '#consensus/ledger';
 import { mapConcurrently, type PhrClient, type SummaryStatus } from '#client/sdk';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  numberOption,
+  jsonLine,
+  printResult,
   required,
-  requiredOption,
-  textListOption,
-  textOption,
   UsageError,
   type Command,
-  type CommandArgs,
+  type CommandContext,
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
@@ -37,13 +34,12 @@ const GAPS: Readonly<Record<SummaryStatus, string>> = {
   off: UNCONFIRMED,
 };
 
-type Args = Pick<CommandArgs, 'values' | 'io'>;
-type Subcommand = (client: PhrClient, args: Args) => Promise<ExitCode>;
+type Subcommand = (client: PhrClient, args: CommandContext) => Promise<ExitCode>;
 
 /** What concerns the reader, newest first, with what she is to do about it. */
-const list: Subcommand = async (client, { values, io }) => {
+const list: Subcommand = async (client, { options, io }) => {
   const { signal } = io;
-  const limit = numberOption(values, 'limit', { min: 1, max: 999_999_999 });
+  const limit = options.integer('limit', { min: 1, max: 999_999_999 });
   const { entries: notices, older } = await client.emergencies.newest({
     signal,
     ...(limit ? { limit } : {}),
@@ -68,7 +64,7 @@ const list: Subcommand = async (client, { values, io }) => {
     verdict: verdictOf(emergency.reviews),
     reviews: emergency.reviews.map(({ by, verdict }) => ({ by: toHex(by), verdict })),
   }));
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify(lines)}\n`);
+  if (options.flag('json')) io.out(jsonLine(lines));
   else if (lines.length + older === 0) io.out('no emergency concerns you (proven)\n');
   else
     for (const { emergency, duty, phase, reason, text, patient, time, verdict } of lines)
@@ -79,44 +75,40 @@ const list: Subcommand = async (client, { values, io }) => {
   return EXIT.ok;
 };
 
-const ask: Subcommand = async (client, { values, io }) => {
-  const reason = wordOf(values, 'reason', EMERGENCY_REASONS);
-  const minutes = numberOption(values, 'minutes', { min: 1, max: MINUTES_MAX }) ?? MINUTES_DEFAULT;
-  const patient = idOption(values, 'patient');
-  const request = { patient, reason, text: requiredOption(values, 'text'), lifetimeMs: minutes * MINUTE_MS };
+const ask: Subcommand = async (client, { options, io }) => {
+  const reason = options.requiredChoice('reason', EMERGENCY_REASONS);
+  const minutes = options.integer('minutes', { min: 1, max: MINUTES_MAX }) ?? MINUTES_DEFAULT;
+  const patient = options.requiredId('patient');
+  const request = { patient, reason, text: options.requiredText('text'), lifetimeMs: minutes * MINUTE_MS };
   const { emergency, height } = await client.emergencies.request(request, { signal: io.signal });
-  return printResult(
-    { values, io },
-    { emergency: toHex(emergency), height },
-    'asked; it waits one hour for a countersignature',
-  );
+  return printStep({ options, io }, emergency, height, 'asked; it waits one hour for a countersignature');
 };
 
 const countersign: Subcommand = async (client, args) => {
-  const emergency = idOption(args.values, 'emergency');
+  const emergency = args.options.requiredId('emergency');
   const { height } = await client.emergencies.countersign(emergency, { signal: args.io.signal });
-  return printResult(args, { emergency: toHex(emergency), height }, 'countersigned: it runs');
+  return printStep(args, emergency, height, 'countersigned: it runs');
 };
 
 const end: Subcommand = async (client, args) => {
-  const emergency = idOption(args.values, 'emergency');
+  const emergency = args.options.requiredId('emergency');
   const { height } = await client.emergencies.end(emergency, { signal: args.io.signal });
-  return printResult(args, { emergency: toHex(emergency), height }, 'ended');
+  return printStep(args, emergency, height, 'ended');
 };
 
 const review: Subcommand = async (client, args) => {
-  const emergency = idOption(args.values, 'emergency');
-  const verdict = wordOf(args.values, 'verdict', EMERGENCY_VERDICTS);
+  const emergency = args.options.requiredId('emergency');
+  const verdict = args.options.requiredChoice('verdict', EMERGENCY_VERDICTS);
   const { height } = await client.emergencies.review(emergency, verdict, { signal: args.io.signal });
-  return printResult(args, { emergency: toHex(emergency), height }, `reviewed: ${verdict}`);
+  return printStep(args, emergency, height, `reviewed: ${verdict}`);
 };
 
 /** Opens the records through the institutions, into a directory that is new. */
-const open: Subcommand = async (client, { values, io }) => {
-  const emergency = idOption(values, 'emergency');
-  const directory = resolve(io.cwd, requiredOption(values, 'out'));
+const open: Subcommand = async (client, { options, io }) => {
+  const emergency = options.requiredId('emergency');
+  const directory = options.requiredPath('out');
   if (existsSync(directory)) throw new UsageError('--out is there already: name a new directory');
-  const given = textListOption(values, 'keyword');
+  const given = options.list('keyword');
   const keywords = given.length === 0 ? '*' : given;
   const opened = await client.emergencies.open(emergency, { signal: io.signal, keywords });
   mkdirSync(directory, { mode: PRIVATE_DIRECTORY_MODE });
@@ -136,44 +128,20 @@ const open: Subcommand = async (client, { values, io }) => {
     summary,
     out: directory,
   };
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify(report)}\n`);
-  else io.out(`${report.records} records and ${report.receipts} receipts in ${directory}\n`);
-  return EXIT.ok;
+  const text = `${report.records} records and ${report.receipts} receipts in ${directory}\n`;
+  return printResult({ options, io }, report, text);
 };
 
 /** By a reader after an emergency: a new generation and a new deposit. */
 const renew: Subcommand = async (client, args) => {
-  const given = textOption(args.values, 'patient');
-  const patient = given === undefined ? client.keys.id : idOption(args.values, 'patient');
+  const patient = args.options.id('patient') ?? client.keys.id;
   const { moved, deposit } = await client.emergencies.renew({ patient }, { signal: args.io.signal });
-  return printResult(
-    args,
-    { moved, height: deposit.height },
-    `a new generation, ${moved} records written again`,
-  );
+  const text = `a new generation, ${moved} records written again\n`;
+  return printResult(args, { moved, height: deposit.height }, text);
 };
 
-function printResult({ values, io }: Args, facts: Record<string, unknown>, words: string): ExitCode {
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify(facts)}\n`);
-  else {
-    const { emergency } = facts;
-    io.out(`${words}\n${typeof emergency === 'string' ? `emergency  ${emergency}\n` : ''}`);
-  }
-  return EXIT.ok;
-}
-
-function idOption(values: Args['values'], name: string): Uint8Array {
-  const text = requiredOption(values, name);
-  if (!/^[0-9a-f]{64}$/.test(text)) throw new UsageError(`--${name} takes 64 hexadecimal digits`);
-  return fromHex(text);
-}
-
-function wordOf<W extends string>(values: Args['values'], name: string, words: readonly W[]): W {
-  const text = requiredOption(values, name);
-  const found = words.find((word) => word === text);
-  if (found === undefined) throw new UsageError(`--${name} is one of ${words.join(', ')}`);
-  return found;
-}
+const printStep = (args: CommandContext, id: Uint8Array, height: number, text: string): ExitCode =>
+  printResult(args, { emergency: toHex(id), height }, `${text}\nemergency  ${toHex(id)}\n`);
 
 /** The subcommands, for a client that is already connected. */
 export const EMERGENCY_ACTIONS = { list, ask, countersign, open, end, review, renew };

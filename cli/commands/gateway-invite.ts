@@ -1,20 +1,12 @@
 import { rmSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { fromHex, toHex } from '#crypto';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { encodeEnrolmentCode, inviteDevice, readDeviceAnswer, readEnrolmentCode } from '#client/sdk';
-import {
-  EXIT,
-  numberOption,
-  requiredOption,
-  textOption,
-  UsageError,
-  type CommandArgs,
-  type ExitCode,
-} from '../command.ts';
+import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../command.ts';
 import { connectPerson, fetchNodeIdAt, parseNodeOrigin } from '../connect.ts';
 import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 import { loadNativeBackend } from '../native-backend.ts';
+import type { Options } from '../options.ts';
 
 export const MONTHS_DEFAULT = 12;
 const MONTHS_MAX = 120;
@@ -23,7 +15,7 @@ const READINGS = ['vital-signs'];
 /** Makes a one-time code for a gateway. */
 export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
   const client = await connectPerson(args);
-  const nodeUrl = parseNodeOrigin(requiredOption(args.values, 'node'));
+  const nodeUrl = parseNodeOrigin(args.options.requiredText('node'));
   const nodeId = await fetchNodeIdAt(nodeUrl, args.io.signal);
   const code = inviteDevice(await loadNativeBackend(), {
     patient: client.keys.id,
@@ -32,7 +24,7 @@ export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
     nodeUrl,
     nowMs: Date.now(),
   });
-  const file = resolve(args.io.cwd, requiredOption(args.values, 'code'));
+  const file = args.options.requiredPath('code');
   writeNewPrivateFile(file, `${encodeEnrolmentCode(code)}\n`);
   args.io.out(`the code is good for one gateway until ${new Date(code.expiresAtMs).toISOString()}\n`);
   return EXIT.ok;
@@ -40,28 +32,26 @@ export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
 
 /** Enrols the gateway that answered, seals kits to it, and destroys the code. */
 export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
+  const { options, io } = args;
   const client = await connectPerson(args);
-  const codeFile = resolve(io.cwd, requiredOption(values, 'code'));
+  const codeFile = options.requiredPath('code');
   const code = readEnrolmentCode(readSmallTextFile(codeFile));
-  const answer = readSmallTextFile(resolve(io.cwd, requiredOption(values, 'answer')));
+  const answer = readSmallTextFile(options.requiredPath('answer'));
   const nowMs = Date.now();
   const device = readDeviceAnswer(await loadNativeBackend(), { code, answer, nowMs });
-  const count = numberOption(values, 'months', { min: 1, max: MONTHS_MAX }) ?? MONTHS_DEFAULT;
-  const categories = categoriesOf(values);
+  const count = options.integer('months', { min: 1, max: MONTHS_MAX }) ?? MONTHS_DEFAULT;
+  const categories = categoriesOf(options);
   // What has no date, such as who a laboratory is, comes with the records of a system and never with readings.
   const months = [...monthsAround(nowMs, count), ...(categories === READINGS ? [] : [PERIOD_ALL])];
   const enrolled = await client.care.enrolDevice({ ...device, categories, months });
   rmSync(codeFile);
-  io.out(
-    `${JSON.stringify({ device: toHex(enrolled.device), height: enrolled.height, months: months.length })}\n`,
-  );
+  io.out(jsonLine({ device: toHex(enrolled.device), height: enrolled.height, months: months.length }));
   return EXIT.ok;
 }
 
 /** @throws UsageError */
-function categoriesOf(values: CommandArgs['values']): readonly string[] {
-  const names = textOption(values, 'categories')?.split(',');
+function categoriesOf(options: Options): readonly string[] {
+  const names = options.text('categories')?.split(',');
   const known: readonly string[] = CATEGORIES;
   if (names?.every((name) => known.includes(name)) === false)
     throw new UsageError(`--categories takes ${CATEGORIES.join(',')}`);

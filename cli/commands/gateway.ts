@@ -1,11 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
 import {
   EXIT,
-  numberOption,
+  jsonLine,
   required,
-  requiredOption,
-  textOption,
   UsageError,
   type Command,
   type CommandArgs,
@@ -26,7 +23,7 @@ async function gatewayStore(
   args: CommandArgs,
   isNew = false,
 ): Promise<{ directory: string; passphrase: string }> {
-  const directory = resolve(args.io.cwd, requiredOption(args.values, 'data'));
+  const directory = args.options.requiredPath('data');
   const label = isNew ? 'New passphrase for the gateway' : 'Passphrase of the gateway';
   return { directory, passphrase: await obtainPassphrase(args, { label, isNew }) };
 }
@@ -35,36 +32,36 @@ async function gatewayStore(
 const loadGateway = () => import('#client/gateway');
 
 /** The name of an enrolment; undefined when none was given. */
-function enrolmentOption({ values }: CommandArgs): string | undefined {
-  const name = textOption(values, 'enrolment');
+function enrolmentOption({ options }: CommandArgs): string | undefined {
+  const name = options.text('enrolment');
   if (name !== undefined && !NAME.test(name))
     throw new UsageError('--enrolment takes lowercase letters, digits and -');
   return name;
 }
 
 async function enrol(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
+  const { options, io } = args;
   const { enrolGateway, DEFAULT_ENROLMENT, listEnrolments } = await loadGateway();
-  const directory = resolve(io.cwd, requiredOption(values, 'data'));
+  const directory = options.requiredPath('data');
   const isFirst = !existsSync(directory) || listEnrolments(directory).length === 0;
   const name = enrolmentOption(args);
   const answer = await enrolGateway({
     ...(await gatewayStore(args, isFirst)),
     ...(name === undefined ? {} : { name }),
     backend: await loadNativeBackend(),
-    code: readSmallTextFile(resolve(io.cwd, requiredOption(values, 'code'))),
+    code: readSmallTextFile(options.requiredPath('code')),
     nowMs: Date.now(),
   });
-  writeNewPrivateFile(resolve(io.cwd, requiredOption(values, 'answer')), `${answer}\n`);
+  writeNewPrivateFile(options.requiredPath('answer'), `${answer}\n`);
   io.out(
     `enrolled here as ${name ?? DEFAULT_ENROLMENT}; give the answer to the patient’s client\na gateway that runs takes the enrolment up by itself\n`,
   );
   return EXIT.ok;
 }
 
-async function list({ values, io }: CommandArgs): Promise<ExitCode> {
+async function list({ options, io }: CommandArgs): Promise<ExitCode> {
   const { listEnrolments } = await loadGateway();
-  const directory = resolve(io.cwd, requiredOption(values, 'data'));
+  const directory = options.requiredPath('data');
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new UsageError('--data names no folder of a gateway');
   const enrolments = listEnrolments(directory);
@@ -78,16 +75,16 @@ async function list({ values, io }: CommandArgs): Promise<ExitCode> {
 }
 
 async function run(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
+  const { options, io } = args;
   const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
-  const segmentSeconds = numberOption(values, 'segment-seconds', { min: 1, max: 3_600 });
-  const quietMinutes = numberOption(values, 'quiet-minutes', { min: 1, max: 1_440 });
-  const mqttUrl = textOption(values, 'mqtt');
-  const port = numberOption(values, 'port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
-  const place = { ...(await gatewayStore(args)), members: textOption(values, 'members') };
+  const segmentSeconds = options.integer('segment-seconds', { min: 1, max: 3_600 });
+  const quietMinutes = options.integer('quiet-minutes', { min: 1, max: 1_440 });
+  const mqttUrl = options.text('mqtt');
+  const port = options.integer('port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
+  const place = { ...(await gatewayStore(args)), members: options.text('members') };
   const backend = await loadNativeBackend();
   const { enrolments, leftOut } = await openEnrolments({ ...place, backend });
-  const say = (event: string, facts: object): void => io.err(`${JSON.stringify({ event, ...facts })}\n`);
+  const say = (event: string, facts: object): void => io.err(jsonLine({ event, ...facts }));
   for (const { name, error } of leftOut) say('left-out', { enrolment: name, ...failureLogFields(error) });
   const gateway = new Gateway({
     enrolments,
@@ -104,7 +101,7 @@ async function run(args: CommandArgs): Promise<ExitCode> {
   });
   const opened = await gateway.start();
   const names = enrolments.map(({ name }) => name);
-  io.out(`${JSON.stringify({ event: 'started', port: opened, enrolments: names })}\n`);
+  io.out(jsonLine({ event: 'started', port: opened, enrolments: names }));
   try {
     await whenAborted(io.signal);
     return gateway.leftOut.length === 0 ? EXIT.ok : EXIT.degraded;
@@ -133,8 +130,8 @@ async function openSecrets(args: CommandArgs) {
   return { epochs, secrets, address: (source: string) => sourceAddress(home.name, source) };
 }
 
-function sourceName({ values }: CommandArgs): string {
-  const name = requiredOption(values, 'name');
+function sourceName({ options }: CommandArgs): string {
+  const name = options.requiredText('name');
   if (!NAME.test(name)) throw new UsageError('--name takes lowercase letters, digits and -');
   return name;
 }
@@ -149,15 +146,15 @@ async function source(args: CommandArgs): Promise<ExitCode> {
     authenticateMqttMessage(secret, topic, Buffer.from('{"readings":[]}')),
   ).toString();
   const line = { source: address(name), secret, topic, example };
-  args.io.out(`${JSON.stringify(line)}\n`);
+  args.io.out(jsonLine(line));
   return EXIT.ok;
 }
 
 /** With --name the secret of a source; without, a whole enrolment. */
 async function withdraw(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
+  const { options, io } = args;
   const enrolment = enrolmentOption(args);
-  if (textOption(values, 'name') === undefined) {
+  if (options.text('name') === undefined) {
     if (enrolment === undefined)
       throw new UsageError('--name <source> or --enrolment <name> says what to withdraw');
     return await withdrawWhole(args, enrolment);
@@ -171,10 +168,10 @@ async function withdraw(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-async function withdrawWhole({ values, io }: CommandArgs, enrolment: string): Promise<ExitCode> {
+async function withdrawWhole({ options, io }: CommandArgs, enrolment: string): Promise<ExitCode> {
   const { withdrawEnrolment } = await loadGateway();
-  const isGivenUp = values['give-up'] === true;
-  const directory = resolve(io.cwd, requiredOption(values, 'data'));
+  const isGivenUp = options.flag('give-up');
+  const directory = options.requiredPath('data');
   const result = withdrawEnrolment(directory, enrolment, isGivenUp ? 'give-up' : 'send-first');
   io.out(`${enrolment} is withdrawn: from now on nothing is taken for it\n`);
   if (result.kind === 'running')
@@ -196,22 +193,22 @@ const countOf = (readings: number): string =>
   readings === 1 ? '1 reading was' : `${readings} readings were`;
 
 async function simulate(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
+  const { options, io } = args;
   const { runGatewayLoad } = await loadGateway();
   const { secrets, address } = await openSecrets(args);
-  const port = numberOption(values, 'port', { min: 1, max: 65_535 }) ?? PORT_DEFAULT;
+  const port = options.integer('port', { min: 1, max: 65_535 }) ?? PORT_DEFAULT;
   const report = await runGatewayLoad({
     url: `http://127.0.0.1:${port}`,
     secretOf: (name) => secrets.secretOf(name),
     addressOf: address,
-    wearables: numberOption(values, 'wearables', { min: 1, max: 1_000 }) ?? 1,
-    hz: numberOption(values, 'hz', { min: 1, max: 100 }) ?? 1,
-    seconds: numberOption(values, 'seconds', { min: 1, max: 86_400 }) ?? 60,
-    seed: numberOption(values, 'seed', { min: 0, max: 999_999_999 }) ?? 1,
+    wearables: options.integer('wearables', { min: 1, max: 1_000 }) ?? 1,
+    hz: options.integer('hz', { min: 1, max: 100 }) ?? 1,
+    seconds: options.integer('seconds', { min: 1, max: 86_400 }) ?? 60,
+    seed: options.integer('seed', { min: 0, max: 999_999_999 }) ?? 1,
     startMs: Date.now(),
     signal: io.signal,
   });
-  io.out(`${JSON.stringify(report)}\n`);
+  io.out(jsonLine(report));
   return report.accepted === report.sent ? EXIT.ok : EXIT.degraded;
 }
 

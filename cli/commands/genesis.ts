@@ -9,16 +9,7 @@ import {
   verifyGenesis,
   type Genesis,
 } from '#consensus/ledger';
-import {
-  EXIT,
-  flagOption,
-  JSON_OPTION,
-  numberOption,
-  required,
-  requiredOption,
-  UsageError,
-  type Command,
-} from '../command.ts';
+import { JSON_OPTION, printResult, required, UsageError, type Command } from '../command.ts';
 import { isDevnetName } from '../membership/genesis-file.ts';
 import {
   EntryError,
@@ -28,7 +19,6 @@ import {
   readJsonFile,
   type InstitutionEntry,
 } from '../membership/institution-entry.ts';
-import { timeOption } from '../filter-options.ts';
 
 /** Below four institutions no fault at all is tolerated. */
 const INSTITUTIONS_MIN = 4;
@@ -49,19 +39,19 @@ configuration names it as genesisFile.`,
     '--threshold <t>': 'minimum number of proxies that a grant may require (default: the quorum)',
     ...JSON_OPTION,
   },
-  run({ values, positionals, io }) {
+  run({ options, positionals, io }) {
     if (positionals.length < INSTITUTIONS_MIN || positionals.length > INSTITUTIONS_MAX)
       throw new UsageError(
         `a network needs the entries of ${INSTITUTIONS_MIN} to ${INSTITUTIONS_MAX} institutions, not ${positionals.length}`,
       );
-    const outFile = resolve(io.cwd, requiredOption(values, 'out'));
+    const outFile = options.requiredPath('out');
     if (existsSync(outFile)) throw new Error(`${outFile} is there already, and is not overwritten`);
-    const timeMs = timeOption(values, 'time') ?? 0;
+    const timeMs = options.time('time') ?? 0;
     if (timeMs < 0) throw new UsageError('--time takes a time after 1970');
     const entries = positionals.map((file) => readJsonFile(resolve(io.cwd, file), institutionEntrySchema));
-    const network = requiredOption(values, 'network');
+    const network = options.requiredText('network');
     requireCompatible(network, entries);
-    const threshold = numberOption(values, 'threshold', { min: 1, max: entries.length });
+    const threshold = options.integer('threshold', { min: 1, max: entries.length });
     const genesis: Genesis = {
       version: RULES_KNOWN,
       name: network,
@@ -77,13 +67,13 @@ configuration names it as genesisFile.`,
     const bytes = encodeGenesis(genesis);
     const chainId = toHex(chainIdOf(genesis));
     writeFileSync(outFile, bytes, { flag: 'wx' });
-    if (flagOption(values, 'json')) {
-      io.out(`${JSON.stringify({ network, chainId, institutions: entries.map((entry) => entry.name) })}\n`);
-    } else {
-      io.out(`network   ${network}\nchain id  ${chainId}\n`);
-      for (const entry of entries) io.out(`${entry.name.padEnd(9)} fingerprint ${entryFingerprint(entry)}\n`);
-    }
-    return EXIT.ok;
+    const rows = entries.map((entry) => `${entry.name.padEnd(9)} fingerprint ${entryFingerprint(entry)}\n`);
+    const result = { network, chainId, institutions: entries.map((entry) => entry.name) };
+    return printResult(
+      { options, io },
+      result,
+      `network   ${network}\nchain id  ${chainId}\n${rows.join('')}`,
+    );
   },
 };
 

@@ -5,19 +5,13 @@ import { deriveNodeKeys, nobleBackend } from '#crypto';
 import { readCertificate } from '#node/services/tls-certificate.ts';
 import { parseConfig, parseListenAddress, type ConfigInput } from '#node/config';
 import {
-  EXIT,
-  flagOption,
   JSON_OPTION,
-  numberOption,
+  printResult,
   required,
-  requiredOption,
-  textListOption,
-  textOption,
   UsageError,
   type Command,
-  type CommandArgs,
+  type CommandContext,
   type ExitCode,
-  type OptionValues,
 } from '../command.ts';
 import {
   createInstitutionEntry,
@@ -26,6 +20,7 @@ import {
   readJsonFile,
 } from '../membership/institution-entry.ts';
 import { createNodeKeyFile } from '#node/node-key.ts';
+import type { Options } from '../options.ts';
 
 export const PEER_PORT_DEFAULT = 7400;
 export const API_PORT_DEFAULT = 7401;
@@ -65,29 +60,29 @@ to whoever runs "phr genesis", and confirm its fingerprint over a separate chann
   run: initNode,
 };
 
-export async function initNode({ values, io }: Pick<CommandArgs, 'values' | 'io'>): Promise<ExitCode> {
-  const directory = resolve(io.cwd, requiredOption(values, 'dir'));
-  const devnet = flagOption(values, 'devnet');
-  const listen = orDefault(textListOption(values, 'listen'), [
+export async function initNode({ options, io }: CommandContext): Promise<ExitCode> {
+  const directory = options.requiredPath('dir');
+  const devnet = options.flag('devnet');
+  const listen = orDefault(options.list('listen'), [
     `/ip4/${devnet ? '127.0.0.1' : '0.0.0.0'}/tcp/${PEER_PORT_DEFAULT}`,
   ]);
-  const addresses = orDefault(textListOption(values, 'announce'), listen);
+  const addresses = orDefault(options.list('announce'), listen);
   if (addresses.some((address) => /^0\.0\.0\.0$|^::$/.test(parseListenAddress(address)?.host ?? ''))) {
     throw new UsageError('--announce is missing: others cannot reach a node under the address it listens on');
   }
-  const apiPort = numberOption(values, 'api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT;
-  const monitorPort = numberOption(values, 'monitor-port', { min: 0, max: 65_535 }) ?? apiPort + 1;
+  const apiPort = options.integer('api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT;
+  const monitorPort = options.integer('monitor-port', { min: 0, max: 65_535 }) ?? apiPort + 1;
   const input: ConfigInput = {
-    name: requiredOption(values, 'name'),
+    name: options.requiredText('name'),
     listen,
-    api: { port: apiPort, ...tlsOptions(values, io.cwd) },
+    api: { port: apiPort, ...tlsOptions(options, io.cwd) },
     ...(monitorPort === 0 ? {} : { monitor: { port: monitorPort } }),
     ...(devnet ? { devnet } : {}),
   };
   parseConfig(input, directory);
-  const administrators = textListOption(values, 'administrator').map((file) =>
-    readJsonFile(resolve(io.cwd, file), publicKeysTextSchema),
-  );
+  const administrators = options
+    .list('administrator')
+    .map((file) => readJsonFile(resolve(io.cwd, file), publicKeysTextSchema));
   const configFile = join(directory, 'config.json');
   if (existsSync(configFile)) throw new UsageError(`${configFile} is there already`);
 
@@ -108,21 +103,17 @@ export async function initNode({ values, io }: Pick<CommandArgs, 'values' | 'io'
   createNodeKeyFile(join(directory, 'node.key'), { root, devnet });
   writeFileSync(configFile, `${JSON.stringify(input, undefined, 2)}\n`, { flag: 'wx' });
   writeFileSync(join(directory, 'institution.json'), `${JSON.stringify(entry, undefined, 2)}\n`);
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify(entry)}\n`);
-  else {
-    io.out(
-      `${join(directory, 'node.key')}          the node's key: back it up, show it to nobody\n` +
-        `${configFile}       expects genesis.cbor beside it\n` +
-        `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${entryFingerprint(entry)}\n`,
-    );
-  }
-  return EXIT.ok;
+  const text =
+    `${join(directory, 'node.key')}          the node's key: back it up, show it to nobody\n` +
+    `${configFile}       expects genesis.cbor beside it\n` +
+    `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${entryFingerprint(entry)}\n`;
+  return printResult({ options, io }, entry, text);
 }
 
 /** Who speaks TLS for the pages, where they have a public name. */
-function tlsOptions(values: OptionValues, cwd: string): Partial<ConfigInput['api']> {
-  const publicOrigin = textOption(values, 'public-origin');
-  const files = [textOption(values, 'certificate'), textOption(values, 'certificate-key')];
+function tlsOptions(options: Options, cwd: string): Partial<ConfigInput['api']> {
+  const publicOrigin = options.text('public-origin');
+  const files = [options.text('certificate'), options.text('certificate-key')];
   const [certificate, key] = files.map((file) => file && resolve(cwd, file));
   if (publicOrigin === undefined && certificate === undefined && key === undefined) return {};
   if (publicOrigin === undefined) throw new UsageError('a certificate needs --public-origin, its name');

@@ -1,6 +1,5 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { randomBytes } from 'node:crypto';
-import { resolve } from 'node:path';
 import {
   derivePersonKeys,
   nobleBackend,
@@ -11,18 +10,16 @@ import {
 } from '#crypto';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
+  jsonLine,
   required,
-  requiredOption,
-  textOption,
   UsageError,
   type Command,
-  type CommandArgs,
+  type CommandContext,
 } from '../command.ts';
 import { publicKeysToText } from '../membership/institution-entry.ts';
 import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
-import { readSmallTextFile } from '../files/small-file.ts';
+import { readFirstLine } from '../files/small-file.ts';
 
 const ROOT_BYTES = 32;
 
@@ -44,7 +41,7 @@ take over an account with a code that someone gave you, use "phr replace-keys" i
   },
   async run(args) {
     // Checked first, so that nobody types a passphrase in vain.
-    if (existsSync(resolve(args.io.cwd, requiredOption(args.values, 'out'))))
+    if (existsSync(args.options.requiredPath('out')))
       throw new UsageError('--out names a file that is there already: choose another name');
     await createKeys(args, await obtainPassphrase(args, { label: 'New passphrase', isNew: true }));
     return EXIT.ok;
@@ -52,23 +49,20 @@ take over an account with a code that someone gave you, use "phr replace-keys" i
 };
 
 /** Writes the keystore and the public keys that the options name, and prints the recovery code. */
-export async function createKeys(
-  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
-  passphrase: string,
-): Promise<void> {
-  const keystoreFile = resolve(io.cwd, requiredOption(values, 'out'));
-  const publicFile = resolve(io.cwd, requiredOption(values, 'public'));
-  const codeFile = textOption(values, 'recovery-code-file');
+export async function createKeys({ options, io }: CommandContext, passphrase: string): Promise<void> {
+  const keystoreFile = options.requiredPath('out');
+  const publicFile = options.requiredPath('public');
+  const codeFile = options.path('recovery-code-file');
   const root =
     codeFile === undefined
       ? new Uint8Array(randomBytes(ROOT_BYTES))
-      : rootFromRecoveryCode(readSmallTextFile(resolve(io.cwd, codeFile)).split(/\r?\n/)[0] ?? '');
+      : rootFromRecoveryCode(readFirstLine(codeFile));
   const keys = derivePersonKeys(nobleBackend, root);
   writeFileSync(keystoreFile, await wrapRoot({ root, passphrase }), { flag: 'wx', mode: 0o600 });
   writeFileSync(publicFile, `${JSON.stringify(publicKeysToText(keys.publicKeys), undefined, 2)}\n`);
   const person = toHex(keys.id);
   const recoveryCode = recoveryCodeOf(root);
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify({ person, recoveryCode })}\n`);
+  if (options.flag('json')) io.out(jsonLine({ person, recoveryCode }));
   else io.out(`person         ${person}\nrecovery code  ${recoveryCode}\n`);
   if (codeFile !== undefined)
     io.err('This code still opens the account. If anybody else has seen it, run "phr replace-keys".\n');

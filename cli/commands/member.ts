@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { deriveNodeKeys, fromHex, nobleBackend, toHex } from '#crypto';
+import { join } from 'node:path';
+import { deriveNodeKeys, equalBytes, nobleBackend, toHex } from '#crypto';
 import {
   decodeGenesis,
   membershipMajority,
@@ -19,88 +19,91 @@ import {
 } from '../membership/application.ts';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  numberOption,
+  jsonLine,
+  printResult,
   required,
-  requiredOption,
   UsageError,
   type Command,
   type CommandArgs,
+  type CommandContext,
   type ExitCode,
 } from '../command.ts';
 import { readGenesisFile } from '../membership/genesis-file.ts';
 import { entryFingerprint, institutionEntrySchema, readJsonFile } from '../membership/institution-entry.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
-import { connectPerson, GENESIS_OPTION, PERSON_OPTIONS } from '../connect.ts';
+import { asPerson, connectPerson, GENESIS_OPTION, PERSON_OPTIONS } from '../connect.ts';
 import { rulesRows } from './status.ts';
 
 /** A change is stated for so many blocks ahead unless the proposer says otherwise. */
 const ACTIVATION_DELAY_BLOCKS = 16;
 
 /** At the applicant: signs its entry for the network. No node is asked. */
-function apply({ values, io }: CommandArgs): ExitCode {
-  const directory = resolve(io.cwd, requiredOption(values, 'dir'));
-  const genesis = decodeGenesis(readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis'))));
+function apply({ options, io }: CommandArgs): ExitCode {
+  const directory = options.requiredPath('dir');
+  const genesis = decodeGenesis(readGenesisFile(options.requiredPath('genesis')));
   const entry = readJsonFile(join(directory, 'institution.json'), institutionEntrySchema);
   const keys = deriveNodeKeys(nobleBackend, readNodeKeyFile(join(directory, 'node.key')).root);
   const application = createMemberApplication(nobleBackend, { genesis, entry, keys, nowMs: Date.now() });
-  const out = resolve(io.cwd, requiredOption(values, 'out'));
+  const out = options.requiredPath('out');
   writeFileSync(out, `${JSON.stringify(application, undefined, 2)}\n`, { flag: 'wx' });
   const [node, fingerprint] = [toHex(keys.id), entryFingerprint(entry)];
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify({ name: entry.name, node, fingerprint })}\n`);
-  else
-    io.out(
-      `${entry.name} applies to ${genesis.name}\nnode         ${node}\nfingerprint  ${fingerprint}\n` +
-        `good until   ${new Date(application.expiresAtMs).toISOString()}\n`,
-    );
-  return EXIT.ok;
+  const text =
+    `${entry.name} applies to ${genesis.name}\nnode         ${node}\nfingerprint  ${fingerprint}\n` +
+    `good until   ${new Date(application.expiresAtMs).toISOString()}\n`;
+  return printResult({ options, io }, { name: entry.name, node, fingerprint }, text);
 }
 
-async function list({ values, io }: CommandArgs): Promise<ExitCode> {
-  const client = await connectPerson({ values, io });
+async function list(client: PhrClient, { options, io }: CommandArgs): Promise<ExitCode> {
   const view = await client.consortium.view({ signal: io.signal });
   const proposals = await client.consortium.proposals({ signal: io.signal });
   const rules = await rulesOf(client, io.signal);
-  if (flagOption(values, 'peers')) {
+  if (options.flag('peers')) {
     const peers = view.members.map(({ id, peerId, addresses }) => ({ node: toHex(id), peerId, addresses }));
-    io.out(`${JSON.stringify(peers)}\n`);
-  } else if (flagOption(values, 'json')) {
+    io.out(jsonLine(peers));
+  } else if (options.flag('json')) {
     const { change, status } = rules;
     const rulesJson = { ...change, proposals: rules.proposals.map(rulesProposalJson), nodes: status.rules };
-    io.out(
-      `${JSON.stringify({ ...viewJson(view), proposals: proposals.map(proposalJson), rules: rulesJson })}\n`,
-    );
+    io.out(jsonLine({ ...viewJson(view), proposals: proposals.map(proposalJson), rules: rulesJson }));
   } else io.out(viewText(view, proposals) + rulesText(rules));
   return EXIT.ok;
 }
 
-async function admit({ values, io }: CommandArgs): Promise<ExitCode> {
-  const application = readJsonFile(resolve(io.cwd, requiredOption(values, 'application')), applicationSchema);
-  const client = await connectPerson({ values, io });
+async function admit({ options, io }: CommandArgs): Promise<ExitCode> {
+  const application = readJsonFile(options.requiredPath('application'), applicationSchema);
+  const client = await connectPerson({ options, io });
   const admission = admissionFromApplication(nobleBackend, client.genesis, application);
   const fingerprint = entryFingerprint(application.entry);
-  const said = requiredOption(values, 'fingerprint').replaceAll(/[ :-]/g, '').toLowerCase();
+  const said = options.requiredText('fingerprint').replaceAll(/[ :-]/g, '').toLowerCase();
   if (said !== fingerprint)
     throw new UsageError(`the application has another fingerprint than --fingerprint: ${fingerprint}`);
-  const fromHeight = await heightOf(client, values, io.signal);
+  const fromHeight = await heightOf(client, { options, io });
   const { hash } = await client.consortium.admit({ ...admission, fromHeight }, { signal: io.signal });
-  return printProposal({ values, io }, hash, `admit ${application.entry.name}`, fromHeight);
+  return printProposal({ options, io }, hash, `admit ${application.entry.name}`, fromHeight);
 }
 
-async function remove({ values, io }: CommandArgs): Promise<ExitCode> {
-  const client = await connectPerson({ values, io });
+/** The member whose name or node id the option gives. @throws UsageError */
+export async function findMember(
+  client: PhrClient,
+  option: string,
+  { options, io }: CommandContext,
+): Promise<InstitutionEntry> {
+  const wanted = options.requiredText(option);
   const { members } = await client.consortium.view({ signal: io.signal });
-  const wanted = requiredOption(values, 'institution');
   const found = members.filter(({ id, name }) => name === wanted || toHex(id) === wanted);
   const [member] = found;
   if (member === undefined || found.length > 1)
-    throw new UsageError(`--institution names ${found.length} members: give the node id`);
-  await checkRemovalImpact(client, member.id, { values, io });
-  const fromHeight = await heightOf(client, values, io.signal);
+    throw new UsageError(`--${option} names ${found.length} members: give the node id`);
+  return member;
+}
+
+async function remove(client: PhrClient, { options, io }: CommandArgs): Promise<ExitCode> {
+  const member = await findMember(client, 'institution', { options, io });
+  await checkRemovalImpact(client, member.id, { options, io });
+  const fromHeight = await heightOf(client, { options, io });
   const body = { institution: member.id, fromHeight };
   const { hash } = await client.consortium.remove(body, { signal: io.signal });
-  return printProposal({ values, io }, hash, `remove ${member.name}`, fromHeight);
+  return printProposal({ options, io }, hash, `remove ${member.name}`, fromHeight);
 }
 
 /**
@@ -110,7 +113,7 @@ async function remove({ values, io }: CommandArgs): Promise<ExitCode> {
 async function checkRemovalImpact(
   client: PhrClient,
   institution: Uint8Array,
-  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
+  { options, io }: CommandContext,
 ): Promise<void> {
   const { waiting, needingAll } = await client.consortium.departure(institution, { signal: io.signal });
   if (needingAll > 0)
@@ -120,62 +123,47 @@ async function checkRemovalImpact(
     );
   if (waiting === 0) return;
   const what = `${pluralize(waiting)} still on the way to the present members and would be lost if this one left now.`;
-  if (!flagOption(values, 'anyway'))
+  if (!options.flag('anyway'))
     throw new Error(`${what} Nothing was sent. Try again in some minutes, or give --anyway.`);
   io.err(`${what}\n`);
 }
 
 const pluralize = (n: number): string => (n === 1 ? '1 grant or deposit is' : `${n} grants and deposits are`);
 
-async function vote({ values, io }: CommandArgs): Promise<ExitCode> {
-  const client = await connectPerson({ values, io });
-  const text = requiredOption(values, 'proposal');
-  if (!/^[0-9a-f]{64}$/.test(text)) throw new UsageError('--proposal takes 64 hexadecimal digits');
+async function vote(client: PhrClient, { options, io }: CommandArgs): Promise<ExitCode> {
+  const proposalId = options.requiredId('proposal');
   const wanted = (await client.consortium.proposals({ signal: io.signal })).find(
-    ({ id, kind }) => kind === 'remove' && toHex(id) === text,
+    ({ id, kind }) => kind === 'remove' && equalBytes(id, proposalId),
   );
-  if (wanted !== undefined) await checkRemovalImpact(client, wanted.institution, { values, io });
-  const { proposal, rulesProposal } = await client.consortium.vote(fromHex(text), { signal: io.signal });
+  if (wanted !== undefined) await checkRemovalImpact(client, wanted.institution, { options, io });
+  const { proposal, rulesProposal } = await client.consortium.vote(proposalId, { signal: io.signal });
   if (rulesProposal !== undefined) {
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify(rulesProposalJson(rulesProposal))}\n`);
-    else io.out(`rules version ${rulesProposal.version}: ${statusText(rulesProposal)}\n`);
-    return EXIT.ok;
+    const text = `rules version ${rulesProposal.version}: ${statusText(rulesProposal)}\n`;
+    return printResult({ options, io }, rulesProposalJson(rulesProposal), text);
   }
   if (proposal === undefined) throw new UsageError('the proposal is not in the state');
   const shown = proposalJson(proposal);
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify(shown)}\n`);
-  else io.out(`${shown.kind} ${shown.institution.slice(0, 16)}: ${statusText(proposal)}\n`);
-  return EXIT.ok;
+  const text = `${shown.kind} ${shown.institution.slice(0, 16)}: ${statusText(proposal)}\n`;
+  return printResult({ options, io }, shown, text);
 }
 
 /** Proposes that the ledger goes on by newer rules, once every node that has to has said that it knows them. */
-async function proposeRulesUpgrade({ values, io }: CommandArgs): Promise<ExitCode> {
-  const client = await connectPerson({ values, io });
-  const version = numberOption(values, 'rules', { min: 2, max: 65_535 }) ?? RULES_KNOWN;
-  const fromHeight = await heightOf(client, values, io.signal);
+async function proposeRulesUpgrade(client: PhrClient, { options, io }: CommandArgs): Promise<ExitCode> {
+  const version = options.integer('rules', { min: 2, max: 65_535 }) ?? RULES_KNOWN;
+  const fromHeight = await heightOf(client, { options, io });
   const { hash } = await client.consortium.proposeRules({ version, fromHeight }, { signal: io.signal });
-  return printProposal({ values, io }, hash, `rules version ${version}`, fromHeight);
+  return printProposal({ options, io }, hash, `rules version ${version}`, fromHeight);
 }
 
-async function heightOf(
-  client: PhrClient,
-  values: CommandArgs['values'],
-  signal: AbortSignal,
-): Promise<number> {
-  const stated = numberOption(values, 'from-height', { min: 1, max: 999_999_999 });
-  return stated ?? (await client.head({ signal })).height + ACTIVATION_DELAY_BLOCKS;
+async function heightOf(client: PhrClient, { options, io }: CommandContext): Promise<number> {
+  const stated = options.integer('from-height', { min: 1, max: 999_999_999 });
+  return stated ?? (await client.head({ signal: io.signal })).height + ACTIVATION_DELAY_BLOCKS;
 }
 
-function printProposal(
-  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
-  hash: Uint8Array,
-  what: string,
-  fromHeight: number,
-): ExitCode {
+function printProposal(args: CommandContext, hash: Uint8Array, what: string, fromHeight: number): ExitCode {
   const proposal = toHex(hash);
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify({ proposal, fromHeight })}\n`);
-  else io.out(`proposed: ${what} from height ${fromHeight}\nproposal  ${proposal}\n`);
-  return EXIT.ok;
+  const text = `proposed: ${what} from height ${fromHeight}\nproposal  ${proposal}\n`;
+  return printResult(args, { proposal, fromHeight }, text);
 }
 
 const memberJson = ({ id, name, index, fromHeight }: InstitutionEntry) => ({
@@ -189,17 +177,16 @@ function viewJson({ height, fingerprint, coming, members }: ConsortiumView) {
   return { height, fingerprint, coming, members: members.map(memberJson) };
 }
 
+const ballotJson = ({ fromHeight, status, effectiveHeight, voices }: Proposal | RulesProposal) => ({
+  fromHeight,
+  status,
+  effectiveHeight,
+  voices: voices.map((one) => ({ node: toHex(one.institution), person: toHex(one.administrator) })),
+});
+
 function proposalJson(proposal: Proposal) {
-  const { id, kind, institution, fromHeight, status, effectiveHeight, voices } = proposal;
-  return {
-    proposal: toHex(id),
-    kind,
-    institution: toHex(institution),
-    fromHeight,
-    status,
-    effectiveHeight,
-    voices: voices.map((one) => ({ node: toHex(one.institution), person: toHex(one.administrator) })),
-  };
+  const { id, kind, institution } = proposal;
+  return { proposal: toHex(id), kind, institution: toHex(institution), ...ballotJson(proposal) };
 }
 
 function statusText({ status, effectiveHeight, voices }: Ballot): string {
@@ -240,9 +227,7 @@ async function rulesOf(client: PhrClient, signal: AbortSignal): Promise<RulesVie
 }
 
 function rulesProposalJson(proposal: RulesProposal) {
-  const { id, version, fromHeight, status, effectiveHeight, voices } = proposal;
-  const by = voices.map((one) => ({ node: toHex(one.institution), person: toHex(one.administrator) }));
-  return { proposal: toHex(id), kind: 'rules', version, fromHeight, status, effectiveHeight, voices: by };
+  return { proposal: toHex(proposal.id), kind: 'rules', version: proposal.version, ...ballotJson(proposal) };
 }
 
 function rulesText({ proposals, status }: RulesView): string {
@@ -274,7 +259,7 @@ another and remove the lost one. docs/GENESIS.md describes the procedure.`,
       name: 'list',
       summary: 'list the members, their fingerprint and the proposals',
       options: { '--peers': `print the "peers" setting for a new member's configuration`, ...COMMON_OPTIONS },
-      run: list,
+      run: asPerson(list),
     },
     {
       name: 'apply',
@@ -305,7 +290,7 @@ another and remove the lost one. docs/GENESIS.md describes the procedure.`,
         ...ANYWAY_OPTION,
         ...PROPOSAL_OPTIONS,
       },
-      run: remove,
+      run: asPerson(remove),
     },
     {
       name: 'adopt',
@@ -316,7 +301,7 @@ another and remove the lost one. docs/GENESIS.md describes the procedure.`,
         '--rules <version>': 'the version (default: the newest that this program knows)',
         ...PROPOSAL_OPTIONS,
       },
-      run: proposeRulesUpgrade,
+      run: asPerson(proposeRulesUpgrade),
     },
     {
       name: 'vote',
@@ -326,7 +311,7 @@ another and remove the lost one. docs/GENESIS.md describes the procedure.`,
         ...ANYWAY_OPTION,
         ...COMMON_OPTIONS,
       },
-      run: vote,
+      run: asPerson(vote),
     },
   ],
 };

@@ -1,46 +1,29 @@
-import { fromHex, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import {
-  EXIT,
-  flagOption,
   JSON_OPTION,
+  printResult,
   required,
-  requiredOption,
-  textOption,
   UsageError,
   type Command,
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
+import { findMember } from './member.ts';
 
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 
-const printResult = ({ values, io }: CommandArgs, facts: object, text: string): ExitCode => {
-  io.out(flagOption(values, 'json') ? `${JSON.stringify(facts)}\n` : `${text}\n`);
-  return EXIT.ok;
-};
-
-/** The member of that name or node id. @throws UsageError */
-async function findMember(client: PhrClient, wanted: string, signal: AbortSignal): Promise<Uint8Array> {
-  const { members } = await client.consortium.view({ signal });
-  const found = members.filter(({ id, name }) => name === wanted || toHex(id) === wanted);
-  const [member] = found;
-  if (member === undefined || found.length > 1)
-    throw new UsageError(`--home names ${found.length} members: give the node id`);
-  return member.id;
-}
-
 /** By the patient: to another institution, or back to where she is. */
 export const runMoveRequest: MoveSubcommand = async (client, args) => {
-  const { values, io } = args;
-  const home = await findMember(client, requiredOption(values, 'home'), io.signal);
+  const { io } = args;
+  const { id: home } = await findMember(client, 'home', args);
   const { height } = await client.people.move({ home }, { signal: io.signal });
   const move = await client.people.moveOf(client.keys.id, { signal: io.signal });
   if (move === undefined)
-    return printResult(args, { height, home: null }, 'taken back: you stay where you are');
+    return printResult(args, { height, home: null }, 'taken back: you stay where you are\n');
   const from = new Date(move.receiveFromMs).toISOString();
-  const text = `asked; it can receive you from ${from} on, or at once when your home belongs no more`;
+  const text = `asked; it can receive you from ${from} on, or at once when your home belongs no more\n`;
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
 
@@ -54,21 +37,15 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
     from: toHex(patient.home),
     receiveFrom: new Date(receiveFromMs).toISOString(),
   }));
-  const texts = lines.map((one) => `${one.person}  from ${one.from.slice(0, 16)}  ${one.receiveFrom}`);
-  return printResult(
-    args,
-    lines,
-    texts.length === 0 ? 'nobody asks to move here (proven)' : texts.join('\n'),
-  );
+  const texts = lines.map((one) => `${one.person}  from ${one.from.slice(0, 16)}  ${one.receiveFrom}\n`);
+  return printResult(args, lines, texts.join('') || 'nobody asks to move here (proven)\n');
 };
 
 /** By an administrator, who has seen a document; with its names and birthday the patient is found again elsewhere. */
 export const runMoveReceive: MoveSubcommand = async (client, args) => {
-  const { values, io } = args;
-  const text = requiredOption(values, 'person');
-  if (!/^[0-9a-f]{64}$/.test(text)) throw new UsageError('--person takes 64 hexadecimal digits');
-  const person = fromHex(text);
-  const family = textOption(values, 'family');
+  const { options, io } = args;
+  const person = options.requiredId('person');
+  const family = options.text('family');
   const checked =
     family === undefined
       ? undefined
@@ -76,17 +53,18 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
           person,
           {
             familyName: family,
-            givenNames: requiredOption(values, 'given'),
-            birthDate: requiredOption(values, 'birth-date'),
+            givenNames: options.requiredText('given'),
+            birthDate: options.requiredText('birth-date'),
           },
           { signal: io.signal },
         );
   const matches = (checked?.matches ?? []).map((one) => toHex(one.person));
-  if (matches.length > 0 && !flagOption(values, 'yes'))
+  if (matches.length > 0 && !options.flag('yes'))
     throw new UsageError(`registered already as ${matches.join(', ')}: look at it, then say --yes`);
   const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
   const { height } = await client.people.receive(person, { signal: io.signal, ...identifiers });
-  return printResult(args, { height, person: text, matches }, `she belongs here from block ${height} on`);
+  const result = { height, person: toHex(person), matches };
+  return printResult(args, result, `she belongs here from block ${height} on\n`);
 };
 
 export const moveCommand: Command = {

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
 import {
   listAttachedFiles,
   type AttachedFile,
@@ -10,10 +9,9 @@ import {
 import { CATEGORIES } from '#client/clinical';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  requiredOption,
-  textOption,
+  jsonLine,
+  printResult,
   UsageError,
   type Command,
   type CommandArgs,
@@ -21,8 +19,8 @@ import {
 } from '../command.ts';
 import { writeFileAtomically } from '../files/atomic-write.ts';
 import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
-import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
-import { gapWarning, idOption, monthRangeOption, SELECTION_OPTIONS } from '../filter-options.ts';
+import { formatProgressLine, withProgress } from '../terminal/progress.ts';
+import { gapWarning, readSelection, SELECTION_OPTIONS } from '../filter-options.ts';
 import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
 const RETRY_TIMEOUT_MS = 5 * 60_000;
@@ -49,50 +47,43 @@ interface Owner {
 }
 
 async function openFile(args: CommandArgs): Promise<ExitCode> {
-  const { values, positionals, io } = args;
+  const { options, positionals, io } = args;
   const [wanted] = positionals;
   if (wanted !== undefined && !/^[0-9a-f]{64}$/.test(wanted))
     throw new UsageError('the id of a file has 64 hex digits');
-  const out = wanted === undefined ? undefined : resolve(io.cwd, requiredOption(values, 'out'));
-  if (out === undefined && textOption(values, 'out') !== undefined)
+  const out = wanted === undefined ? undefined : options.requiredPath('out');
+  if (out === undefined && options.text('out') !== undefined)
     throw new UsageError('--out needs the id of a file');
   if (out !== undefined && existsSync(out)) throw new UsageError('--out is there already');
-  const [patient, grant] = [idOption(values, 'patient'), idOption(values, 'grant')];
-  if (patient && grant) throw new UsageError('--patient and --grant exclude each other');
-  const when = monthRangeOption(values, Date.now());
-  const isJson = flagOption(values, 'json');
+  const { patient, grant, when } = readSelection(options, Date.now());
+  const isJson = options.flag('json');
   const client = await connectPerson(args);
   const owner: Owner = { patient: patient ?? client.keys.id, grant };
-  const options: CallOptions = { signal: io.signal, patienceMs: RETRY_TIMEOUT_MS };
-  const { files, gap } = await listFiles(client, owner, when, options);
+  const callOptions: CallOptions = { signal: io.signal, patienceMs: RETRY_TIMEOUT_MS };
+  const { files, gap } = await listFiles(client, owner, when, callOptions);
   const found = files.find(({ file }) => file === wanted);
   if (gap !== undefined && found === undefined) io.err(gapWarning(gap));
   if (out === undefined) {
-    for (const file of files) io.out(isJson ? `${JSON.stringify(file)}\n` : formatFileRow(file));
+    for (const file of files) io.out(isJson ? jsonLine(file) : formatFileRow(file));
     return EXIT.ok;
   }
   if (found === undefined) throw new UsageError('no such file in these months');
   const begun = performance.now();
-  const display = createProgressDisplay(io, isJson);
-  try {
+  await withProgress(io, isJson, async ({ show }) => {
     const stored = await (grant
-      ? client.files.openShared({ ...found, grant }, options)
-      : client.files.open({ ...found, patient: owner.patient }, options));
+      ? client.files.openShared({ ...found, grant }, callOptions)
+      : client.files.open({ ...found, patient: owner.patient }, callOptions));
     await writeFileAtomically(out, async (write) => {
       let done = 0;
       for await (const piece of stored.pieces()) {
         write(piece);
         done += piece.length;
-        display.show(() => formatProgressLine(done, stored.size, found.title));
+        show?.(() => formatProgressLine(done, stored.size, found.title));
       }
     });
-  } finally {
-    display.end();
-  }
+  });
   const ms = Math.round(performance.now() - begun);
-  const rssBytes = peakMemoryBytes();
-  io.out(isJson ? `${JSON.stringify({ ...found, ms, rssBytes })}\n` : `${found.size} bytes written\n`);
-  return EXIT.ok;
+  return printResult(args, { ...found, ms, rssBytes: peakMemoryBytes() }, `${found.size} bytes written\n`);
 }
 
 const formatFileRow = ({ file, title, size, month }: AttachedFile): string =>

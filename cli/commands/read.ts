@@ -16,9 +16,8 @@ import {
 } from '#client/clinical';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  textOption,
+  jsonLine,
   UsageError,
   type CliIo,
   type Command,
@@ -60,10 +59,10 @@ Exit codes: 0 everything was read, 1 something could not be read, 2 wrong usage.
   run: readFiles,
 };
 
-async function readFiles({ values, positionals, io }: CommandArgs): Promise<ExitCode> {
-  const views = viewsOf(textOption(values, 'as'));
-  const nowMs = timeOf(textOption(values, 'now'));
-  const isJson = flagOption(values, 'json');
+async function readFiles({ options, positionals, io }: CommandArgs): Promise<ExitCode> {
+  const views = viewsOf(options.text('as'));
+  const nowMs = timeOf(options.text('now'));
+  const isJson = options.flag('json');
   let isWhole = true;
   for (const [i, name] of positionals.entries()) {
     try {
@@ -74,7 +73,7 @@ async function readFiles({ values, positionals, io }: CommandArgs): Promise<Exit
       );
       io.out(
         isJson
-          ? `${JSON.stringify({ file: name, ...Object.fromEntries(lines) })}\n`
+          ? jsonLine({ file: name, ...Object.fromEntries(lines) })
           : textOf(name, lines, i, positionals.length),
       );
       warnAboutOtherPatients(name, context, io);
@@ -82,7 +81,7 @@ async function readFiles({ values, positionals, io }: CommandArgs): Promise<Exit
     } catch (error) {
       if (!(error instanceof FhirFileError)) throw error;
       isWhole = false;
-      if (isJson) io.out(`${JSON.stringify({ file: name, error: error.message })}\n`);
+      if (isJson) io.out(jsonLine({ file: name, error: error.message }));
       io.err(`${formatFhirFileError(name, error)}\n`);
     }
   }

@@ -1,5 +1,4 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { CryptoError, equalBytes, rootFromRecoveryCode, toHex, unwrapRoot, wrapRoot } from '#crypto';
 import {
   ClientError,
@@ -11,18 +10,16 @@ import {
 } from '#client/sdk';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
+  jsonLine,
   required,
-  requiredOption,
-  textOption,
   UsageError,
   type Command,
-  type CommandArgs,
+  type CommandContext,
 } from '../command.ts';
 import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
-import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
-import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
+import { connectAs, connectPerson, PERSON_OPTIONS } from '../connect.ts';
+import { readFirstLine, writeNewPrivateFile } from '../files/small-file.ts';
 
 /** By `facts.what` of the errors with which a replacement is refused before anything changes. */
 const REFUSALS: Readonly<Record<string, string>> = {
@@ -52,24 +49,24 @@ If the command is interrupted, run it again with the same options to resume it.`
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
   },
-  async run({ values, io }) {
-    const codeFile = resolve(io.cwd, requiredOption(values, 'code-out'));
-    const name = textOption(values, 'new-account') ?? textOption(values, 'account');
-    const keystore = textOption(values, 'out');
+  async run({ options, io }) {
+    const codeFile = options.requiredPath('code-out');
+    const name = options.text('new-account') ?? options.text('account');
+    const keystore = options.path('out');
     if (name === undefined && keystore === undefined)
       throw new UsageError('--new-account or --out is needed');
     const isResumed = existsSync(codeFile);
     const client = isResumed
-      ? await reconnect({ values, io }, codeFile)
-      : await connectPerson({ values, io });
+      ? await reconnect({ options, io }, codeFile)
+      : await connectPerson({ options, io });
     const passphrase = await obtainPassphrase(
-      { values, io },
+      { options, io },
       { label: 'New passphrase', option: 'new-passphrase-file', isNew: true },
     );
-    const recoveryCode = isResumed ? codeIn(codeFile) : newRecoveryCode(client.backend);
+    const recoveryCode = isResumed ? readFirstLine(codeFile) : newRecoveryCode(client.backend);
     if (isResumed) io.err('Resuming the replacement whose recovery code is in --code-out.\n');
     else writeNewPrivateFile(codeFile, `${recoveryCode}\n`);
-    if (keystore !== undefined) await writeKeystore(resolve(io.cwd, keystore), recoveryCode, passphrase);
+    if (keystore !== undefined) await writeKeystore(keystore, recoveryCode, passphrase);
     const credential = name === undefined ? undefined : { name, passphrase };
     const replaced = await client.rotation
       .replaceKeys(
@@ -86,19 +83,17 @@ If the command is interrupted, run it again with the same options to resume it.`
     const review =
       self?.role === 'patient' ? await reviewAccess(replaced.client, { signal: io.signal }) : null;
     const result = resultOf(replaced, review);
-    io.out(flagOption(values, 'json') ? `${JSON.stringify(result)}\n` : textOf(result));
+    io.out(options.flag('json') ? jsonLine(result) : textOf(result));
     return replaced.pending.length === 0 ? EXIT.ok : EXIT.degraded;
   },
 };
 
-const codeIn = (file: string): string => readSmallTextFile(file).split(/\r?\n/)[0] ?? '';
-
 /** With the old credential while it still opens the account, and otherwise with the new code. */
-async function reconnect(args: Pick<CommandArgs, 'values' | 'io'>, codeFile: string): Promise<PhrClient> {
-  const { node, genesis, members } = args.values;
+async function reconnect(args: CommandContext, codeFile: string): Promise<PhrClient> {
   try {
     const client = await connectPerson(args);
-    if (client.account.isRecoveryCode(codeIn(codeFile))) throw new UsageError(REFUSALS['recovery-code-used']);
+    if (client.account.isRecoveryCode(readFirstLine(codeFile)))
+      throw new UsageError(REFUSALS['recovery-code-used']);
     await client.signIn({ signal: args.io.signal });
     return client;
   } catch (error) {
@@ -106,8 +101,7 @@ async function reconnect(args: Pick<CommandArgs, 'values' | 'io'>, codeFile: str
       (error instanceof CryptoError && error.code === 'open-failed') ||
       (error instanceof ClientError && error.api?.code === 'unauthorized');
     if (!isReplaced) throw error;
-    const values = { node, genesis, members, 'recovery-code-file': codeFile };
-    const client = await connectPerson({ values, io: args.io });
+    const client = await connectAs(args, { 'recovery-code-file': codeFile });
     if (client.keys.former === undefined) throw error;
     return client;
   }

@@ -1,6 +1,5 @@
-import { resolve } from 'node:path';
 import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
-import { CONFIG_OPTION, EXIT, requiredOption, type Command } from '../command.ts';
+import { CONFIG_OPTION, EXIT, type Command } from '../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
 import { whenAborted, withTimeout } from '../wait.ts';
@@ -35,8 +34,8 @@ export function startCommand(startNode: StartNode): Command {
 Runs the node until SIGINT or SIGTERM, and logs JSON lines to standard output. A development network's genesis or key is
 accepted only if the configuration says devnet: true, and a real one only if it does not.`,
     options: CONFIG_OPTION,
-    async run({ values, io }) {
-      const parts = readNodeStartInputs(resolve(io.cwd, requiredOption(values, 'config')));
+    async run({ options, io }) {
+      const parts = readNodeStartInputs(options.requiredPath('config'));
       const node = await startNode(parts);
       // Started nodes own ports and locks, so a start that fails midway is stopped like any other.
       try {

@@ -1,12 +1,9 @@
-import { resolve } from 'node:path';
 import { loadConfig } from '#node/config';
 import {
   CONFIG_OPTION,
   EXIT,
-  flagOption,
   JSON_OPTION,
-  numberOption,
-  requiredOption,
+  jsonLine,
   type Command,
   type ExitCode,
   type TextStyle,
@@ -35,17 +32,16 @@ same height, or records are lost); 4 the node does not answer.`,
     '--timeout <ms>': `how long to wait for the answer (default: ${TIMEOUT_MS_DEFAULT})`,
     ...JSON_OPTION,
   },
-  async run({ values, io }) {
-    const timeoutMs = numberOption(values, 'timeout', { min: 1, max: 600_000 }) ?? TIMEOUT_MS_DEFAULT;
-    const config = loadConfig(resolve(io.cwd, requiredOption(values, 'config')));
+  async run({ options, io }) {
+    const timeoutMs = options.integer('timeout', { min: 1, max: 600_000 }) ?? TIMEOUT_MS_DEFAULT;
+    const config = loadConfig(options.requiredPath('config'));
     const answer = await fetchNodeStatus(localApiUrl(config), timeoutMs, io.signal);
     if (!answer.ok) {
-      if (flagOption(values, 'json'))
-        io.out(`${JSON.stringify({ name: config.name, unavailable: answer.reason })}\n`);
+      if (options.flag('json')) io.out(jsonLine({ name: config.name, unavailable: answer.reason }));
       else io.err(`${config.name} does not answer on port ${config.api.port} (${answer.reason})\n`);
       return EXIT.unavailable;
     }
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify(answer.status)}\n`);
+    if (options.flag('json')) io.out(jsonLine(answer.status));
     else
       for (const [label, text, style] of statusRows(answer.status))
         printRow(io, `${label.padEnd(12)} `, text, style);

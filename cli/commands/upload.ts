@@ -5,7 +5,6 @@ import { basename, resolve } from 'node:path';
 import { toHex } from '#crypto';
 import {
   FILE_BYTES_MAX,
-  isLabel,
   resourceRecord,
   type FileProgress,
   type FileSource,
@@ -17,9 +16,8 @@ import { documentReference, encodeResource } from '#client/clinical';
 import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '../files/file-metadata.ts';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  textOption,
+  jsonLine,
   UsageError,
   type Command,
   type CommandArgs,
@@ -27,7 +25,7 @@ import {
 } from '../command.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
-import { idOption, PATIENT_OPTION, timeOption } from '../filter-options.ts';
+import { LABEL_OPTION, labelsOption, PATIENT_OPTION } from '../filter-options.ts';
 import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
 export const uploadCommand: Command = {
@@ -43,7 +41,7 @@ DocumentReference to the record. If the upload is interrupted, run the same comm
     '--type <media-type>': 'media type (default: from the file extension, or application/octet-stream)',
     '--date <date>':
       'creation date, such as 2026-11-22 or 2026-11-22T10:00:00Z (default: when the file last changed)',
-    '--label <studies>': 'also share with these studies, separated by commas',
+    ...LABEL_OPTION,
     ...RETRY_OPTION,
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
@@ -52,20 +50,21 @@ DocumentReference to the record. If the upload is interrupted, run the same comm
 };
 
 async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
-  const { values, positionals, io } = args;
-  const [title, dateMs] = [textOption(values, 'title'), timeOption(values, 'date')];
+  const { options, positionals, io } = args;
+  const [title, dateMs] = [options.text('title'), options.time('date')];
   if (title !== undefined && (title.trim() === '' || title.length > FILE_TITLE_LENGTH_MAX))
     throw new UsageError(`--title takes 1 to ${FILE_TITLE_LENGTH_MAX} characters`);
   if (title !== undefined && positionals.length > 1) throw new UsageError('--title is for one file');
-  const labels = textOption(values, 'label')?.split(',') ?? [];
-  if (!labels.every(isLabel)) throw new UsageError('--label takes names such as study-heart');
-  const patienceMs = retryTimeoutOption(values);
-  const isJson = flagOption(values, 'json');
-  const patient = idOption(values, 'patient');
+  const labels = labelsOption(options);
+  const patienceMs = retryTimeoutOption(options);
+  const isJson = options.flag('json');
+  const named = options.id('patient');
   const client = await connectPerson(args);
+  const patient = named ?? client.keys.id;
   for (const name of positionals) {
     const path = resolve(io.cwd, name);
     const file = await openFile(path);
+    const mediaType = options.text('type') ?? mediaTypeFromPath(path);
     const display = createProgressDisplay(io, isJson);
     const begun = performance.now();
     let last: FileProgress | undefined;
@@ -75,15 +74,15 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
         throw new UsageError(`${basename(path)} is empty, or larger than ${FILE_BYTES_MAX} bytes`);
       const uploaded = await client.files.upload(
         {
-          patient: patient ?? client.keys.id,
+          patient,
           source: sourceOf(file, size),
-          mediaType: textOption(values, 'type') ?? mediaTypeFromPath(path),
+          mediaType,
           describe: (place) =>
             recordOf(client, {
               ...place,
-              patient: patient ?? client.keys.id,
+              patient,
               title: title ?? titleFromPath(path),
-              contentType: textOption(values, 'type') ?? mediaTypeFromPath(path),
+              contentType: mediaType,
               date: new Date(dateMs ?? mtime).toISOString(),
               labels,
             }),
@@ -103,7 +102,6 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
         io.err(`${basename(path)}: not finished. ${resumeStore(last)}.\n`);
       throw error;
     } finally {
-      display.end();
       await file.close();
     }
   }
@@ -185,5 +183,5 @@ function jsonOf(name: string, bytes: number, uploaded: UploadedFile, ms: number)
   const { file, height, holders, institutions: nodes, known, recordId } = uploaded;
   const rssBytes = peakMemoryBytes();
   const line = { name: basename(name), file, record: toHex(recordId), bytes, known, height, holders, nodes };
-  return `${JSON.stringify({ ...line, ms, rssBytes })}\n`;
+  return jsonLine({ ...line, ms, rssBytes });
 }

@@ -8,6 +8,9 @@ const TEXT_BYTES_MAX = 64 * 1024;
 export const readSmallTextFile = (file: string): string =>
   new TextDecoder().decode(readSmallFile(file, TEXT_BYTES_MAX, basename(file)));
 
+/** A secret in a file of its own. @throws UsageError */
+export const readFirstLine = (file: string): string => readSmallTextFile(file).split(/\r?\n/)[0] ?? '';
+
 /** A file that a person named; `called` is what she is told about. @throws UsageError */
 export function readSmallFile(file: string, bytesMax: number, called: string): Uint8Array {
   const stat = statSync(file, { throwIfNoEntry: false });

@@ -15,10 +15,9 @@ import { AUDIT_FORMATS, countAudit, openFileSource, type AuditFile } from './ren
 import { saveAudit } from './save.ts';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
+  jsonLine,
   required,
-  requiredOption,
   type Command,
   type CommandArgs,
   type ExitCode,
@@ -93,8 +92,8 @@ certified at the same height. The exit code is 1 if a file fails verification.`,
   ],
 };
 
-async function loadVerifier({ values, io }: CommandArgs): Promise<Omit<AuditFile, 'source'>> {
-  const genesis = readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis')));
+async function loadVerifier({ options }: CommandArgs): Promise<Omit<AuditFile, 'source'>> {
+  const genesis = readGenesisFile(options.requiredPath('genesis'));
   return { genesis, backend: await loadNativeBackend() };
 }
 
@@ -110,23 +109,22 @@ async function withAuditFile(
 type VerifiedFile = Readonly<Record<string, string | number | readonly string[]>>;
 
 async function verifyFiles(args: CommandArgs): Promise<ExitCode> {
-  const { values, positionals: files, io } = args;
+  const { options, positionals: files, io } = args;
   const { backend, genesis } = await loadVerifier(args);
   let exit: ExitCode = EXIT.ok;
   for (const name of files) {
     try {
       using source = openFileSource(resolve(io.cwd, name));
-      const proven = await withProgress(io, flagOption(values, 'json'), (work) =>
+      const proven = await withProgress(io, options.flag('json'), (work) =>
         verifyEvidenceFile({ backend, genesis, source }, work),
       );
-      if (flagOption(values, 'json')) io.out(`${JSON.stringify({ file: name, ok: true, ...proven })}\n`);
+      if (options.flag('json')) io.out(jsonLine({ file: name, ok: true, ...proven }));
       else io.out(`${name}: holds\n${resultRows(proven)}`);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       exit = EXIT.error;
       const { code, message } = error;
-      if (flagOption(values, 'json'))
-        io.out(`${JSON.stringify({ file: name, ok: false, code, reason: message })}\n`);
+      if (options.flag('json')) io.out(jsonLine({ file: name, ok: false, code, reason: message }));
       else io.err(`${name}: does not hold (${message})\n`);
     }
   }

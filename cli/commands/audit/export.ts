@@ -8,14 +8,7 @@ import {
   type AuditFile,
   type CountedAudit,
 } from './render.ts';
-import {
-  EXIT,
-  numberOption,
-  textOption,
-  UsageError,
-  type CommandArgs,
-  type ExitCode,
-} from '../../command.ts';
+import { EXIT, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
 import { writeFileAtomically } from '../../files/atomic-write.ts';
 import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 
@@ -24,9 +17,9 @@ const NEWLINE = 0x0a;
 
 /** Writes the lines of an audit, once all of it is verified. */
 export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
-  const out = textOption(values, 'out');
-  if (out !== undefined && existsSync(resolve(io.cwd, out)))
+  const { options, io } = args;
+  const out = options.path('out');
+  if (out !== undefined && existsSync(out))
     throw new Error(`${basename(out)} is there already, and is not overwritten`);
   const { audit, pieces } = await rendering(file, args);
   if (out === undefined) {
@@ -36,7 +29,7 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
   }
   try {
     await withProgress(io, false, (work) =>
-      writeFileAtomically(resolve(io.cwd, out), async (write) => {
+      writeFileAtomically(out, async (write) => {
         for await (const piece of pieces(work)) write(piece);
       }),
     );
@@ -73,12 +66,10 @@ export async function compareAudit(file: AuditFile, exported: string, args: Comm
   return isSame ? EXIT.ok : EXIT.error;
 }
 
-async function rendering(file: AuditFile, { values, io }: CommandArgs) {
-  const named = textOption(values, 'format') ?? 'ndjson';
-  const format = AUDIT_FORMATS.find((known) => known === named);
-  if (format === undefined) throw new UsageError(`--format takes one of ${AUDIT_FORMATS.join(', ')}`);
-  const from = numberOption(values, 'from', HEIGHT_OPTION);
-  const to = numberOption(values, 'to', HEIGHT_OPTION);
+async function rendering(file: AuditFile, { options, io }: CommandArgs) {
+  const format = options.choice('format', AUDIT_FORMATS) ?? 'ndjson';
+  const from = options.integer('from', HEIGHT_OPTION);
+  const to = options.integer('to', HEIGHT_OPTION);
   const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
   const audit = await withProgress(io, false, (work) => countAudit(file, range, work));
   return { audit, pieces: (work: ProgressContext) => renderAudit(file, audit, format, work) };

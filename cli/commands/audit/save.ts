@@ -1,13 +1,11 @@
 import { existsSync, rmSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { equalBytes } from '#crypto';
 import { ClientError, verifyPartialAudit, type PhrClient } from '#client/sdk';
 import { openFileSource } from './render.ts';
-import { EXIT, requiredOption, type CliIo, type CommandArgs, type ExitCode } from '../../command.ts';
+import { EXIT, type CliIo, type CommandArgs, type ExitCode } from '../../command.ts';
 import { partialFilePath, requireUnusedPath, writeFileAtomically } from '../../files/atomic-write.ts';
 import { connectPerson } from '../../connect.ts';
 import { formatProgressLine, withProgress } from '../../terminal/progress.ts';
-import { idOption } from '../../filter-options.ts';
 
 /** An audit is complete up to the moment at which it was begun: an older one is not what somebody asks for. */
 const RESUME_AGE_MS_MAX = 24 * 3_600_000;
@@ -16,9 +14,9 @@ type InterruptedAudit = ReturnType<typeof verifyPartialAudit>;
 
 /** Writes the audit of a patient as a file that proves itself. */
 export async function saveAudit(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
-  const out = resolve(io.cwd, requiredOption(values, 'out'));
-  const named = idOption(values, 'patient');
+  const { options, io } = args;
+  const out = options.requiredPath('out');
+  const named = options.id('patient');
   requireUnusedPath(out);
   const client = await connectPerson(args);
   const lines = await writeAudit(client, named ?? client.keys.id, out, io);

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { decodeGenesis } from '#consensus/ledger';
 import { recordBackup } from '#node/backup/backup-log.ts';
 import { lockDirectory } from '#storage';
@@ -14,11 +13,9 @@ import {
 import {
   CONFIG_OPTION,
   EXIT,
-  flagOption,
   JSON_OPTION,
+  jsonLine,
   required,
-  requiredOption,
-  textOption,
   UsageError,
   type Command,
   type CommandArgs,
@@ -29,33 +26,30 @@ import { readNodeStartInputs } from '../start.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 
-const backupOf = ({ values, io }: CommandArgs): string => resolve(io.cwd, requiredOption(values, 'backup'));
-
-function placeOf({ values, io }: CommandArgs) {
-  const { config, genesis } = readNodeStartInputs(resolve(io.cwd, requiredOption(values, 'config')));
+function placeOf({ options }: CommandArgs) {
+  const { config, genesis } = readNodeStartInputs(options.requiredPath('config'));
   return { config, genesis: decodeGenesis(genesis) };
 }
 
 async function create(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
+  const { options, io } = args;
   const { config, genesis } = placeOf(args);
   const { dataDir, name } = config;
-  const directory = backupOf(args);
-  const earlier = values['since'];
-  if (typeof earlier === 'string') readBackupManifest(resolve(io.cwd, earlier));
-  const init = { dataDir, directory, name, genesis, nowMs: Date.now() };
-  const since = typeof earlier === 'string' ? { earlier: resolve(io.cwd, earlier) } : {};
-  const list = await withProgress(io, flagOption(values, 'json'), (work) =>
-    createBackup({ ...init, ...since }, work),
-  ).catch((error: unknown) => {
-    if (existsSync(partialBackupPath(directory)))
-      io.err(
-        `not whole: what was copied lies in ${partialBackupPath(directory)}, and the same command goes on with it\n`,
-      );
-    throw error;
-  });
+  const directory = options.requiredPath('backup');
+  const earlier = options.path('since');
+  if (earlier !== undefined) readBackupManifest(earlier);
+  const init = { dataDir, directory, name, genesis, nowMs: Date.now(), earlier };
+  const list = await withProgress(io, options.flag('json'), (work) => createBackup(init, work)).catch(
+    (error: unknown) => {
+      if (existsSync(partialBackupPath(directory)))
+        io.err(
+          `not whole: what was copied lies in ${partialBackupPath(directory)}, and the same command goes on with it\n`,
+        );
+      throw error;
+    },
+  );
   recordBackup(dataDir, formatFinding(list, null));
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify(summaryOf(list))}\n`);
+  if (options.flag('json')) io.out(jsonLine(summaryOf(list)));
   else {
     io.out(`backup of ${list.name} at height ${list.height}: ${backupSize(list)} bytes\n`);
     if (list.createdAtMs !== init.nowMs)
@@ -66,36 +60,35 @@ async function create(args: CommandArgs): Promise<ExitCode> {
 }
 
 async function verify(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
+  const { options, io } = args;
   const { config } = placeOf(args);
-  const [verification, named] = [await verificationFromArgs(args), textOption(values, 'scratch')];
-  const scratch = named === undefined ? undefined : resolve(io.cwd, named);
-  const findings = await withProgress(io, flagOption(values, 'json'), (work) =>
-    verifyBackup(verification, scratch, work),
+  const verification = await verificationFromArgs(args);
+  const findings = await withProgress(io, options.flag('json'), (work) =>
+    verifyBackup(verification, options.path('scratch'), work),
   );
   const { list } = verification;
   const isWhole = findings.every(({ state }) => state === 'ok');
   recordBackup(config.dataDir, { ...formatFinding(list, Date.now()), isWhole });
-  if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), isWhole, findings })}\n`);
+  if (options.flag('json')) io.out(jsonLine({ ...summaryOf(list), isWhole, findings }));
   else for (const finding of findings) printFinding(io, finding);
   return isWhole ? EXIT.ok : EXIT.error;
 }
 
 async function restore(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
-  if (!flagOption(values, 'yes'))
+  const { options, io } = args;
+  if (!options.flag('yes'))
     throw new UsageError('restore puts a backup in the place of what the node has: say --yes');
   const { config } = placeOf(args);
   const release = lockDirectory(config.dataDir);
   try {
     const verification = await verificationFromArgs(args);
     const { list } = verification;
-    const { findings, aside } = await withProgress(io, flagOption(values, 'json'), (work) =>
+    const { findings, aside } = await withProgress(io, options.flag('json'), (work) =>
       restoreBackup(verification, config.dataDir, work),
     );
     const bad = findings.find(({ state }) => state === 'failed');
     if (bad !== undefined) throw new Error(`nothing was changed: ${bad.part}: ${bad.text}`);
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), aside })}\n`);
+    if (options.flag('json')) io.out(jsonLine({ ...summaryOf(list), aside }));
     else {
       io.out(`restored at height ${list.height}; the node fetches what came since from the others\n`);
       if (aside !== null) io.out(`what was there lies in ${aside}\n`);
@@ -108,7 +101,7 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
 
 async function verificationFromArgs(args: CommandArgs): Promise<BackupVerification> {
   const { genesis } = placeOf(args);
-  const directory = backupOf(args);
+  const directory = args.options.requiredPath('backup');
   return { directory, list: readBackupManifest(directory), genesis, backend: await loadNativeBackend() };
 }
 

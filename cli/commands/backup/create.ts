@@ -80,7 +80,7 @@ export async function createBackup(
     genesis: Genesis;
     nowMs: number;
     /** A backup on the same disk, whose blocks take no room again. */
-    earlier?: string;
+    earlier?: string | undefined;
     /** Of the ledger, that become durable at a time. */
     stepBytes?: number;
   },

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { deriveNodeKeys, equalBytes, toHex, type Backend } from '#crypto';
 import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis, type Institution } from '#consensus/ledger';
 import {
@@ -15,15 +15,7 @@ import {
 import { dataLayout, type Config } from '#node/config';
 import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
 import { checkChain } from './chain.ts';
-import {
-  CONFIG_OPTION,
-  EXIT,
-  flagOption,
-  JSON_OPTION,
-  requiredOption,
-  type Command,
-  type ExitCode,
-} from '../../command.ts';
+import { CONFIG_OPTION, EXIT, JSON_OPTION, jsonLine, type Command, type ExitCode } from '../../command.ts';
 import { diagnoseCertificate } from '../doctor/certificate.ts';
 import { DATA_LOSS_MESSAGES, lostBlocksMessage } from './data-loss-messages.ts';
 import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
@@ -65,12 +57,10 @@ The state is rebuilt in a temporary file beside the ledger. If the check is inte
 Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, or the
 certificate needs attention.`,
   options: { ...CONFIG_OPTION, ...JSON_OPTION },
-  async run({ values, io }) {
-    const [file, backend] = [resolve(io.cwd, requiredOption(values, 'config')), await loadNativeBackend()];
-    const findings = await withProgress(io, flagOption(values, 'json'), (work) =>
-      checkNode(file, backend, work),
-    );
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify(findings)}\n`);
+  async run({ options, io }) {
+    const [file, backend] = [options.requiredPath('config'), await loadNativeBackend()];
+    const findings = await withProgress(io, options.flag('json'), (work) => checkNode(file, backend, work));
+    if (options.flag('json')) io.out(jsonLine(findings));
     else for (const finding of findings) printFinding(io, finding);
     return exitCodeForFindings(findings);
   },

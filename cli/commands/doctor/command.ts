@@ -1,14 +1,5 @@
-import { resolve } from 'node:path';
 import type { Backend } from '#crypto';
-import {
-  CONFIG_OPTION,
-  EXIT,
-  flagOption,
-  JSON_OPTION,
-  requiredOption,
-  type Command,
-  type ExitCode,
-} from '../../command.ts';
+import { CONFIG_OPTION, EXIT, JSON_OPTION, jsonLine, type Command, type ExitCode } from '../../command.ts';
 import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
 import { diagnosePeers } from './peers.ts';
@@ -31,10 +22,10 @@ the genesis. Run it as the node's user.
 
 Exit codes: 0 all is well, 1 the node cannot start, 3 something else is wrong, 4 the node does not answer.`,
   options: { ...CONFIG_OPTION, ...JSON_OPTION },
-  async run({ values, io }) {
-    const configFile = resolve(io.cwd, requiredOption(values, 'config'));
+  async run({ options, io }) {
+    const configFile = options.requiredPath('config');
     const diagnostics = await diagnoseNode(configFile, await loadNativeBackend());
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify(diagnostics)}\n`);
+    if (options.flag('json')) io.out(jsonLine(diagnostics));
     else
       for (const diagnostic of diagnostics) printFinding(io, { ...diagnostic, text: withAdvice(diagnostic) });
     return exitCodeForDiagnostics(diagnostics);

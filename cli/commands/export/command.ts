@@ -1,23 +1,20 @@
-import { resolve } from 'node:path';
 import { toHex } from '#crypto';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
+  jsonLine,
   required,
-  requiredOption,
-  textOption,
   UsageError,
   type Command,
   type CommandArgs,
   type ExitCode,
 } from '../../command.ts';
-import { EXPORT_FORMATS, runExport, type ExportFormat, type ExportReport } from './run.ts';
+import { EXPORT_FORMATS, runExport, type ExportReport } from './run.ts';
 import { requireUnusedPath, writeFileAtomically } from '../../files/atomic-write.ts';
 import { ExportSpool, exportSpoolPath } from './spool.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { createProgressDisplay } from '../../terminal/progress.ts';
-import { gapWarning, idOption, monthRangeOption, SELECTION_OPTIONS } from '../../filter-options.ts';
+import { gapWarning, readSelection, SELECTION_OPTIONS } from '../../filter-options.ts';
 
 export const exportCommand: Command = {
   name: 'export',
@@ -44,23 +41,20 @@ expert determination.`,
 };
 
 async function exportFile(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
-  const file = resolve(io.cwd, requiredOption(values, 'out'));
-  const format = formatOf(textOption(values, 'format'));
+  const { options, io } = args;
+  const file = options.requiredPath('out');
+  const format = options.choice('format', EXPORT_FORMATS) ?? 'bundle';
   const timeMs = Date.now();
-  const when = monthRangeOption(values, timeMs);
-  const grant = idOption(values, 'grant');
-  const named = idOption(values, 'patient');
-  if (grant && named) throw new UsageError('--patient and --grant exclude each other');
+  const { patient: named, grant, when } = readSelection(options, timeMs);
   if (grant && (format === 'everything' || format === 'archive'))
     throw new UsageError('everything is for one’s own patient, not for a grant');
   requireUnusedPath(file);
   const client = await connectPerson(args);
-  const isJson = flagOption(values, 'json');
+  const isJson = options.flag('json');
   const display = createProgressDisplay(io, isJson);
-  const options = {
+  const callOptions = {
     signal: io.signal,
-    patienceMs: retryTimeoutOption(values),
+    patienceMs: retryTimeoutOption(options),
     onProgress: ({ what, done, total }: { what: string; done: number; total: number }) =>
       display.show(() => (what === 'waiting' ? 'waiting for the node' : `${what} ${done} of ${total}`)),
   };
@@ -69,7 +63,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   const spool = new ExportSpool(exportSpoolPath(file), client.keys, grant);
   let report: ExportReport;
   try {
-    const run = { client, format, patient, ...when, timeMs, options, spool, ...(grant ? { grant } : {}) };
+    const run = { client, format, patient, ...when, timeMs, options: callOptions, spool, grant };
     report =
       format === 'bulk'
         ? await runExport({ ...run, folder: file, write: () => undefined })
@@ -89,16 +83,8 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   spool.close({ isKept: false });
   const ms = Math.round(performance.now() - begun);
   if (report.gap !== undefined) io.err(gapWarning(report.gap));
-  io.out(
-    isJson ? `${JSON.stringify({ format, patient: toHex(patient), ...report, ms })}\n` : reportText(report),
-  );
+  io.out(isJson ? jsonLine({ format, patient: toHex(patient), ...report, ms }) : reportText(report));
   return EXIT.ok;
-}
-
-function formatOf(named = 'bundle'): ExportFormat {
-  const format = EXPORT_FORMATS.find((known) => known === named);
-  if (format === undefined) throw new UsageError(`--format takes one of ${EXPORT_FORMATS.join(', ')}`);
-  return format;
 }
 
 function reportText({ records, consents, auditEvents, attached, research }: ExportReport): string {

@@ -47,7 +47,7 @@ export interface ExportRun {
   readonly format: ExportFormat;
   readonly patient: Uint8Array;
   /** What somebody shared with this person; absent: her own records, or those of her patient. */
-  readonly grant?: Uint8Array;
+  readonly grant?: Uint8Array | undefined;
   /** `YYYY-MM` and `all`; absent: a whole life. */
   readonly months?: readonly string[];
   readonly timeMs: number;

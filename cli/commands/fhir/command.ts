@@ -1,23 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import type { FhirAccount } from '#client/fhir';
 import { nodeVersion } from '#node/version.ts';
-import {
-  EXIT,
-  numberOption,
-  requiredOption,
-  textOption,
-  UsageError,
-  type Command,
-  type CommandArgs,
-  type ExitCode,
-} from '../../command.ts';
+import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCode } from '../../command.ts';
 import { obtainPassphrase } from '../../passphrase.ts';
 import { createPatientRegistration } from './patient-registration.ts';
 import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
 import { createAuditQueueDirectory } from './audit-queue.ts';
-import { readSmallFile, readSmallTextFile, writeNewPrivateFile } from '../../files/small-file.ts';
+import { readFirstLine, readSmallFile, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { whenAborted } from '../../wait.ts';
 
@@ -56,28 +46,26 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
 };
 
 async function serve(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
-  const port = numberOption(values, 'port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
-  const url = textOption(values, 'url');
+  const { options, io } = args;
+  const port = options.integer('port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
+  const url = options.text('url');
   if (url !== undefined && !/^https?:\/\/[^\s?#]+\/fhir$/.test(url))
     throw new UsageError('--url takes an address such as https://records.hospital.example/fhir');
   const { token, isNew } = tokenOf(args);
   const { FhirServer, parseRegisteredClients, PersonAccount, FhirRouter } = await import('#client/fhir');
   const clients = readOAuthClients(args, parseRegisteredClients);
   const onFailure = (error: unknown): void =>
-    io.err(`${JSON.stringify({ event: 'failure', code: loggableErrorCode(error) })}\n`);
+    io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
   const personAccount = async (): Promise<FhirAccount> => {
-    const queue = textOption(values, 'audit-queue');
+    const queue = options.path('audit-queue');
     const client = await connectPerson(
       args,
-      queue === undefined ? undefined : createAuditQueueDirectory(resolve(io.cwd, queue)),
+      queue === undefined ? undefined : createAuditQueueDirectory(queue),
     );
     return new PersonAccount(client, onFailure, await createPatientRegistration(client, args));
   };
   const served =
-    textOption(values, 'data') === undefined
-      ? { account: await personAccount() }
-      : await enrolledAccount(args);
+    options.text('data') === undefined ? { account: await personAccount() } : await enrolledAccount(args);
   const router = new FhirRouter({
     ...served,
     version: nodeVersion,
@@ -94,7 +82,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   });
   const opened = await server.start();
   const address = url ?? `http://127.0.0.1:${opened}/fhir`;
-  io.out(`${JSON.stringify({ event: 'started', url: address, ...(isNew ? { token } : {}) })}\n`);
+  io.out(jsonLine({ event: 'started', url: address, ...(isNew ? { token } : {}) }));
   try {
     await whenAborted(io.signal);
     return EXIT.ok;
@@ -105,20 +93,19 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
 }
 
 /** Where notifications may go, and the file in which subscriptions outlive this process. */
-function subscriptionOptions({ values, io }: CommandArgs) {
-  const origins = (textOption(values, 'notify') ?? '').split(',').filter((one) => one !== '');
+function subscriptionOptions({ options, io }: CommandArgs) {
+  const origins = (options.text('notify') ?? '').split(',').filter((one) => one !== '');
   for (const origin of origins)
     if (URL.parse(origin)?.origin !== origin)
       throw new UsageError('--notify takes origins such as https://lab.hospital.example');
-  const named = textOption(values, 'subscriptions');
+  const file = options.path('subscriptions');
   const onOff = (subscription: string, reason: string): void =>
-    io.err(`${JSON.stringify({ event: 'subscription-off', subscription, reason })}\n`);
-  if (named === undefined) return { origins, onOff };
-  const file = resolve(io.cwd, named);
+    io.err(jsonLine({ event: 'subscription-off', subscription, reason }));
+  if (file === undefined) return { origins, onOff };
   const store = {
     read: (): unknown => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : []),
     write: (value: unknown) => {
-      writeFileSync(`${file}.new`, `${JSON.stringify(value)}\n`, { mode: 0o600, flush: true });
+      writeFileSync(`${file}.new`, jsonLine(value), { mode: 0o600, flush: true });
       renameSync(`${file}.new`, file);
     },
   };
@@ -126,17 +113,17 @@ function subscriptionOptions({ values, io }: CommandArgs) {
 }
 
 /** The patients who have enrolled this hospital's system, as a gateway: it writes for them and reads nothing. */
-async function enrolledAccount({ values, io }: CommandArgs) {
+async function enrolledAccount({ options, io }: CommandArgs) {
   const [{ ENROLLED_SCOPES, EnrolledAccount }, { createGatewayClient, listEnrolments, openEnrolments }] =
     await Promise.all([import('#client/fhir'), import('#client/gateway')]);
-  const directory = resolve(io.cwd, requiredOption(values, 'data'));
-  const passphrase = await obtainPassphrase({ values, io }, { label: 'Passphrase of the gateway' });
+  const directory = options.requiredPath('data');
+  const passphrase = await obtainPassphrase({ options, io }, { label: 'Passphrase of the gateway' });
   const backend = await loadNativeBackend();
-  const members = textOption(values, 'members');
+  const members = options.text('members');
   const { enrolments, leftOut } = await openEnrolments({ backend, directory, passphrase, members });
   const ended = listEnrolments(directory).flatMap(({ name, isWithdrawn }) => (isWithdrawn ? name : []));
   for (const { name, error } of leftOut)
-    io.err(`${JSON.stringify({ event: 'left-out', enrolment: name, code: loggableErrorCode(error) })}\n`);
+    io.err(jsonLine({ event: 'left-out', enrolment: name, code: loggableErrorCode(error) }));
   const patients = enrolments
     .filter(({ name }) => !ended.includes(name))
     .map((enrolment) => ({
@@ -145,7 +132,7 @@ async function enrolledAccount({ values, io }: CommandArgs) {
       client: createGatewayClient(enrolment, backend),
     }));
   return {
-    account: new EnrolledAccount(patients, textOption(values, 'number-system')),
+    account: new EnrolledAccount(patients, options.text('number-system')),
     scopes: ENROLLED_SCOPES,
   };
 }
@@ -156,12 +143,12 @@ const loggableErrorCode = (error: unknown): string =>
 
 /** @throws UsageError that names what is wrong in the file */
 function readOAuthClients<T>(
-  { values, io }: CommandArgs,
+  { options }: CommandArgs,
   parse: (value: unknown) => readonly T[],
 ): readonly T[] {
-  const file = textOption(values, 'clients');
+  const file = options.path('clients');
   if (file === undefined) return [];
-  const bytes = readSmallFile(resolve(io.cwd, file), CLIENTS_BYTES_MAX, '--clients');
+  const bytes = readSmallFile(file, CLIENTS_BYTES_MAX, '--clients');
   try {
     return parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch (error) {
@@ -169,13 +156,12 @@ function readOAuthClients<T>(
   }
 }
 
-function tokenOf({ values, io }: CommandArgs): { token: string; isNew: boolean } {
-  const named = textOption(values, 'token-file');
+function tokenOf({ options }: CommandArgs): { token: string; isNew: boolean } {
+  const file = options.path('token-file');
   const fresh = randomBytes(32).toString('base64url');
-  if (named === undefined) return { token: fresh, isNew: true };
-  const file = resolve(io.cwd, named);
+  if (file === undefined) return { token: fresh, isNew: true };
   if (!existsSync(file)) writeNewPrivateFile(file, `${fresh}\n`);
-  const token = readSmallTextFile(file).split(/\r?\n/)[0] ?? '';
+  const token = readFirstLine(file);
   if (!TOKEN.test(token))
     throw new UsageError('--token-file has no token of 32 characters or more in its first line');
   return { token, isNew: false };

@@ -1,27 +1,24 @@
 import { mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
 import { createClient, emptyVault, type PhrClient } from '#client/sdk';
 import type { PatientRegistration, RegisteredPatient } from '#client/fhir';
-import { requiredOption, textOption, UsageError, type CommandArgs } from '../../command.ts';
+import { UsageError, type CommandArgs } from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
-import { connectPerson, parseNodeOrigin } from '../../connect.ts';
+import { connectAs, parseNodeOrigin } from '../../connect.ts';
 import { writeNewPrivateFile } from '../../files/small-file.ts';
 
 /** Registers the patients whom programs create, where an administrator lends her account for it. */
 export async function createPatientRegistration(
   doctor: PhrClient,
-  { values, io }: CommandArgs,
+  { options, io }: CommandArgs,
 ): Promise<PatientRegistration | undefined> {
-  const account = textOption(values, 'registrar');
+  const account = options.text('registrar');
   if (account === undefined) return undefined;
-  const codes = resolve(io.cwd, requiredOption(values, 'codes'));
-  const { node, genesis, members } = values;
-  const passphrase = (io.askSecret ? textOption : requiredOption)(values, 'registrar-passphrase-file');
-  const administrator = await connectPerson({
-    values: { node, genesis, members, account, 'passphrase-file': passphrase },
-    io,
-  });
+  const codes = options.requiredPath('codes');
+  const option = 'registrar-passphrase-file';
+  const passphrase = io.askSecret ? options.text(option) : options.requiredText(option);
+  const administrator = await connectAs({ options, io }, { account, 'passphrase-file': passphrase });
   const people = [administrator, doctor].map((one) => one.people.myself({ signal: io.signal }));
   const [lender, myself] = await Promise.all(people);
   const isFit =
@@ -36,11 +33,11 @@ export async function createPatientRegistration(
   mkdirSync(codes, { recursive: true, mode: 0o700 });
   const { PatientRegistration } = await import('#client/fhir');
   const place = {
-    baseUrl: parseNodeOrigin(requiredOption(values, 'node')),
-    genesis: readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis'))),
+    baseUrl: parseNodeOrigin(options.requiredText('node')),
+    genesis: readGenesisFile(options.requiredPath('genesis')),
     nodeId: toHex(doctor.nodeId),
     backend: doctor.backend,
-    members: textOption(values, 'members'),
+    members: options.text('members'),
   };
   return new PatientRegistration({
     doctor,

@@ -1,7 +1,6 @@
-import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { fromHex, toHex } from '#crypto';
-import { isLabel, knownPatients, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { knownPatients, writeOwnerOnce, type PhrClient } from '#client/sdk';
 import {
   buildImportOverview,
   FilePeople,
@@ -18,9 +17,8 @@ import {
 } from '#client/clinical';
 import {
   EXIT,
-  flagOption,
   JSON_OPTION,
-  textOption,
+  jsonLine,
   UsageError,
   type Command,
   type CommandArgs,
@@ -50,7 +48,7 @@ import {
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
 import { wrapLine, wrapWidth } from '../../terminal/text.ts';
-import { PATIENT_OPTION } from '../../filter-options.ts';
+import { LABEL_OPTION, labelsOption, PATIENT_OPTION } from '../../filter-options.ts';
 
 export const importCommand: Command = {
   name: 'import',
@@ -72,7 +70,7 @@ for entries that name no patient.`,
     ...PATIENT_OPTION,
     ...IMPORT_OPTIONS,
     '--checkpoint <file>': 'where to save progress (default: beside the file; deleted at the end)',
-    '--label <studies>': 'also share with these studies, separated by commas',
+    ...LABEL_OPTION,
     '--yes': 'do not ask any questions',
     '--undo': 'undo the last import of this file, using the journal beside it',
     ...RETRY_OPTION,
@@ -83,18 +81,16 @@ for entries that name no patient.`,
 };
 
 async function importFiles(args: CommandArgs): Promise<ExitCode> {
-  const { values, positionals, io } = args;
+  const { options, positionals, io } = args;
   const files = listImportInputs(io.cwd, positionals);
-  const answers = parseImportOptions(values);
-  const named = textOption(values, 'patient');
-  if (named !== undefined && !/^[0-9a-f]{64}$/.test(named))
-    throw new UsageError('--patient takes 64 hex digits');
-  if (textOption(values, 'checkpoint') !== undefined && files.length > 1)
+  const answers = parseImportOptions(options);
+  const patient = options.id('patient');
+  if (options.text('checkpoint') !== undefined && files.length > 1)
     throw new UsageError('--checkpoint is for one file');
-  if (flagOption(values, 'dry-run'))
+  if (options.flag('dry-run'))
     return await dryRun(args, files, {
       ...answers,
-      subject: `Patient/${named ?? 'you'}`,
+      subject: `Patient/${patient ? toHex(patient) : 'you'}`,
       signal: io.signal,
       stepDays: new StepSourceByDay(),
     });
@@ -108,18 +104,18 @@ export async function importFilesAs(
   files: readonly ImportInputFile[],
   answers: ImportAnswers,
 ): Promise<ExitCode> {
-  const { values, io } = args;
-  const patientId = textOption(values, 'patient') ?? toHex(client.keys.id);
+  const { options, io } = args;
+  const patientId = options.text('patient') ?? toHex(client.keys.id);
   const init = {
     ...answers,
     subject: `Patient/${patientId}`,
     signal: io.signal,
     stepDays: new StepSourceByDay(),
   };
-  const isUndone = flagOption(values, 'undo');
-  const options = { signal: io.signal, patienceMs: retryTimeoutOption(values) };
+  const isUndone = options.flag('undo');
+  const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
   const people = await matchPeopleInFiles(isUndone ? [] : files, init, () =>
-    knownPatients(client, fromHex(patientId), options),
+    knownPatients(client, fromHex(patientId), waiting),
   );
   let failed = 0;
   for (const file of files) {
@@ -136,7 +132,7 @@ export async function importFilesAs(
       const message = `${file.name}: ${fileErrorAsSkipped(error).text}`;
       const report = { code: error.code, message, exitCode: EXIT.error };
       io.err(
-        `${flagOption(values, 'json') ? JSON.stringify({ error: report }) : wrapLine(message, wrapWidth(io.columns))}\n`,
+        `${options.flag('json') ? JSON.stringify({ error: report }) : wrapLine(message, wrapWidth(io.columns))}\n`,
       );
     }
   }
@@ -144,12 +140,12 @@ export async function importFilesAs(
 }
 
 async function dryRun(
-  { values, io }: CommandArgs,
+  { options, io }: CommandArgs,
   files: readonly ImportInputFile[],
   init: ImportFileOptions,
 ): Promise<ExitCode> {
   let isRight = true;
-  const isJson = flagOption(values, 'json');
+  const isJson = options.flag('json');
   // Of several files one may name the people of the others.
   const named =
     isJson || files.length === 1 ? undefined : await matchPeopleInFiles(files, init, async () => []);
@@ -190,19 +186,17 @@ interface FileImport {
  * @returns undefined when she wants none of it
  */
 async function resolveFileOptions(
-  { values, io }: CommandArgs,
+  { options, io }: CommandArgs,
   { patientId, file, people }: FileImport,
   said: ImportFileOptions,
 ) {
-  const checkpointFile = resolve(io.cwd, textOption(values, 'checkpoint') ?? `${file.path}.phr-checkpoint`);
+  const checkpointFile = options.path('checkpoint') ?? `${file.path}.phr-checkpoint`;
   const place = readImportCheckpoint(checkpointFile, patientId);
   const before = place && { ...place.answers, ...pickImportOptions(said) };
   // Read otherwise than before, the file is another one: it begins anew, and what is stored is found.
   const checkpoint = isDeepStrictEqual(before, place?.answers ?? {}) ? place : undefined;
   const isAsked =
-    io.ask !== undefined &&
-    ['json', 'yes'].every((name) => !flagOption(values, name)) &&
-    checkpoint === undefined;
+    io.ask !== undefined && ['json', 'yes'].every((name) => !options.flag(name)) && checkpoint === undefined;
   const answered = isAsked ? await promptForImport(io, file, said, people) : { ...said, ...before };
   if (answered === undefined) return undefined;
   const own = selectPeople(people, answered.people);
@@ -219,10 +213,10 @@ async function importOne(
   one: FileImport,
   said: ImportFileOptions,
 ): Promise<void> {
-  const { values, io } = args;
+  const { options, io } = args;
   const { patientId, file, people } = one;
-  const labels = labelsIn(values);
-  const isJson = flagOption(values, 'json');
+  const labels = labelsOption(options);
+  const isJson = options.flag('json');
   const how = await resolveFileOptions(args, one, said);
   if (how === undefined) return io.out(`${file.name}: nothing was stored\n`);
   const { checkpointFile, checkpoint, taken, init } = how;
@@ -238,7 +232,7 @@ async function importOne(
   let isDone = false;
   try {
     if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
-    const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(values) };
+    const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
     // Else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
     if (taken.some(({ isOther }) => isOther === true))
       await writeOwnerOnce(client, fromHex(patientId), waiting);
@@ -273,21 +267,20 @@ async function importOne(
     const ms = Math.round(performance.now() - begun);
     io.out(
       isJson
-        ? `${JSON.stringify({ file: file.name, format, ...report, people: about, ms, resumed: checkpoint !== undefined })}\n`
+        ? jsonLine({
+            file: file.name,
+            format,
+            ...report,
+            people: about,
+            ms,
+            resumed: checkpoint !== undefined,
+          })
         : reportText(report, { checkpoint, people: about, columns: io.columns }),
     );
     if (!isDone && !isJson && taken.length === people.length)
       io.out(`Not finished. What is uploaded stays; the same command goes on behind it.\n`);
   }
   if (checkpoint === undefined && foundIn(report) === 0) throw new RecordsError('nothing-found');
-}
-
-/** @throws UsageError */
-function labelsIn(values: CommandArgs['values']): string[] {
-  const labels = textOption(values, 'label')?.split(',') ?? [];
-  if (!labels.every(isLabel))
-    throw new UsageError('--label takes names such as study-heart: small letters, digits and hyphens');
-  return labels;
 }
 
 /** The same items; whom tables name is known when they are read. */

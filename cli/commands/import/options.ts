@@ -6,11 +6,11 @@ import {
   knownUnit,
   resolveTimeZoneInput,
   SPREADSHEET_EPOCHS,
-  type DateOrder,
   type ImportAnswers,
   type ImportFormat,
 } from '#client/clinical';
-import { textListOption, textOption, UsageError, type OptionValues } from '../../command.ts';
+import { UsageError } from '../../command.ts';
+import type { Options } from '../../options.ts';
 
 /** Options by which a person says once what a file leaves open. */
 export const IMPORT_OPTIONS = {
@@ -40,32 +40,29 @@ export const IMPORT_OPTIONS = {
 } as const;
 
 /** @throws UsageError that shows the form */
-export function parseImportOptions(values: OptionValues): ImportAnswers & { readonly format?: ImportFormat } {
-  const [zone, order, format] = [
-    textOption(values, 'zone'),
-    textOption(values, 'date-order'),
-    textOption(values, 'format'),
-  ];
+export function parseImportOptions(options: Options): ImportAnswers & { readonly format?: ImportFormat } {
+  const [zone, order] = [options.text('zone'), options.text('date-order')];
   if (zone !== undefined && resolveTimeZoneInput(zone) === undefined)
     throw new UsageError('--zone takes a place such as Europe/Berlin, or an offset such as +01:00');
-  if (order !== undefined && !isOneOf(DATE_ORDERS, order))
+  const dateOrder = DATE_ORDERS.find((known) => known === order);
+  if (dateOrder !== order)
     throw new UsageError('--date-order takes dmy (day first), mdy (month first) or ymd (year first)');
-  const days = textOption(values, 'days-since');
+  const days = options.text('days-since');
   const daysSince = SPREADSHEET_EPOCHS.find((year) => String(year) === days);
   if (days !== undefined && daysSince === undefined) throw new UsageError('--days-since takes 1900 or 1904');
-  if (format !== undefined && !isOneOf(IMPORT_FORMATS, format))
-    throw new UsageError(`--format takes one of ${IMPORT_FORMATS.join(', ')}`);
-  const units = textListOption(values, 'unit')
+  const format = options.choice('format', IMPORT_FORMATS);
+  const units = options
+    .list('unit')
     .flatMap((said) => said.split(','))
     .map(unitOf);
-  const columns = Object.fromEntries(textListOption(values, 'column').map(columnOf));
-  const people = textListOption(values, 'about').map((one) => one.replace(/^Patient\//, ''));
+  const columns = Object.fromEntries(options.list('column').map(columnOf));
+  const people = options.list('about').map((one) => one.replace(/^Patient\//, ''));
   return {
     ...(people.length === 0 ? {} : { people }),
     ...(zone === undefined ? {} : { zone }),
-    ...(order === undefined ? {} : { dateOrder: order as DateOrder }),
+    ...(dateOrder === undefined ? {} : { dateOrder }),
     ...(daysSince === undefined ? {} : { daysSince }),
-    ...(format === undefined ? {} : { format: format as ImportFormat }),
+    ...(format === undefined ? {} : { format }),
     ...(units.length === 0 ? {} : { units }),
     ...(Object.keys(columns).length === 0 ? {} : { columns }),
   };
@@ -76,8 +73,6 @@ export function pickImportOptions(init: ImportAnswers): ImportAnswers {
   const { zone, units, dateOrder, daysSince, columns, people } = init;
   return JSON.parse(JSON.stringify({ zone, units, dateOrder, daysSince, columns, people })) as ImportAnswers;
 }
-
-const isOneOf = (all: readonly string[], text: string): boolean => all.includes(text);
 
 function unitOf(said: string): { measure?: string; unit: string } {
   const at = said.lastIndexOf('=');

@@ -4,20 +4,12 @@ import { isIP } from 'node:net';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import process from 'node:process';
-import {
-  EXIT,
-  flagOption,
-  numberOption,
-  textOption,
-  UsageError,
-  type CliIo,
-  type Command,
-  type OptionValues,
-} from '../../command.ts';
+import { EXIT, UsageError, type CliIo, type Command } from '../../command.ts';
 import { API_PORT_DEFAULT, initNode, PEER_PORT_DEFAULT } from '../init.ts';
 import { createKeys } from '../keys.ts';
 import { promptForSetup, type SetupAnswers } from './prompts.ts';
 import { nginxSite, systemdUnit } from './service-files.ts';
+import { Options, type OptionValues } from '../../options.ts';
 
 const UNIT = 'phr-node.service';
 const SITE = 'phr-nginx.conf';
@@ -51,9 +43,9 @@ Founding a network takes at least four institutions, each with two administrator
     '--certificate-key <file>': 'its key (default: /etc/ssl/private/phr.pem)',
     '--user <name>': 'user of the service (default: you, or phr if you are root)',
   },
-  async run({ values, io }) {
-    const plan = setupPlan(values);
-    const answers = await promptForSetup(io, values);
+  async run({ options, io }) {
+    const plan = setupPlan(options);
+    const answers = await promptForSetup(io, options);
     const { directory } = answers;
     const taken = [UNIT, SITE, 'config.json', 'node.key', 'institution.json', ...keyFiles(answers).flat()]
       .map((name) => join(directory, name))
@@ -61,11 +53,8 @@ Founding a network takes at least four institutions, each with two administrator
     if (taken !== undefined) throw new UsageError(`${taken} is there already: choose another folder`);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const made = await makeAdministrators(io, answers);
-    const code = await initNode({
-      values: initArguments(answers, plan, [...answers.administrators, ...made]),
-      io,
-    });
-    if (code !== EXIT.ok) return code;
+    const forInit = initArguments(answers, plan, [...answers.administrators, ...made]);
+    await initNode({ options: new Options(forInit, io.cwd), io });
     writeServiceFiles(answers, plan);
     io.out(nextSteps(answers, plan));
     return EXIT.ok;
@@ -83,15 +72,15 @@ interface Plan {
 }
 
 /** What has a default that fits most machines, and is not asked for. */
-function setupPlan(values: OptionValues): Plan {
+function setupPlan(options: Options): Plan {
   const self = userInfo().username;
   const plan = {
-    port: numberOption(values, 'port', { min: 1, max: 65_535 }) ?? PEER_PORT_DEFAULT,
-    apiPort: numberOption(values, 'api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT,
-    certificate: textOption(values, 'certificate') ?? '/etc/ssl/phr/fullchain.pem',
-    certificateKey: textOption(values, 'certificate-key') ?? '/etc/ssl/private/phr.pem',
-    isTls: flagOption(values, 'tls'),
-    user: textOption(values, 'user') ?? (self === 'root' ? 'phr' : self),
+    port: options.integer('port', { min: 1, max: 65_535 }) ?? PEER_PORT_DEFAULT,
+    apiPort: options.integer('api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT,
+    certificate: options.text('certificate') ?? '/etc/ssl/phr/fullchain.pem',
+    certificateKey: options.text('certificate-key') ?? '/etc/ssl/private/phr.pem',
+    isTls: options.flag('tls'),
+    user: options.text('user') ?? (self === 'root' ? 'phr' : self),
   };
   if (![plan.certificate, plan.certificateKey, plan.user].every((text) => /^[\w./@-]+$/.test(text)))
     throw new UsageError('certificate files and user are names of letters, digits, and . / @ _ -');
@@ -111,8 +100,8 @@ async function makeAdministrators(io: CliIo, answers: SetupAnswers): Promise<str
   for (const [index, [keystore, publicKeys]] of keyFiles(answers).entries()) {
     io.out(`administrator ${index + 1}: write the recovery code on paper, it is shown once\n`);
     const shown = join(answers.directory, publicKeys);
-    const values = { out: join(answers.directory, keystore), public: shown };
-    await createKeys({ values, io }, answers.passphrases[index] ?? assert.fail('no passphrase'));
+    const options = new Options({ out: join(answers.directory, keystore), public: shown }, io.cwd);
+    await createKeys({ options, io }, answers.passphrases[index] ?? assert.fail('no passphrase'));
     made.push(shown);
   }
   return made;

@@ -2,9 +2,10 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { ConfigError, parseConfig } from '#node/config';
-import { textListOption, textOption, UsageError, type CliIo, type OptionValues } from '../../command.ts';
+import { UsageError, type CliIo } from '../../command.ts';
 import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership/institution-entry.ts';
 import { obtainPassphrase, readPassphraseFile } from '../../passphrase.ts';
+import { Options } from '../../options.ts';
 
 /** What `phr setup` has to know of a new node. */
 export interface SetupAnswers {
@@ -35,8 +36,9 @@ const ADDRESS = /^\/(?:dns[46]?|ip[46])\/[^/\s]+\/tcp\/[0-9]{1,5}$/;
 const HOST_NAME = /^(?!-)[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i;
 
 /** Takes what the flags say and asks for the rest; where nobody can be asked, a missing flag is an error. */
-export async function promptForSetup(io: CliIo, values: OptionValues): Promise<SetupAnswers> {
-  const answer = (question: Question): Promise<string> => answerTo(io, values, question);
+export async function promptForSetup(io: CliIo, options: Options): Promise<SetupAnswers> {
+  const answer = (question: Question): Promise<string> =>
+    answerTo(io, question, options.text(question.option));
   const name = await answer({
     option: 'name',
     text: 'Short name of the institution, which all others see: lowercase letters, digits, hyphens',
@@ -69,39 +71,37 @@ export async function promptForSetup(io: CliIo, values: OptionValues): Promise<S
     directory: resolve(io.cwd, directory),
     announce,
     publicOrigin: publicOrigin === '' ? undefined : publicOrigin,
-    ...(await administratorsOf(io, values)),
+    ...(await administratorsOf(io, options)),
   };
 }
 
 async function administratorsOf(
   io: CliIo,
-  values: OptionValues,
+  options: Options,
 ): Promise<Pick<SetupAnswers, 'administrators' | 'passphrases'>> {
   const keysIn = (file: string): string => readJsonFile(resolve(io.cwd, file), publicKeysTextSchema).sign;
-  const administrators = textListOption(values, 'administrator');
-  const passphrases = textListOption(values, 'passphrase-file').map((file) =>
-    readPassphraseFile(resolve(io.cwd, file)),
-  );
+  const administrators = options.list('administrator');
+  const passphrases = options
+    .list('passphrase-file')
+    .map((file) => readPassphraseFile(resolve(io.cwd, file)));
   while (administrators.length + passphrases.length < ADMINISTRATORS_MIN) {
     const number = administrators.length + passphrases.length + 1;
     if (io.ask === undefined)
       throw new UsageError(
         'two administrators decide about accounts: name each by --administrator or --passphrase-file',
       );
-    const file = await answerTo(
-      io,
-      {},
-      {
-        option: 'administrator',
-        text: `Administrator ${number} of two, who decide about accounts: file with the public keys (Enter: make the keys here)`,
-        otherwise: '',
-        faultOf: (text) => (text === '' ? undefined : validateAnswer(() => keysIn(text))),
-      },
-    );
+    const file = await answerTo(io, {
+      option: 'administrator',
+      text: `Administrator ${number} of two, who decide about accounts: file with the public keys (Enter: make the keys here)`,
+      otherwise: '',
+      faultOf: (text) => (text === '' ? undefined : validateAnswer(() => keysIn(text))),
+    });
     if (file !== '') administrators.push(file);
     else {
       const label = `New passphrase of administrator ${number}, who should type it in private`;
-      passphrases.push(await obtainPassphrase({ values: {}, io }, { label, isNew: true }));
+      passphrases.push(
+        await obtainPassphrase({ options: new Options({}, io.cwd), io }, { label, isNew: true }),
+      );
     }
   }
   if (new Set(administrators.map(keysIn)).size < administrators.length)
@@ -111,10 +111,10 @@ async function administratorsOf(
 
 async function answerTo(
   { ask, err }: CliIo,
-  values: OptionValues,
   { option, text, otherwise, faultOf }: Question,
+  optionValue?: string,
 ): Promise<string> {
-  const given = textOption(values, option) ?? (ask === undefined ? otherwise : undefined);
+  const given = optionValue ?? (ask === undefined ? otherwise : undefined);
   if (given !== undefined) {
     const fault = faultOf(given);
     if (fault !== undefined) throw new UsageError(`--${option}: ${fault}`);

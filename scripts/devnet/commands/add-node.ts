@@ -7,7 +7,7 @@ import { createClient, isLedgerRefusal, TRUST_NODE, type PhrClient } from '#clie
 import { createNodeKeyFile } from '#node/node-key.ts';
 import type { ConfigInput } from '#node/config';
 import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
-import { EXIT, numberOption, type CliIo, type Command } from '#cli';
+import { EXIT, type CliIo, type Command } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
@@ -33,9 +33,9 @@ it, and waits until it takes part in consensus.`,
     '--from-height <n>': `first height at which it votes (default: ${ACTIVATION_DELAY_BLOCKS} blocks ahead)`,
     ...DATA_OPTION,
   },
-  async run({ values, io }) {
-    const fromHeight = numberOption(values, 'from-height', { min: 1, max: 999_999_999 });
-    const dataDir = dataDirOption(values, io);
+  async run({ options, io }) {
+    const fromHeight = options.integer('from-height', { min: 1, max: 999_999_999 });
+    const dataDir = dataDirOption(options, io);
     const added = await addNode(dataDir, { io, ...(fromHeight === undefined ? {} : { fromHeight }) });
     io.out(`${added.node.name} decides from height ${added.fromHeight} on: ${added.node.dashboardUrl}\n`);
     return EXIT.ok;

@@ -16,8 +16,8 @@ Injects a fault. "kill" sends SIGKILL, so the node flushes nothing. "restart" st
 it is running. "pause" sends SIGSTOP, so the node keeps its connections but does not answer. "resume" sends SIGCONT.`,
   arguments: { '<fault>': { description: 'what to do', choices: FAULTS }, '<node>': 'name of the node' },
   options: DATA_OPTION,
-  async run({ values, positionals, io }) {
-    const dataDir = dataDirOption(values, io);
+  async run({ options, positionals, io }) {
+    const dataDir = dataDirOption(options, io);
     const [fault, name] = positionals as [Fault, string];
     requireNode(dataDir, name);
     io.out(`${name} ${await applyFault(dataDir, fault, name)}\n`);
@@ -48,8 +48,8 @@ export const downCommand: Command = {
   summary: 'stop all nodes and keep their data',
   description: 'Asks each node to stop, and kills those that do not. The data is kept.',
   options: DATA_OPTION,
-  async run({ values, io }) {
-    const { ended, forced } = await stopNodes(dataDirOption(values, io));
+  async run({ options, io }) {
+    const { ended, forced } = await stopNodes(dataDirOption(options, io));
     io.out(ended.length === 0 ? 'nothing was running\n' : `ended ${ended.join(', ')}\n`);
     if (forced.length > 0) io.out(`${forced.join(', ')} had to be made to\n`);
     return EXIT.ok;
@@ -61,8 +61,8 @@ export const resetCommand: Command = {
   summary: 'stop all nodes and delete their data',
   description: 'Stops all nodes and deletes the directory, but only if it holds a devnet.',
   options: DATA_OPTION,
-  async run({ values, io }) {
-    const dataDir = dataDirOption(values, io);
+  async run({ options, io }) {
+    const dataDir = dataDirOption(options, io);
     requireDevnetState(dataDir);
     await stopNodes(dataDir);
     removeDevnet(dataDir);

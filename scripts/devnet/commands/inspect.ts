@@ -8,15 +8,7 @@ import {
   unwatchFile,
   watchFile,
 } from 'node:fs';
-import {
-  describeNetworkCondition,
-  EXIT,
-  flagOption,
-  JSON_OPTION,
-  numberOption,
-  type Command,
-  type ExitCode,
-} from '#cli';
+import { describeNetworkCondition, EXIT, JSON_OPTION, type Command, type ExitCode } from '#cli';
 import { fhirAccess } from '../processes/fhir-server.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { requireNode } from '../processes/lifecycle.ts';
@@ -37,9 +29,9 @@ Shows the process, height and condition of each node.
 
 Exit codes: 0 all nodes answer and agree, 3 some do not, 4 none answers.`,
   options: { ...DATA_OPTION, ...JSON_OPTION },
-  async run({ values, io }) {
-    const views = await inspectNodes(dataDirOption(values, io));
-    if (flagOption(values, 'json')) {
+  async run({ options, io }) {
+    const views = await inspectNodes(dataDirOption(options, io));
+    if (options.flag('json')) {
       io.out(
         `${JSON.stringify(views.map((view) => ({ name: view.node.name, pid: view.pid ?? null, process: view.process, ...(view.answers ? { status: view.status } : { reason: view.reason }) })))}\n`,
       );
@@ -68,8 +60,8 @@ export const envCommand: Command = {
   summary: 'print addresses and files as shell variables',
   description: 'Prints addresses and files as shell variables. Load them with eval "$(phr devnet env)".',
   options: DATA_OPTION,
-  run({ values, io }) {
-    const dataDir = dataDirOption(values, io);
+  run({ options, io }) {
+    const dataDir = dataDirOption(options, io);
     const { plan } = requireDevnetState(dataDir);
     io.out(`export PHR_GENESIS='${genesisFile(dataDir)}'\n`);
     for (const node of plan.nodes) io.out(`export PHR_${node.name.toUpperCase()}_API='${node.apiUrl}'\n`);
@@ -87,10 +79,10 @@ export const accountsCommand: Command = {
 Lists the administrators and the people of the scenario. Each signs in with account name and passphrase at their own
 institution's dashboard. Their keys are computed from the public seed, and a real node refuses them.`,
   options: { ...DATA_OPTION, ...JSON_OPTION },
-  run({ values, io }) {
-    const { plan, scenario } = requireDevnetState(dataDirOption(values, io));
+  run({ options, io }) {
+    const { plan, scenario } = requireDevnetState(dataDirOption(options, io));
     const accounts = seededAccounts(plan, scenario ?? 'empty');
-    if (flagOption(values, 'json')) io.out(`${JSON.stringify(accounts)}\n`);
+    if (options.flag('json')) io.out(`${JSON.stringify(accounts)}\n`);
     else io.out(`DEV ONLY: anybody can compute these.\n${accountTable(accounts)}`);
     return EXIT.ok;
   },
@@ -105,9 +97,9 @@ export const logsCommand: Command = {
     '--follow': 'keep printing until Ctrl-C',
     ...DATA_OPTION,
   },
-  async run({ values, positionals, io }) {
-    const dataDir = dataDirOption(values, io);
-    const lines = numberOption(values, 'lines', { min: 1, max: 100_000 }) ?? LOG_LINES_DEFAULT;
+  async run({ options, positionals, io }) {
+    const dataDir = dataDirOption(options, io);
+    const lines = options.integer('lines', { min: 1, max: 100_000 }) ?? LOG_LINES_DEFAULT;
     const [only] = positionals;
     const nodes = only === undefined ? requireDevnetState(dataDir).plan.nodes : [requireNode(dataDir, only)];
     const files = nodes.map((node) => nodeFiles(dataDir, node.name).log);
@@ -116,7 +108,7 @@ export const logsCommand: Command = {
       const text = readFileSync(file, 'utf8').trimEnd().split('\n').slice(-lines).join('\n');
       if (text !== '') io.out(`${text}\n`);
     }
-    if (!flagOption(values, 'follow')) return EXIT.ok;
+    if (!options.flag('follow')) return EXIT.ok;
     for (const file of files) follow(file, (text) => io.out(text));
     await new Promise<void>((done) => {
       if (io.signal.aborted) done();

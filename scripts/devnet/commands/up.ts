@@ -4,17 +4,7 @@ import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
 import { ensureBuilt } from '#dashboard/build';
 import { readFileSync } from 'node:fs';
-import {
-  EXIT,
-  flagOption,
-  numberOption,
-  textOption,
-  UsageError,
-  type CliIo,
-  type Command,
-  type ExitCode,
-  type OptionValues,
-} from '#cli';
+import { EXIT, UsageError, type CliIo, type Command, type ExitCode, type Options } from '#cli';
 import { startFhir } from '../processes/fhir-server.ts';
 import { startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
 import { DEVNET_COMMAND, NODE_ENTRY } from '../entry-points.ts';
@@ -60,11 +50,11 @@ about a minute, and is kept by a later "up".`,
     '--fresh': "delete an earlier devnet's data first",
     '--detach': 'return when the network is ready; stop it with "down"',
   },
-  async run({ values, io }) {
-    const dataDir = dataDirOption(values, io);
-    const fresh = flagOption(values, 'fresh');
-    const scenario = scenarioNamed(textOption(values, 'scenario'));
-    const plan = planFromOptions(values, fresh ? undefined : readDevnetState(dataDir)?.plan);
+  async run({ options, io }) {
+    const dataDir = dataDirOption(options, io);
+    const fresh = options.flag('fresh');
+    const scenario = scenarioNamed(options.text('scenario'));
+    const plan = planFromOptions(options, fresh ? undefined : readDevnetState(dataDir)?.plan);
     requireHomes(scenario, plan);
     await startDevnet(dataDir, plan, { fresh, io });
     try {
@@ -74,8 +64,8 @@ about a minute, and is kept by a later "up".`,
       await stopNodes(dataDir);
       throw error;
     }
-    if (flagOption(values, 'detach')) {
-      const data = textOption(values, 'data');
+    if (options.flag('detach')) {
+      const data = options.text('data');
       const place = data === undefined ? '' : ` --data ${data}`;
       io.out(`running in the background; end it with "${DEVNET_COMMAND} down${place}"\n`);
       return EXIT.ok;
@@ -85,23 +75,22 @@ about a minute, and is kept by a later "up".`,
   },
 };
 
-export function dataDirOption(values: OptionValues, io: CliIo): string {
-  return resolve(io.cwd, textOption(values, 'data') ?? DATA_DEFAULT);
+export function dataDirOption(options: Options, io: CliIo): string {
+  return resolve(io.cwd, options.text('data') ?? DATA_DEFAULT);
 }
 
 /** The plan that the options name; what they leave open is as in the existing devnet, or the default. */
-export function planFromOptions(values: OptionValues, existing: DevnetPlan | undefined): DevnetPlan {
-  const seed = textOption(values, 'seed') ?? existing?.seed ?? SEED_DEFAULT;
+export function planFromOptions(options: Options, existing: DevnetPlan | undefined): DevnetPlan {
+  const seed = options.text('seed') ?? existing?.seed ?? SEED_DEFAULT;
   if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(seed))
     throw new UsageError('--seed takes lowercase letters, digits and -');
-  const given = numberOption(values, 'nodes', { min: 1, max: NODES_MAX });
+  const given = options.integer('nodes', { min: 1, max: NODES_MAX });
   const nodes = given ?? existing?.nodes.length ?? NODES_DEFAULT;
   return planDevnet({
     seed,
     nodes,
     founders: nodes === existing?.nodes.length ? existing.founders : nodes,
-    basePort:
-      numberOption(values, 'port', { min: 1024, max: 60_000 }) ?? existing?.basePort ?? BASE_PORT_DEFAULT,
+    basePort: options.integer('port', { min: 1024, max: 60_000 }) ?? existing?.basePort ?? BASE_PORT_DEFAULT,
   });
 }
 

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { EXIT, flagOption, numberOption, textOption, type CliIo, type Command, type ExitCode } from '#cli';
+import { EXIT, type CliIo, type Command, type ExitCode } from '#cli';
 import { stopNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';
@@ -24,14 +24,14 @@ line for each step. The exit code is 0 only if all steps pass.`,
     '--keep': 'keep the data even if all steps pass',
     '--verbose': 'show the progress of long steps',
   },
-  async run({ values, io }) {
-    const dataDir = resolve(io.cwd, textOption(values, 'data') ?? join(DATA_DEFAULT, 'demo'));
-    const port = numberOption(values, 'port', { min: 1024, max: 30_000 });
+  async run({ options, io }) {
+    const dataDir = resolve(io.cwd, options.text('data') ?? join(DATA_DEFAULT, 'demo'));
+    const port = options.integer('port', { min: 1024, max: 30_000 });
     return await playDemo({
       dataDir,
       io,
-      keep: flagOption(values, 'keep'),
-      verbose: flagOption(values, 'verbose'),
+      keep: options.flag('keep'),
+      verbose: options.flag('verbose'),
       ...(port === undefined ? {} : { port }),
     });
   },

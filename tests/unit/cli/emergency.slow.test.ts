@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Options } from '#cli';
 import { nobleBackend, toHex, utf8 } from '#crypto';
 import { verifyEmergencyReceipt, type PhrClient } from '#client/sdk';
 import { importBundle } from '#client/clinical';
@@ -44,7 +45,7 @@ async function step(
     cwd: folder,
     signal: new AbortController().signal,
   };
-  const code = await EMERGENCY_ACTIONS[verb](client, { values, io });
+  const code = await EMERGENCY_ACTIONS[verb](client, { options: new Options(values, io.cwd), io });
   return {
     code,
     out,

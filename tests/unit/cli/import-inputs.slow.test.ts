@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { Options } from '#cli';
 import { previewImport } from '../../../dashboard/app/worker/patient/import.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';
@@ -49,7 +50,7 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
     values[option] = isList ? [values[option] ?? [], value].flat() : value;
   }
   const file = new File([content as BlobPart], name);
-  return await previewImport(context, { file, answers: parseImportOptions(values) });
+  return await previewImport(context, { file, answers: parseImportOptions(new Options(values, '/')) });
 };
 
 it.each(IMPORT_INPUTS)(

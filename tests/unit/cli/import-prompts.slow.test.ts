@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { Options } from '#cli';
 import { emptyProfile, OWNER_RECORD, type PhrClient } from '#client/sdk';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
@@ -58,7 +59,7 @@ async function importing(
   const isJson = reply === undefined;
   const { about, ...others } = values;
   const run = importFilesAs(
-    { values: { json: isJson, ...others }, positionals: [file], io },
+    { options: new Options({ json: isJson, ...others }, io.cwd), positionals: [file], io },
     client,
     listImportInputs(folder, [file]),
     about === undefined ? {} : { people: about },

@@ -3,7 +3,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { allCommands, buildProgram, phrCommandLine, runCommandLine, type CliIo, type Command } from '#cli';
+import {
+  Options,
+  allCommands,
+  buildProgram,
+  phrCommandLine,
+  runCommandLine,
+  type CliIo,
+  type Command,
+} from '#cli';
 import { configSchema, listSettings } from '#node/config';
 import { obtainPassphrase } from '../../../cli/passphrase.ts';
 import { phr } from './run-phr.ts';
@@ -17,8 +25,8 @@ async function parse(text: string): Promise<unknown> {
   const recording = (command: Command): Command => ({
     ...command,
     subcommands: command.subcommands?.map(recording),
-    run: ({ values }) => {
-      parsed = values;
+    run: ({ options }) => {
+      parsed = options.values;
       return 0;
     },
   });
@@ -126,7 +134,13 @@ describe('the passphrase prompt', () => {
       askSecret: () => Promise.resolve(answers.shift()),
       err: (text: string) => void said.push(text.trim()),
     } as CliIo;
-    return { passphrase: await obtainPassphrase({ values: {}, io }, { label: 'Passphrase', isNew }), said };
+    return {
+      passphrase: await obtainPassphrase(
+        { options: new Options({}, '/'), io },
+        { label: 'Passphrase', isNew },
+      ),
+      said,
+    };
   }
 
   it('asks once for an existing passphrase, and normalizes it as it does a file', async () => {

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { Options } from '#cli';
 import { createNativeBackend } from '#crypto/native';
 import { MOVE_WINDOW_MS } from '#consensus/ledger';
 import { emptyProfile, type PhrClient } from '#client/sdk';
@@ -38,7 +39,7 @@ async function step(
     cwd: '.',
     signal: new AbortController().signal,
   };
-  await run(client, { values: { ...values, json: true }, positionals: [], io });
+  await run(client, { options: new Options({ ...values, json: true }, io.cwd), positionals: [], io });
   return JSON.parse(out) as Record<string, unknown>;
 }
 
