@@ -214,8 +214,7 @@ function commonErrorReport(error: unknown, name: string, signal: AbortSignal): E
 function printError(io: CliIo, name: string, { message, advice }: ErrorReport): void {
   const lines = `${name}: ${message}${advice === undefined ? '' : `\n  ${advice}`}`.split('\n');
   // Lines are wrapped only on a terminal, so that they stay whole in a log.
-  for (const text of lines)
-    io.err(`${io.columns === undefined ? text : wrapLine(text, wrapWidth(io.columns))}\n`);
+  for (const text of lines) io.err(`${io.columns === undefined ? text : wrapLine(text, io.columns)}\n`);
 }
 
 const paint = (style: TextStyle, text: string): string => styleText(style, text, { validateStream: false });

@@ -62,7 +62,12 @@ configuration names it as genesisFile.`,
       },
       institutions: entries.map((entry) => institutionFromEntry(nobleBackend, entry)),
     };
-    requireDistinctAdministrators(entries);
+    // Dual control needs two people, so nobody is an administrator twice.
+    requireDistinct(
+      entries,
+      (entry) => entry.administrators.map(({ sign }) => sign),
+      'name the same administrator',
+    );
     verifyGenesis(nobleBackend, genesis);
     const bytes = encodeGenesis(genesis);
     const chainId = toHex(chainIdOf(genesis));
@@ -94,27 +99,22 @@ function requireCompatible(network: string, entries: readonly InstitutionEntry[]
       );
     }
   }
-  for (const field of ['name', 'validatorKey', 'sealKey', 'peerId'] as const) {
-    const seen = new Map<string, string>();
-    for (const entry of entries) {
-      const other = seen.get(entry[field]);
-      if (other !== undefined)
-        throw new EntryError('entries-conflict', `${other} and ${entry.name} have the same ${field}`);
-      seen.set(entry[field], entry.name);
-    }
-  }
+  for (const field of ['name', 'validatorKey', 'sealKey', 'peerId'] as const)
+    requireDistinct(entries, (entry) => [entry[field]], `have the same ${field}`);
 }
 
-/** One person is an administrator once: dual control between two hats of one head is none. */
-function requireDistinctAdministrators(entries: readonly InstitutionEntry[]): void {
-  const seen = new Map<string, string>();
-  for (const { name, administrators } of entries) {
-    for (const { sign } of administrators) {
-      const other = seen.get(sign);
-      if (other !== undefined) {
-        throw new EntryError('entries-conflict', `${other} and ${name} name the same administrator`);
-      }
-      seen.set(sign, name);
+function requireDistinct(
+  entries: readonly InstitutionEntry[],
+  valuesOf: (entry: InstitutionEntry) => string[],
+  conflict: string,
+): void {
+  const owners = new Map<string, string>();
+  for (const entry of entries) {
+    for (const value of valuesOf(entry)) {
+      const other = owners.get(value);
+      if (other !== undefined)
+        throw new EntryError('entries-conflict', `${other} and ${entry.name} ${conflict}`);
+      owners.set(value, entry.name);
     }
   }
 }

@@ -24,7 +24,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../connect.ts';
-import { createProgressDisplay, formatProgressLine } from '../terminal/progress.ts';
+import { formatProgressLine, ProgressDisplay } from '../terminal/progress.ts';
 import { LABEL_OPTION, labelsOption, PATIENT_OPTION } from '../filter-options.ts';
 import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
@@ -65,7 +65,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
     const path = resolve(io.cwd, name);
     const file = await openFile(path);
     const mediaType = options.text('type') ?? mediaTypeFromPath(path);
-    const display = createProgressDisplay(io, isJson);
+    const display = new ProgressDisplay(io, isJson);
     const begun = performance.now();
     let last: FileProgress | undefined;
     try {

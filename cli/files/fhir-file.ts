@@ -5,6 +5,7 @@ import {
   bundleEntryRejections,
   convertFhirXml,
   importBundle,
+  isObject,
   parseJsonKeepingDecimals,
   RecordsError,
   type Resource,
@@ -136,9 +137,6 @@ function tryParseJson(text: string): unknown {
     return undefined;
   }
 }
-
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Takes a resource, or all that lie in a Bundle, a Parameters or a list. */
 function collect(value: unknown, file: FhirFile, depth: number): boolean {

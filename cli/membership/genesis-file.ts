@@ -13,10 +13,8 @@ export const DEVNET_NAME_PREFIX = 'devnet-';
 export class GenesisFileError extends Error {
   override readonly name = 'GenesisFileError';
   readonly code = 'genesis-unreadable';
-  readonly file: string;
   constructor(file: string, options?: ErrorOptions) {
     super(`genesis-unreadable: ${file}`, options);
-    this.file = file;
   }
 }
 

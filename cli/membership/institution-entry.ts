@@ -52,11 +52,9 @@ export type EntryErrorCode =
 export class EntryError extends Error {
   override readonly name = 'EntryError';
   readonly code: EntryErrorCode;
-  readonly detail: string;
   constructor(code: EntryErrorCode, detail: string, options?: ErrorOptions) {
     super(`${code}: ${detail}`, options);
     this.code = code;
-    this.detail = detail;
   }
 }
 

@@ -28,7 +28,7 @@ export async function withProgress<T>(
   isJson: boolean,
   run: (work: ProgressContext) => Promise<T>,
 ): Promise<T> {
-  const display = createProgressDisplay(io, isJson);
+  const display = new ProgressDisplay(io, isJson);
   try {
     return await run({ signal: io.signal, show: (line) => display.show(line) });
   } finally {
@@ -38,36 +38,29 @@ export async function withProgress<T>(
 
 /** Draws over itself on a terminal, and says nothing anywhere else. */
 export class ProgressDisplay {
-  readonly #write: (text: string) => void;
-  readonly #columns: () => number | undefined;
+  readonly #io: CliIo;
+  readonly #isJson: boolean;
   #drawnMs = 0;
   #hasLine = false;
 
-  /** @param columns of the terminal, asked for at every drawing; undefined where there is none */
-  constructor(write: (text: string) => void, columns: () => number | undefined) {
-    this.#write = write;
-    this.#columns = columns;
+  /** @param isJson with `--json` nothing is drawn */
+  constructor(io: CliIo, isJson: boolean) {
+    this.#io = io;
+    this.#isJson = isJson;
   }
 
   show(line: () => string, nowMs = performance.now()): void {
-    const columns = this.#columns();
+    const columns = this.#isJson ? undefined : this.#io.columns;
     if (columns === undefined || (this.#hasLine && nowMs - this.#drawnMs < REDRAW_MS)) return;
     this.#drawnMs = nowMs;
     this.#hasLine = true;
     // A line that wraps could not be drawn over, and the last column is where some terminals wrap already.
-    this.#write(`${CLEAR_LINE}${line().slice(0, Math.max(0, columns - 1))}`);
+    this.#io.err(`${CLEAR_LINE}${line().slice(0, Math.max(0, columns - 1))}`);
   }
 
   /** Leaves the terminal on a fresh line. */
   end(): void {
-    if (this.#hasLine) this.#write(CLEAR_LINE);
+    if (this.#hasLine) this.#io.err(CLEAR_LINE);
     this.#hasLine = false;
   }
 }
-
-/** Of a command; with `--json` there is none. */
-export const createProgressDisplay = (io: CliIo, isJson: boolean): ProgressDisplay =>
-  new ProgressDisplay(
-    (text) => io.err(text),
-    () => (isJson ? undefined : io.columns),
-  );

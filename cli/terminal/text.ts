@@ -21,7 +21,7 @@ export const wrapWidth = (columns: number | undefined): number =>
   columns === undefined || columns === 0 ? COLUMNS_DEFAULT : Math.min(COLUMNS_MAX, columns);
 
 /** A sentence; what does not fit on its first line is indented. */
-export function wrapLine(line: string, columns: number): string {
+export function wrapLine(line: string, columns: number | undefined): string {
   const indent = /^ */.exec(line)?.[0] ?? '';
   return wrapWords(indent, line.slice(indent.length).split(' '), indent === '' ? '  ' : indent, columns);
 }
@@ -46,15 +46,20 @@ export function printFinding(
 function wrapBeside(labelWidth: number, text: string, columns: number | undefined): string {
   if (columns === undefined) return text;
   const indent = ' '.repeat(labelWidth);
-  return wrapWords(indent, text.split(' '), indent, wrapWidth(columns)).slice(labelWidth);
+  return wrapWords(indent, text.split(' '), indent, columns).slice(labelWidth);
 }
 
-function wrapWords(head: string, words: readonly string[], indent: string, columns: number): string {
+function wrapWords(
+  head: string,
+  words: readonly string[],
+  indent: string,
+  columns: number | undefined,
+): string {
   const lines: string[] = [];
   let line = head;
   let isEmpty = true;
   for (const word of words) {
-    if (!isEmpty && line.length + 1 + word.length > columns) {
+    if (!isEmpty && line.length + 1 + word.length > wrapWidth(columns)) {
       lines.push(line);
       line = `${indent}${word}`;
     } else line += isEmpty ? word : ` ${word}`;

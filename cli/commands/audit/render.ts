@@ -127,15 +127,21 @@ async function* auditBundleEntries(
   }
 }
 
-/** What a grant covers is sealed, so the Consent does not say it. */
-function consentEntry(grant: Grant, patient: string, timeMs: number): ExportEntry {
+type GrantScope = Pick<Parameters<typeof consentOf>[0], 'categories' | 'months'>;
+
+/** What a grant covers is sealed, so the Consent says it only if the caller knows it. */
+export function consentEntry(
+  grant: Grant,
+  patient: string,
+  timeMs: number,
+  scope: GrantScope = { categories: [], months: [] },
+): ExportEntry {
   const facts = {
     grant: toHex(grant.id),
     patient,
     delegate: toHex(grant.delegate),
     issuer: toHex(grant.issuer),
-    categories: [],
-    months: [],
+    ...scope,
     createdMs: grant.timeMs,
     expiresAtMs: grant.expiresAtMs,
     isRevoked: grant.revokedHeight !== null,

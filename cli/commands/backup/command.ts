@@ -39,17 +39,15 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   const earlier = options.path('since');
   if (earlier !== undefined) readBackupManifest(earlier);
   const init = { dataDir, directory, name, genesis, nowMs: Date.now(), earlier };
-  const list = await withProgress(io, options.flag('json'), (work) => createBackup(init, work)).catch(
-    (error: unknown) => {
-      if (existsSync(partialBackupPath(directory)))
-        io.err(
-          `not whole: what was copied lies in ${partialBackupPath(directory)}, and the same command goes on with it\n`,
-        );
-      throw error;
-    },
-  );
+  const isJson = options.flag('json');
+  const list = await withProgress(io, isJson, (work) => createBackup(init, work)).catch((error: unknown) => {
+    const part = partialBackupPath(directory);
+    if (existsSync(part))
+      io.err(`not whole: what was copied lies in ${part}, and the same command goes on with it\n`);
+    throw error;
+  });
   recordBackup(dataDir, formatFinding(list, null));
-  if (options.flag('json')) io.out(jsonLine(summaryOf(list)));
+  if (isJson) io.out(jsonLine(summaryOf(list)));
   else {
     io.out(`backup of ${list.name} at height ${list.height}: ${backupSize(list)} bytes\n`);
     if (list.createdAtMs !== init.nowMs)

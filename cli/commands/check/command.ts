@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { deriveNodeKeys, equalBytes, toHex, type Backend } from '#crypto';
-import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis, type Institution } from '#consensus/ledger';
+import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
 import {
   checkDatabaseIntegrity,
   lockDirectory,
@@ -121,9 +121,7 @@ async function checkFiles(
   work: ProgressContext,
 ): Promise<CheckFinding[]> {
   const layout = dataLayout(dataDir);
-  const ledger = existsSync(join(layout.ledger, 'ledger.sqlite'))
-    ? await checkLedger(backend, layout.ledger, genesis, work)
-    : [{ part: 'ledger', state: 'ok', text: 'empty' } as const];
+  const ledger = await checkLedger(backend, layout.ledger, genesis, work);
   const isReadable = ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
   const lost = isReadable ? detectDataLoss(dataDir) : [];
   const gone = lost.map((part): CheckFinding => {
@@ -171,10 +169,6 @@ export async function checkNodeKey(
   if ((await peerIdFromSeed(keys.peerSeed)) !== self.peerId) {
     return { part: 'key', state: 'failed', text: `the genesis gives ${self.name} another peer id` };
   }
-  return nameFinding(config, self);
-}
-
-function nameFinding(config: Config, self: Institution): CheckFinding {
   return self.name === config.name
     ? { part: 'key', state: 'ok', text: `${self.name}, node ${toHex(self.id)}` }
     : {
@@ -207,7 +201,7 @@ async function checkLedger(
   genesis: Genesis,
   work: ProgressContext,
 ): Promise<CheckFinding[]> {
-  if (!existsSync(directory)) return [{ part: 'ledger', state: 'ok', text: 'empty' }];
+  if (!existsSync(join(directory, 'ledger.sqlite'))) return [{ part: 'ledger', state: 'ok', text: 'empty' }];
   try {
     const store = openLedgerStore(directory);
     try {

@@ -9,7 +9,10 @@ import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 const RESPONSE_TIMEOUT_MS = 5_000;
 const RESPONSE_BYTES_MAX = 64 * 1024;
-const NOTHING_LOST = 'Nothing is lost.';
+
+function failed(part: Diagnostic['part'], text: string, mend: string): Diagnostic {
+  return { part, state: 'failed', text, safe: 'Nothing is lost.', mend };
+}
 
 /** The status of the node, if what answers on the API's port is the one of this key. */
 export async function diagnoseApi(
@@ -17,40 +20,26 @@ export async function diagnoseApi(
   self: string | undefined,
 ): Promise<{ diagnostic: Diagnostic; status?: NodeStatus }> {
   const { port } = config.api;
+  const unanswered = (text: string, mend: string) => ({ diagnostic: failed('api', text, mend) });
   const answer = await fetchNodeStatus(localApiUrl(config), RESPONSE_TIMEOUT_MS);
   const holder = lockHolderPid(config.dataDir);
   if (!answer.ok && holder !== undefined)
-    return {
-      diagnostic: {
-        part: 'api',
-        state: 'failed',
-        text: `the node runs as process ${holder}, and does not answer on port ${port} (${answer.reason})`,
-        safe: NOTHING_LOST,
-        mend: 'Wait a minute if it has just started. If the configuration was changed since, start it again; else see its log.',
-      },
-    };
+    return unanswered(
+      `the node runs as process ${holder}, and does not answer on port ${port} (${answer.reason})`,
+      'Wait a minute if it has just started. If the configuration was changed since, start it again; else see its log.',
+    );
   if (!answer.ok)
-    return {
-      diagnostic: {
-        part: 'api',
-        state: 'failed',
-        text: `no node answers on port ${port} (${answer.reason})`,
-        safe: NOTHING_LOST,
-        mend: 'Start it once the other points are well. If it ends again, the last line of its log says why.',
-      },
-    };
+    return unanswered(
+      `no node answers on port ${port} (${answer.reason})`,
+      'Start it once the other points are well. If it ends again, the last line of its log says why.',
+    );
   const { status } = answer;
   if (status.node === self)
     return { diagnostic: okDiagnostic('api', `the node answers on port ${port}`), status };
-  return {
-    diagnostic: {
-      part: 'api',
-      state: 'failed',
-      text: `another node answers on port ${port}: ${status.name}`,
-      safe: NOTHING_LOST,
-      mend: 'Give each node of this machine ports of its own.',
-    },
-  };
+  return unanswered(
+    `another node answers on port ${port}: ${status.name}`,
+    'Give each node of this machine ports of its own.',
+  );
 }
 
 /** Each port that the node needs: its own already, or free. */
@@ -73,13 +62,7 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
         `cannot be listened on (${code})`,
         'Choose another port or address.',
       ];
-      return {
-        part: 'ports',
-        state: 'failed',
-        text: `${host} port ${port} ${text}`,
-        safe: NOTHING_LOST,
-        mend,
-      };
+      return failed('ports', `${host} port ${port} ${text}`, mend);
     }),
   );
 }
@@ -120,13 +103,11 @@ export async function diagnoseDashboard(config: Config, self: string): Promise<D
   if (!behindProxy) return [local];
   return [
     local,
-    {
-      part: 'pages',
-      state: 'failed',
-      text: 'a proxy is in front, and the node does not know the name that it serves',
-      safe: NOTHING_LOST,
-      mend: 'Set api.publicOrigin to https://<that name>; until then browsers get 421.',
-    },
+    failed(
+      'pages',
+      'a proxy is in front, and the node does not know the name that it serves',
+      'Set api.publicOrigin to https://<that name>; until then browsers get 421.',
+    ),
   ];
 }
 
@@ -135,7 +116,7 @@ function hostNameDiagnostic(name: string, found: string, self: string): Diagnost
   const [text, mend] = /^[0-9a-f]{64}$/.test(found)
     ? ['leads to another node', 'Let the proxy pass requests on to the port of this one.']
     : (PAGE_FAULTS[found] ?? [`does not lead to this node (${found})`, 'Look at the proxy and its log.']);
-  return { part: 'pages', state: 'failed', text: `${name} ${text}`, safe: NOTHING_LOST, mend };
+  return failed('pages', `${name} ${text}`, mend);
 }
 
 const CERTIFICATE = [

@@ -13,7 +13,7 @@ import { EXPORT_FORMATS, runExport, type ExportReport } from './run.ts';
 import { requireUnusedPath, writeFileAtomically } from '../../files/atomic-write.ts';
 import { ExportSpool, exportSpoolPath } from './spool.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
-import { createProgressDisplay } from '../../terminal/progress.ts';
+import { ProgressDisplay } from '../../terminal/progress.ts';
 import { gapWarning, readSelection, SELECTION_OPTIONS } from '../../filter-options.ts';
 
 export const exportCommand: Command = {
@@ -51,7 +51,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   requireUnusedPath(file);
   const client = await connectPerson(args);
   const isJson = options.flag('json');
-  const display = createProgressDisplay(io, isJson);
+  const display = new ProgressDisplay(io, isJson);
   const callOptions = {
     signal: io.signal,
     patienceMs: retryTimeoutOption(options),

@@ -3,7 +3,6 @@ import { readGrant, stateKeys } from '#consensus/ledger';
 import {
   auditEventsOf,
   bundleOf,
-  consentOf,
   encodeResource,
   encodeSummary,
   exportEntriesOf,
@@ -30,6 +29,7 @@ import { writeBundleWithAttachments, writeTarArchive, type AttachmentCounts } fr
 import { findRecordsToExport, openRecordsToExport, spooledRecord, type ExportedRecord } from './records.ts';
 import type { ExportSpool } from './spool.ts';
 import { setImmediate } from 'node:timers/promises';
+import { consentEntry } from '../audit/render.ts';
 
 export const EXPORT_FORMATS = [
   'bundle',
@@ -161,19 +161,7 @@ async function consentsOf({ client, patient, options, timeMs }: ExportRun): Prom
   );
   return known.flatMap(({ grant: id, categories, months }) => {
     const grant = readGrant(proven.get, id);
-    if (!grant) return [];
-    const facts = {
-      grant: toHex(id),
-      patient: toHex(patient),
-      delegate: toHex(grant.delegate),
-      issuer: toHex(grant.issuer),
-      categories,
-      months,
-      createdMs: grant.timeMs,
-      expiresAtMs: grant.expiresAtMs,
-      isRevoked: grant.revokedHeight !== null,
-    };
-    return [{ bytes: encodeResource(consentOf(facts, timeMs)) }];
+    return grant ? consentEntry(grant, toHex(patient), timeMs, { categories, months }) : [];
   });
 }
 

@@ -34,6 +34,7 @@ import {
   formatPersonOutcome,
   formatSkippedItem,
   openImportFile,
+  placeOf,
   printPreviewJson,
   type ImportFileOptions,
 } from './preview.ts';
@@ -46,8 +47,8 @@ import {
   type ImportReport,
 } from './run.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
-import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
-import { wrapLine, wrapWidth } from '../../terminal/text.ts';
+import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts';
+import { wrapLine } from '../../terminal/text.ts';
 import { LABEL_OPTION, labelsOption, PATIENT_OPTION } from '../../filter-options.ts';
 
 export const importCommand: Command = {
@@ -131,9 +132,7 @@ export async function importFilesAs(
       failed += 1;
       const message = `${file.name}: ${fileErrorAsSkipped(error).text}`;
       const report = { code: error.code, message, exitCode: EXIT.error };
-      io.err(
-        `${options.flag('json') ? JSON.stringify({ error: report }) : wrapLine(message, wrapWidth(io.columns))}\n`,
-      );
+      io.err(`${options.flag('json') ? JSON.stringify({ error: report }) : wrapLine(message, io.columns)}\n`);
     }
   }
   return failed === 0 ? EXIT.ok : EXIT.error;
@@ -161,14 +160,14 @@ async function dryRun(
       io.out(formatImportPreview(file.name, overview, io.columns));
       if (overview.people.some(({ isTaken }) => !isTaken))
         io.out(
-          `${wrapLine(`  An import takes the patient's own records; those of others with --about`, wrapWidth(io.columns))}\n`,
+          `${wrapLine(`  An import takes the patient's own records; those of others with --about`, io.columns)}\n`,
         );
       isRight = isRight && overview.failure === undefined;
       if (overview.records === 0 && !overview.failure) throw new RecordsError('nothing-found');
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       isRight = false;
-      io.err(`${wrapLine(`${file.name}: ${fileErrorAsSkipped(error).text}`, wrapWidth(io.columns))}\n`);
+      io.err(`${wrapLine(`${file.name}: ${fileErrorAsSkipped(error).text}`, io.columns)}\n`);
     }
   }
   return isRight ? EXIT.ok : EXIT.error;
@@ -224,7 +223,7 @@ async function importOne(
     ...init,
     ...(checkpoint === undefined ? {} : { checkpoint }),
   });
-  const display = createProgressDisplay(io, isJson);
+  const display = new ProgressDisplay(io, isJson);
   const report = emptyImportReport();
   const begun = performance.now();
   const journal = new ImportJournal(file, patientId);
@@ -308,9 +307,8 @@ const stepOf = (
   what === 'waiting' ? 'waiting for the node' : `${uploaded} records, ${what} ${done} of ${total}`;
 
 const lineText = ({ line, what, about }: ImportReport['listed'][number]): string => {
-  const place = about?.column === undefined ? `line ${line}` : `"${about.column}" (line ${line})`;
-  if (what === 'duplicate') return `  ${place}: is there twice`;
-  return `  ${place}: ${formatSkippedItem({ line, code: what as RejectCode, ...(about ? { about } : {}) })}`;
+  const skipped = { line, code: what as RejectCode, ...(about ? { about } : {}) };
+  return `  ${placeOf(skipped)}: ${what === 'duplicate' ? 'is there twice' : formatSkippedItem(skipped)}`;
 };
 
 function reportText(
@@ -327,7 +325,7 @@ function reportText(
 ): string {
   const { uploaded, duplicates, rejected, listed, height } = report;
   const rows = [
-    ...people.map((person) => wrapLine(formatPersonOutcome(person), wrapWidth(columns))),
+    ...people.map((person) => wrapLine(formatPersonOutcome(person), columns)),
     ...(checkpoint === undefined ? [] : [`resumed     behind ${checkpoint.items} items of an earlier run`]),
     `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
     `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
@@ -340,7 +338,7 @@ function reportText(
       ([code, count]) =>
         `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{unit\}|, and it could be \{choices\})$/, '')}`,
     ),
-    ...listed.map((one) => wrapLine(lineText(one), wrapWidth(columns))),
+    ...listed.map((one) => wrapLine(lineText(one), columns)),
   ];
   const beyond = report.unlisted;
   if (beyond > 0) rows.push(`  and ${beyond} more`);

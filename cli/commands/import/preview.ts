@@ -18,7 +18,7 @@ import {
 } from '#client/clinical';
 import { explainErrorCode } from '../../errors/guide.ts';
 import type { ImportInputFile } from './input-files.ts';
-import { wrapLine, wrapWidth } from '../../terminal/text.ts';
+import { wrapLine } from '../../terminal/text.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const LISTED_MAX = 20;
@@ -162,7 +162,7 @@ export function formatImportPreview(
   overview: ImportOverview,
   columns: number | undefined,
 ): string {
-  const fold = (line: string): string => wrapLine(line, wrapWidth(columns));
+  const fold = (line: string): string => wrapLine(line, columns);
   const { format, records, kinds, people, leftOut, leftOutCount, duplicates, failure } = overview;
   const listed = kinds.slice(0, LISTED_MAX);
   const widest = Math.max(0, ...listed.map(({ what }) => what.length));
@@ -203,7 +203,7 @@ export function formatPersonOutcome(person: FilePerson): string {
     : `${formatFilePerson(person)}: ${records}`;
 }
 
-const placeOf = ({ line, about, part }: SkippedImportItem): string =>
+export const placeOf = ({ line, about, part }: SkippedImportItem): string =>
   [part, about?.column === undefined ? `line ${line}` : `"${about.column}" (line ${line})`]
     .filter(Boolean)
     .join(', ');

@@ -15,7 +15,7 @@ import {
 import type { CliIo } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
 import { formatFilePerson, formatImportPreview, openImportFile, type ImportFileOptions } from './preview.ts';
-import { createProgressDisplay, formatProgressLine } from '../../terminal/progress.ts';
+import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts';
 
 /**
  * Says what was understood of a file, asks what it leaves open, and whether it is to be stored.
@@ -33,7 +33,7 @@ export async function promptForImport(
   if (people.length > 0 && wanted.length === 0) return undefined;
   let init = people.length === 0 ? said : { ...said, people: filePersonIds(wanted) };
   for (;;) {
-    const display = createProgressDisplay(io, false);
+    const display = new ProgressDisplay(io, false);
     const overview = await buildImportOverview(await openImportFile(file, init), init.subject, {
       onBytes: (bytes) => display.show(() => formatProgressLine(bytes, file.size, 'reading')),
     }).finally(() => display.end());

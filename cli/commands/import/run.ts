@@ -3,6 +3,7 @@ import { z } from 'zod';
 import {
   DATE_ORDERS,
   IMPORT_FORMATS,
+  isObject,
   RecordsError,
   retractionIn,
   SPREADSHEET_EPOCHS,
@@ -20,6 +21,7 @@ import {
   type UploadRecord,
 } from '#client/sdk';
 import { UsageError } from '../../command.ts';
+import { toHex } from '#crypto';
 
 /** Records that are sealed and anchored before the next checkpoint is written. */
 const BATCH_RECORDS = 256;
@@ -95,19 +97,16 @@ export function readImportCheckpoint(
     if (error instanceof UsageError) throw error;
     return undefined;
   }
-  let parsed: ReturnType<typeof checkpointSchema.safeParse>;
+  let parsed: z.infer<typeof checkpointSchema>;
   try {
     const value: unknown = JSON.parse(text);
-    if (typeof value === 'object' && value !== null && 'version' in value && value.version === 1)
-      return undefined;
-    parsed = checkpointSchema.safeParse(value);
+    if (isObject(value) && value['version'] === 1) return undefined;
+    parsed = checkpointSchema.parse(value);
   } catch {
     throw new UsageError('the checkpoint is no checkpoint; remove it to start again');
   }
-  if (!parsed.success) throw new UsageError('the checkpoint is no checkpoint; remove it to start again');
-  if (parsed.data.patient !== patient)
-    throw new UsageError('the checkpoint is of an import for another patient');
-  const { checkpoint, answers } = parsed.data;
+  if (parsed.patient !== patient) throw new UsageError('the checkpoint is of an import for another patient');
+  const { checkpoint, answers } = parsed;
   return answers === undefined ? checkpoint : { ...checkpoint, answers: answers as ImportAnswers };
 }
 
@@ -175,7 +174,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
   /** Items that take back what an earlier import stored. */
   let withdrawing: ImportItem[] = [];
   let newest: Checkpoint | undefined;
-  const authorId = Buffer.from(run.client.keys.id).toString('hex');
+  const authorId = toHex(run.client.keys.id);
   let safeBytes = 0;
   const flush = async (): Promise<void> => {
     if (batch.length > 0) await uploadBatch(run, report, batch, safeBytes);

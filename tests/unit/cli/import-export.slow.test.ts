@@ -382,19 +382,13 @@ describe('the progress display', () => {
   });
   it('draws on a terminal only, and not at every step', () => {
     const drawn: string[] = [];
-    const display = new ProgressDisplay(
-      (text) => void drawn.push(text),
-      () => 80,
-    );
+    const display = new ProgressDisplay({ err: (text) => void drawn.push(text), columns: 80 }, false);
     for (let i = 0; i < 100; i += 1) display.show(() => 'line', i);
     expect(drawn).toHaveLength(1);
     display.end();
     expect(drawn).toHaveLength(2);
     const silent: string[] = [];
-    new ProgressDisplay(
-      (text) => void silent.push(text),
-      () => undefined,
-    ).show(() => 'line');
+    new ProgressDisplay({ err: (text) => void silent.push(text) }, false).show(() => 'line');
     expect(silent).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { EXIT, type CliIo, type Command } from '../../../cli/command.ts';
 import { allCommands, buildProgram, commandPath, runCommandLine } from '../../../cli/command-line.ts';
 import { phrCommandLine } from '../../../cli/program.ts';
-import { createProgressDisplay, formatProgressLine } from '../../../cli/terminal/progress.ts';
+import { formatProgressLine, ProgressDisplay } from '../../../cli/terminal/progress.ts';
 import { printFinding, wrapLine } from '../../../cli/terminal/text.ts';
 import { phr } from './run-phr.ts';
 
@@ -41,7 +41,7 @@ describe('a progress line', () => {
     for (const columns of [1, 20, 80]) {
       let drawn = '';
       const io = { err: (text: string) => void (drawn += text), columns } as CliIo;
-      const display = createProgressDisplay(io, false);
+      const display = new ProgressDisplay(io, false);
       display.show(() =>
         formatProgressLine(99e9, 100e9, `${'9'.repeat(40)} records, 123456 known, 123456 left out`),
       );
