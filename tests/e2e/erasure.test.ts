@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CID, decodeRecordHeader, matchesLink, toHex, utf8 } from '#crypto';
+import { readGrant, readRunningGrant, stateKeys } from '#consensus/ledger';
 import { ClientError, emptyProfile, type PhrClient } from '#client/sdk';
 import { encodedNeedles, generateCanaries, type Needle } from '../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory } from '../../scripts/devnet/canary/scan-files.ts';
@@ -179,6 +180,13 @@ describe('erasure over four nodes', () => {
       'shares copied',
     );
     await patient.emergencies.renew({ patient: id });
+    // The renewal started a generation, to which the running grant was extended.
+    const running = await patient.read([stateKeys.runningGrant(must(grant).id)]);
+    const { extensions } = must(readRunningGrant(running.get, must(grant).id));
+    expect(extensions).toHaveLength(1);
+    const { get } = await patient.read(extensions.map(stateKeys.grant));
+    const extension = must(readGrant(get, extensions[0]));
+    boxes.push(...extension.shares.flatMap(({ boxes: held }) => held.map((box) => digestOf(box))));
     await patient.submit('grant.revoke', { grant: must(grant).id });
     await pollUntilDefined(
       () => boxes.every((digest) => holdersOf(digest).length === 0) || undefined,
