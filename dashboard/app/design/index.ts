@@ -12,7 +12,7 @@ export { FileField, SelectField, TextArea, TextField } from './forms/field.tsx';
 export { Loading, ProgressBar, progressText } from './loading.tsx';
 export { EmptyState, Notice, Tag, type Tone } from './notice.tsx';
 export { FocusOnMount } from './focus-on-mount.tsx';
-export { Heading, PageLayout, Panel } from './page.tsx';
+export { PageLayout, Panel } from './page.tsx';
 export { PatientBanner } from './patient-banner.tsx';
 export { Plot } from './plot/plot.tsx';
 export type { PlotSeries } from './plot/plot-series.ts';

@@ -11,28 +11,30 @@ export function Tag({ tone = 'plain', children }: { tone?: Tone; children: Compo
   );
 }
 
-export function Notice({
-  tone = 'plain',
-  title,
-  children,
-}: {
+interface NoticeProps {
   tone?: Tone;
   title?: string;
+  /** The first paragraph. */
+  text?: string;
   children?: ComponentChildren;
-}) {
+}
+
+export function Notice({ tone = 'plain', title, text, children }: NoticeProps) {
   return (
     <div class="notice" data-tone={tone} role={tone === 'halt' ? 'alert' : undefined}>
       {title === undefined ? null : <p class="notice-title">{title}</p>}
+      {text === undefined ? null : <p>{text}</p>}
       {children}
     </div>
   );
 }
 
 /** Why there is nothing here, and what would make something appear. */
-export function EmptyState({ title, children }: { title: string; children?: ComponentChildren }) {
+export function EmptyState({ title, text, children }: Omit<NoticeProps, 'tone'> & { title: string }) {
   return (
     <div class="empty-state">
       <p class="empty-title">{title}</p>
+      {text === undefined ? null : <p>{text}</p>}
       {children}
     </div>
   );

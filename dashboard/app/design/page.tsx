@@ -24,18 +24,6 @@ export function PageLayout(props: {
   );
 }
 
-export function Heading({
-  level = 2,
-  children,
-  id,
-}: {
-  level?: 2 | 3;
-  children: ComponentChildren;
-  id?: string;
-}) {
-  return level === 2 ? <h2 id={id}>{children}</h2> : <h3 id={id}>{children}</h3>;
-}
-
 /** A box with a heading of its own. */
 export function Panel(props: { title?: string; actions?: ComponentChildren; children: ComponentChildren }) {
   return (

@@ -8,11 +8,12 @@ export interface SummaryRow {
   action?: ComponentChildren;
 }
 
-/** Facts under their names, one below the other. */
-export function SummaryList({ rows }: { rows: readonly SummaryRow[] }) {
+/** Facts under their names, one below the other. A row that is `false` is left out. */
+export function SummaryList({ rows }: { rows: readonly (SummaryRow | false)[] }) {
+  const shown = rows.filter((row) => row !== false);
   return (
     <dl class="summary">
-      {rows.map(({ label, value, action }) => (
+      {shown.map(({ label, value, action }) => (
         <div key={label}>
           <dt>{label}</dt>
           <dd>{value}</dd>

@@ -28,6 +28,13 @@ export function t(key: string, facts: TranslationParams = {}): string {
   return interpolate(chosen === 'pseudo' ? pseudo(text) : text, facts);
 }
 
+type TitleOf<Key> = Key extends `${infer Title extends TranslationKey}.text` ? Title : never;
+
+/** A title with the paragraph that explains it, whose key is that of the title followed by `.text`. */
+export function titleAndText(key: TitleOf<TranslationKey>): { title: string; text: string } {
+  return { title: t(key), text: t(`${key}.text`) };
+}
+
 /** Whether there are words of ours for a key that is only known at run time. */
 export function hasTranslation(key: string): key is `error.${string}` | `refusal.${string}` {
   return lookUpText(key) !== undefined;

@@ -1,5 +1,8 @@
 import { useState } from 'preact/hooks';
 
+/** Hears of a change, with the block in which it was agreed. */
+export type OnCommitted = (done: { height: number }) => void;
+
 export interface ConfirmationState<T> {
   /** What is asked about now. */
   asked: T | undefined;
@@ -9,13 +12,27 @@ export interface ConfirmationState<T> {
   /** What it was done to: the list may take seconds to say so. */
   changed: readonly T[];
   onClose: () => void;
-  onDone: (done: { height: number }) => void;
+  onDone: OnCommitted;
+}
+
+/** The block of the last change that was made on a page, which is then reloaded. A change that failed is `undefined`. */
+export function useCommit(reload: () => void): {
+  height: number | undefined;
+  onDone: (done: { height: number } | undefined) => void;
+} {
+  const [height, setHeight] = useState<number>();
+  const onDone = (done: { height: number } | undefined): void => {
+    if (done === undefined) return;
+    setHeight(done.height);
+    reload();
+  };
+  return { height, onDone };
 }
 
 /** State for a list whose rows are changed after a confirmation, and which is then reloaded. */
 export function useConfirmation<T>(reload: () => void): ConfirmationState<T> {
   const [asked, setAsked] = useState<T>();
-  const [height, setHeight] = useState<number>();
+  const { height, onDone } = useCommit(reload);
   const [changed, setChanged] = useState<readonly T[]>([]);
   return {
     asked,
@@ -26,8 +43,7 @@ export function useConfirmation<T>(reload: () => void): ConfirmationState<T> {
     onDone: (done) => {
       setAsked(undefined);
       if (asked !== undefined) setChanged([...changed, asked]);
-      setHeight(done.height);
-      reload();
+      onDone(done);
     },
   };
 }

@@ -6,7 +6,7 @@ import { useCall } from '../../state/use-call.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/alert-calls.ts';
 import type { Alert } from '../../worker/account/alerts.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -29,11 +29,7 @@ export function Page() {
   const user = now.kind === 'signed-in' ? now.person : undefined;
   return (
     <PageLayout title={t('alerts.title')} lead={t('alerts.lead')}>
-      {user?.state === 'suspended' ? (
-        <Notice tone="halt" title={t('alerts.suspended')}>
-          <p>{t('alerts.suspended.text')}</p>
-        </Notice>
-      ) : null}
+      {user?.state === 'suspended' ? <Notice tone="halt" {...titleAndText('alerts.suspended')} /> : null}
       <CommitNotice height={height} />
       <CallResult state={state}>
         {({ alerts, names }) =>

@@ -13,10 +13,11 @@ import {
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { MoveForm } from './move-form.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
 type View = OutputOf<'patient.institution'>;
 
@@ -51,11 +52,7 @@ function Others({ isStaff }: { isStaff: boolean }) {
 
 function Patient() {
   const state = useCall('patient.institution', undefined);
-  const [height, setHeight] = useState<number>();
-  const done = (at: number): void => {
-    setHeight(at);
-    state.reload();
-  };
+  const { height, onDone } = useCommit(state.reload);
   return (
     <>
       <CommitNotice height={height} />
@@ -64,9 +61,9 @@ function Patient() {
           <>
             <Home view={view} />
             {view.pendingMove === null ? (
-              <RequestMove view={view} onDone={done} />
+              <RequestMove view={view} onDone={onDone} />
             ) : (
-              <PendingMove pendingMove={view.pendingMove} onRefresh={state.reload} onDone={done} />
+              <PendingMove pendingMove={view.pendingMove} onRefresh={state.reload} onDone={onDone} />
             )}
             <MoveExplanation />
           </>
@@ -85,11 +82,7 @@ function Home({ view: { home, isRecovering } }: { view: View }) {
           <p>{t('ties.moving.home.left.text')}</p>
         </Notice>
       )}
-      {isRecovering ? (
-        <Notice tone="halt" title={t('ties.moving.recovery')}>
-          <p>{t('ties.moving.recovery.text')}</p>
-        </Notice>
-      ) : null}
+      {isRecovering ? <Notice tone="halt" {...titleAndText('ties.moving.recovery')} /> : null}
     </>
   );
 }
@@ -108,14 +101,10 @@ function MoveExplanation() {
   );
 }
 
-function RequestMove({ view, onDone }: { view: View; onDone: (height: number) => void }) {
+function RequestMove({ view, onDone }: { view: View; onDone: OnCommitted }) {
   const [isAsking, setAsking] = useState(false);
   if (view.others.length === 0) {
-    return (
-      <EmptyState title={t('ties.moving.none')}>
-        <p>{t('ties.moving.none.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('ties.moving.none')} />;
   }
   if (isAsking) return <MoveForm view={view} onCancel={() => setAsking(false)} onDone={onDone} />;
   return view.isRecovering ? null : (
@@ -129,7 +118,7 @@ function RequestMove({ view, onDone }: { view: View; onDone: (height: number) =>
 function PendingMove(props: {
   pendingMove: NonNullable<View['pendingMove']>;
   onRefresh: () => void;
-  onDone: (height: number) => void;
+  onDone: OnCommitted;
 }) {
   const { name, askedMs, receiveFromMs, isDue } = props.pendingMove;
   const [isOpen, setOpen] = useState(false);
@@ -161,10 +150,7 @@ function PendingMove(props: {
           action={t('ties.moving.stay.action')}
           kind="primary"
           onClose={() => setOpen(false)}
-          onDone={({ height }) => {
-            setOpen(false);
-            props.onDone(height);
-          }}
+          onDone={props.onDone}
         >
           <p>{t('ties.moving.stay.text', { name })}</p>
         </ConfirmDialog>

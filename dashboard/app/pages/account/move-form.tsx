@@ -16,6 +16,7 @@ import {
   type RegistrationValues,
 } from '../public/register-steps.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
+import type { OnCommitted } from '../../state/use-confirmation.ts';
 
 type View = OutputOf<'patient.institution'>;
 type MoveRequest = RegistrationValues & { home: string };
@@ -28,12 +29,12 @@ export function MoveForm({
 }: {
   view: View;
   onCancel: () => void;
-  onDone: (height: number) => void;
+  onDone: OnCommitted;
 }) {
   const move = useAction('patient.move');
   const submit = async (values: MoveRequest): Promise<void> => {
     const done = await move.run({ home: values.home, profile: registrationProfile(values) });
-    if (done !== undefined) onDone(done.height);
+    if (done !== undefined) onDone(done);
   };
   return (
     <FormWizard<MoveRequest>
@@ -44,9 +45,7 @@ export function MoveForm({
       onSubmit={(values) => void submit(values)}
       onCancel={onCancel}
       beforeSubmit={({ home }) => (
-        <Notice>
-          <p>{t('ties.moving.sees', { name: institutionLabel(view.others, home) })}</p>
-        </Notice>
+        <Notice text={t('ties.moving.sees', { name: institutionLabel(view.others, home) })} />
       )}
       outcome={<ActionStatus of={move} working={t('ties.moving.working')} />}
     />

@@ -19,7 +19,7 @@ import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { createPasskey, supportsPasskeys } from './webauthn.ts';
@@ -68,11 +68,7 @@ export function Page() {
 
 function PasskeyTable({ passkeys, onRemove }: { passkeys: Wrap[]; onRemove: (wrap: Wrap) => void }) {
   if (passkeys.length === 0) {
-    return (
-      <EmptyState title={t('account.passkeys.none')}>
-        <p>{t('account.passkeys.none.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('account.passkeys.none')} />;
   }
   const labelOf = ({ label }: Wrap): string => (label === '' ? t('account.passkeys.unnamed') : label);
   return (

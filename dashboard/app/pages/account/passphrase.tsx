@@ -12,7 +12,7 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { newAccountProblems, PassphraseFields, type NewAccountValues } from '../public/passphrase-fields.tsx';
 import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
@@ -66,8 +66,7 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
   if (isChanged) {
     return (
       <FocusOnMount>
-        <Notice tone="good" title={t('account.passphrase.changed')}>
-          <p>{t('account.passphrase.changed.text')}</p>
+        <Notice tone="good" {...titleAndText('account.passphrase.changed')}>
           <OtherSessions />
           {props.onDone === undefined ? null : <Button onClick={props.onDone}>{t('design.continue')}</Button>}
         </Notice>

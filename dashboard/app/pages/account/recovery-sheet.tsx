@@ -3,7 +3,6 @@ import {
   Button,
   CheckboxesField,
   CopyCode,
-  Heading,
   Literal,
   Notice,
   QrCode,
@@ -29,7 +28,7 @@ export function RecoverySheet(props: {
   return (
     <>
       <section class="recovery-sheet" aria-labelledby="sheet-title">
-        <Heading id="sheet-title">{t('public.sheet.title')}</Heading>
+        <h2 id="sheet-title">{t('public.sheet.title')}</h2>
         <p>{t('public.sheet.text')}</p>
         <div class="recovery-columns">
           <div>
@@ -48,9 +47,7 @@ export function RecoverySheet(props: {
           <QrCode text={props.code} />
         </div>
       </section>
-      <Notice tone="wait">
-        <p>{t('public.sheet.warning')}</p>
-      </Notice>
+      <Notice tone="wait" text={t('public.sheet.warning')} />
       <div class="actions no-print">
         <Button onClick={() => window.print()}>{t('design.print')}</Button>
         <CopyCode isBare code={props.code} label={t('public.sheet.title')} />

@@ -37,9 +37,7 @@ export function Page() {
               <Start />
             </>
           ) : (
-            <Notice tone="wait">
-              <p>{t(`keys.obstacle.${obstacle}`)}</p>
-            </Notice>
+            <Notice tone="wait" text={t(`keys.obstacle.${obstacle}`)} />
           )
         }
       </CallResult>

@@ -135,11 +135,7 @@ function Done({ result, isDepositWithdrawn, pending }: Replaced) {
       <PageLayout title={t('keys.done.title')} lead={t('keys.done.lead')}>
         <p>{t('keys.done.text')}</p>
         {isDepositWithdrawn ? <p>{t('keys.done.deposit')}</p> : null}
-        {pending === 0 ? null : (
-          <Notice tone="wait">
-            <p>{t('keys.done.pending', { total: pending })}</p>
-          </Notice>
-        )}
+        {pending === 0 ? null : <Notice tone="wait" text={t('keys.done.pending', { total: pending })} />}
         {result.kind === 'in' && result.person.role === 'patient' ? <AccessReviewPanel /> : null}
         <div class="actions">
           <Button onClick={() => redirectAfterSignIn(result)}>{t('design.continue')}</Button>

@@ -1,7 +1,7 @@
 import { EmptyState, Link, PageLayout, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { roleText } from './status-tag.tsx';
 import { ActorName } from './actor-name.tsx';
@@ -16,9 +16,7 @@ export function Page() {
       <CallResult state={queue} what={t('administrator.reading')}>
         {({ people }) =>
           people.length === 0 ? (
-            <EmptyState title={t('administrator.approvals.empty')}>
-              <p>{t('administrator.approvals.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('administrator.approvals.empty')} />
           ) : (
             <Queue people={people} />
           )

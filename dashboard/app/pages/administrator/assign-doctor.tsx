@@ -19,7 +19,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
@@ -88,11 +88,7 @@ function Choice({
       (a, b) => away(a) - away(b) || (a.profile?.family ?? '').localeCompare(b.profile?.family ?? ''),
     );
   if (free.length === 0) {
-    return (
-      <EmptyState title={t('administrator.assign.none')}>
-        <p>{t('administrator.assign.none.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('administrator.assign.none')} />;
   }
   const submit = (): void => {
     setProblems(fieldErrorIf(doctor === undefined, 'doctor', t('administrator.assign.missing')));
@@ -108,8 +104,7 @@ function Choice({
     <Form onSubmit={submit} problems={problems}>
       {height === undefined ? null : (
         <FocusOnMount key={height}>
-          <Notice tone="good" title={t('administrator.assign.done')}>
-            <p>{t('administrator.assign.done.text')}</p>
+          <Notice tone="good" {...titleAndText('administrator.assign.done')}>
             <CommitStatus height={height} />
           </Notice>
         </FocusOnMount>

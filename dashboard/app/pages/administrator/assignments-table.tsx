@@ -6,6 +6,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
 import { StatusTag } from './status-tag.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
+import type { OnCommitted } from '../../state/use-confirmation.ts';
 
 type Row = OutputOf<'administrator.person'>['care'][number];
 
@@ -15,7 +16,7 @@ export function AssignmentsTable(props: {
   /** Whose list it is; the others are shown. */
   of: 'patient' | 'doctor';
   canEnd: boolean;
-  onEnded: (height: number) => void;
+  onEnded: OnCommitted;
 }) {
   const { care, of, canEnd } = props;
   const [asked, ask] = useState<Row>();
@@ -50,10 +51,7 @@ export function AssignmentsTable(props: {
           input={{ patient: asked.patient.id, doctor: asked.doctor.id }}
           action={t('administrator.care.end')}
           onClose={() => ask(undefined)}
-          onDone={({ height }) => {
-            ask(undefined);
-            props.onEnded(height);
-          }}
+          onDone={props.onEnded}
         >
           <p>{t('administrator.care.end.text')}</p>
         </ConfirmDialog>

@@ -12,7 +12,7 @@ import {
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { fileSizeText, numberText, relativeTimeText } from '../../i18n/format.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 type Backup = OutputOf<'administrator.backups'>['backups'][number];
@@ -51,8 +51,7 @@ function Backups({ backups }: { backups: readonly Backup[] }) {
   const [newest] = backups;
   if (newest === undefined) {
     return (
-      <EmptyState title={t('administrator.backups.none')}>
-        <p>{t('administrator.backups.none.text')}</p>
+      <EmptyState {...titleAndText('administrator.backups.none')}>
         <p>
           <Literal isCode>{'phr backup create --config <file> --backup <directory>'}</Literal>
         </p>

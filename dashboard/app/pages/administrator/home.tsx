@@ -2,7 +2,7 @@ import '../common/common.css';
 import { Link, Literal, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import type { ComponentChildren } from 'preact';
 import { numberText } from '../../i18n/format.ts';
@@ -30,11 +30,7 @@ export function Page() {
           const isQuiet = mine + now.emergenciesToCountersign + now.emergenciesToReview === 0;
           return (
             <>
-              {isQuiet ? (
-                <Notice tone="good" title={t('administrator.home.quiet')}>
-                  <p>{t('administrator.home.quiet.text')}</p>
-                </Notice>
-              ) : null}
+              {isQuiet ? <Notice tone="good" {...titleAndText('administrator.home.quiet')} /> : null}
               <StatTiles
                 tiles={[
                   {

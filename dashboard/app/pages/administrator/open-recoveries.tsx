@@ -1,16 +1,16 @@
-import { useState } from 'preact/hooks';
 import { Button, CommitNotice, ErrorMessage, Literal, Table, Time } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActorName } from './actor-name.tsx';
+import { useCommit } from '../../state/use-confirmation.ts';
 
 type Row = OutputOf<'administrator.recoveries'>[number];
 
 /** Recoveries that run at the institution. */
 export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone: () => void }) {
   const act = useAction('administrator.recovery-act');
-  const [height, setHeight] = useState<number>();
+  const { height, onDone: onCommitted } = useCommit(onDone);
   const notice = <CommitNotice height={height} />;
   if (rows.length === 0) {
     return (
@@ -21,11 +21,7 @@ export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone:
     );
   }
   const run = (what: 'finish' | 'veto', person: string): void =>
-    void act.run({ act: what, person }).then((done) => {
-      if (done === undefined) return;
-      setHeight(done.height);
-      onDone();
-    });
+    void act.run({ act: what, person }).then(onCommitted);
   return (
     <>
       {notice}

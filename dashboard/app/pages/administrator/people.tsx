@@ -4,7 +4,7 @@ import { EmptyState, Link, Literal, PageLayout, SelectField, Table, TextField } 
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { matchesName } from '../../i18n/name-match.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { roleText, StatusTag } from './status-tag.tsx';
@@ -77,11 +77,7 @@ function Found({ all, older, text }: { all: readonly Row[]; older: number; text:
   const wanted = text.trim().toLowerCase();
   const found = all.filter((one) => matchesName(actorLabel(one), text) || one.id.startsWith(wanted));
   if (found.length === 0) {
-    return (
-      <EmptyState title={t('administrator.people.empty')}>
-        <p>{t('administrator.people.empty.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('administrator.people.empty')} />;
   }
   return (
     <Table

@@ -17,7 +17,7 @@ import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
 import { personPageName, profileRows } from './profile-rows.tsx';
@@ -25,6 +25,7 @@ import { transactionKindText } from '../common/transaction-kind-text.ts';
 import { ActorName } from './actor-name.tsx';
 import '../common/link-cards.css';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
 type Detail = OutputOf<'administrator.person'>;
 type HistoryEntry = Detail['history'][number];
@@ -33,11 +34,7 @@ type HistoryEntry = Detail['history'][number];
 export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const person = useCall('administrator.person', { id });
-  const [height, setHeight] = useState<number>();
-  const decided = (at: number): void => {
-    setHeight(at);
-    person.reload();
-  };
+  const { height, onDone } = useCommit(person.reload);
   return (
     <PageLayout
       isWide
@@ -50,12 +47,10 @@ export function Page({ parameters }: PageProps) {
           <>
             <SummaryList rows={profileRows(detail)} />
             {detail.isUnfindable ? (
-              <Notice tone="wait" title={t('administrator.person.unfindable')}>
-                <p>{t('administrator.person.unfindable.text')}</p>
-              </Notice>
+              <Notice tone="wait" {...titleAndText('administrator.person.unfindable')} />
             ) : null}
-            {detail.isOurs ? <AccountStatusActions detail={detail} onDone={decided} /> : null}
-            <Care detail={detail} onDone={decided} />
+            {detail.isOurs ? <AccountStatusActions detail={detail} onDone={onDone} /> : null}
+            <Care detail={detail} onDone={onDone} />
             <Panel title={t('administrator.history.title')}>
               <DecisionHistory history={detail.history} />
             </Panel>
@@ -70,7 +65,7 @@ export function Page({ parameters }: PageProps) {
 }
 
 /** Suspending, reinstating, ending sessions: at once, and with a reason that only the person can open. */
-function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: (height: number) => void }) {
+function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
   const [asked, setAsked] = useState<'suspend' | 'reinstate'>();
   const end = useAction('administrator.end-sessions');
   const [ended, setEnded] = useState(false);
@@ -125,20 +120,12 @@ function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: (hei
         </p>
       ) : null}
       <ErrorMessage error={end.error} />
-      <SuspensionDialog
-        detail={detail}
-        asked={asked}
-        onClose={() => setAsked(undefined)}
-        onDone={(height) => {
-          setAsked(undefined);
-          onDone(height);
-        }}
-      />
+      <SuspensionDialog detail={detail} asked={asked} onClose={() => setAsked(undefined)} onDone={onDone} />
     </Panel>
   );
 }
 
-function Care({ detail, onDone }: { detail: Detail; onDone: (height: number) => void }) {
+function Care({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
   const { id, role, state, isOurs, care, devices } = detail;
   if (role !== 'patient' && role !== 'doctor') return null;
   const canAssign = role === 'patient' && state === 'active' && isOurs;
@@ -213,7 +200,7 @@ function SuspensionDialog(props: {
   detail: OutputOf<'administrator.person'>;
   asked: 'suspend' | 'reinstate' | undefined;
   onClose: () => void;
-  onDone: (height: number) => void;
+  onDone: OnCommitted;
 }) {
   const { detail, asked, onClose, onDone } = props;
   if (asked === undefined) return null;
@@ -231,7 +218,7 @@ function SuspensionDialog(props: {
         missing: isSuspending ? t('administrator.decide.reason.missing') : undefined,
       }}
       onClose={onClose}
-      onDone={({ height }) => onDone(height)}
+      onDone={onDone}
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
       {!isSuspending && detail.needed > 1 ? <p>{t('administrator.standing.reinstate.dual')}</p> : null}

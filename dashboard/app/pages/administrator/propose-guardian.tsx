@@ -16,6 +16,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { actorLabel } from './actor-name.tsx';
+import type { OnCommitted } from '../../state/use-confirmation.ts';
 
 type Patients = OutputOf<'administrator.guardianships'>['patients'];
 
@@ -58,13 +59,7 @@ function problemsOf(values: Proposal): FieldError[] {
 }
 
 /** One administrator's proposal: for whom, who, until when. */
-export function ProposeGuardian({
-  patients,
-  onDone,
-}: {
-  patients: Patients;
-  onDone: (done: { height: number }) => void;
-}) {
+export function ProposeGuardian({ patients, onDone }: { patients: Patients; onDone: OnCommitted }) {
   const act = useAction('administrator.guardian-act');
   const [values, setValues] = useState<Proposal>({
     patient: '',

@@ -14,7 +14,7 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { EndorseRecovery } from './endorse-recovery.tsx';
 import { OpenRecoveries } from './open-recoveries.tsx';
@@ -35,9 +35,7 @@ export function Page() {
         </CallResult>
       </Panel>
       <EndorseRecovery />
-      <Notice title={t('administrator.recovery.limit')}>
-        <p>{t('administrator.recovery.limit.text')}</p>
-      </Notice>
+      <Notice {...titleAndText('administrator.recovery.limit')} />
     </PageLayout>
   );
 }

@@ -15,7 +15,7 @@ import {
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DuplicateCheck, useDuplicateCheck } from './duplicate-check.tsx';
 import { profileRows } from './profile-rows.tsx';
@@ -60,11 +60,7 @@ function MoveRequestPanel({ id, onReceived }: { id: string; onReceived: (height:
     <CallResult state={pendingMove} what={t('administrator.reading')}>
       {(detail) => (
         <>
-          {detail.profile === null ? (
-            <Notice title={t('administrator.move.unread')}>
-              <p>{t('administrator.move.unread.text')}</p>
-            </Notice>
-          ) : null}
+          {detail.profile === null ? <Notice {...titleAndText('administrator.move.unread')} /> : null}
           <SummaryList rows={profileRows(detail)} />
           <Signature detail={detail} onReceived={onReceived} />
         </>
@@ -83,11 +79,7 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
     duplicateCheck.found?.identifiers ?? (isBlind && duplicateCheck.hasFailed ? [] : undefined);
   const { id, isStopped, isDue, receiveFromMs } = detail;
   if (isStopped) {
-    return (
-      <Notice tone="halt" title={t('administrator.move.stopped')}>
-        <p>{t('administrator.move.stopped.text')}</p>
-      </Notice>
-    );
+    return <Notice tone="halt" {...titleAndText('administrator.move.stopped')} />;
   }
   const sign = async (): Promise<void> => {
     if (identifiers === undefined) return;

@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import { networkStatus } from '../../state/network.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { roleText } from './status-tag.tsx';
 import { ActorName } from './actor-name.tsx';
@@ -27,9 +27,7 @@ export function Page({ parameters }: PageProps) {
           detail.state === 'active' ? (
             <WelcomeSheet detail={detail} />
           ) : (
-            <Notice tone="halt" title={t('administrator.slip.not-active')}>
-              <p>{t('administrator.slip.not-active.text')}</p>
-            </Notice>
+            <Notice tone="halt" {...titleAndText('administrator.slip.not-active')} />
           )
         }
       </CallResult>

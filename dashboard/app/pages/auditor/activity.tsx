@@ -12,7 +12,7 @@ import {
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { actorLabel, ActorName } from '../administrator/actor-name.tsx';
@@ -27,9 +27,7 @@ export function Page() {
       <CallResult state={state} what={t('administrator.reading')}>
         {({ people, sinceMs, proof }) =>
           sinceMs === null || people.length === 0 ? (
-            <EmptyState title={t('auditor.activity.empty')}>
-              <p>{t('auditor.activity.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('auditor.activity.empty')} />
           ) : (
             <>
               <p role="status">
@@ -47,9 +45,7 @@ export function Page() {
           )
         }
       </CallResult>
-      <Notice title={t('auditor.activity.next')}>
-        <p>{t('auditor.activity.next.text')}</p>
-      </Notice>
+      <Notice {...titleAndText('auditor.activity.next')} />
     </PageLayout>
   );
 }

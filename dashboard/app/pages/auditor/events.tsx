@@ -10,7 +10,7 @@ import {
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { transactionKindText } from '../common/transaction-kind-text.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -96,11 +96,7 @@ export function Page() {
 function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isWhole: boolean }) {
   if (page.rows.length === 0) {
     if (!isWhole) return null;
-    return (
-      <EmptyState title={t('auditor.events.empty')}>
-        <p>{t('auditor.events.empty.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('auditor.events.empty')} />;
   }
   return (
     <Table

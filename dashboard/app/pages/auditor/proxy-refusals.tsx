@@ -1,6 +1,6 @@
 import { EmptyState, Literal, Notice, PageLayout, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { ActorName } from '../administrator/actor-name.tsx';
 
@@ -26,9 +26,7 @@ export function Page() {
       <CallResult state={refusals} what={t('auditor.refusals.reading')}>
         {(rows) =>
           rows.length === 0 ? (
-            <EmptyState title={t('auditor.refusals.empty')}>
-              <p>{t('auditor.refusals.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('auditor.refusals.empty')} />
           ) : (
             <Table
               caption={t('auditor.refusals.title')}
@@ -73,9 +71,7 @@ export function Page() {
           )
         }
       </CallResult>
-      <Notice title={t('auditor.refusals.word')}>
-        <p>{t('auditor.refusals.word.text')}</p>
-      </Notice>
+      <Notice {...titleAndText('auditor.refusals.word')} />
     </PageLayout>
   );
 }

@@ -23,6 +23,7 @@ export function ConfirmDialog<N extends CallName>(props: {
   /** Unless said, it takes something away. */
   kind?: ButtonKind;
   closeLabel?: string;
+  /** Also called before `onDone`. */
   onClose: () => void;
   onDone: (output: OutputOf<N>) => void;
   /** Asks why, and the call gets that as `reason`. `missing`: what is said without one, where it takes one. */
@@ -42,7 +43,9 @@ export function ConfirmDialog<N extends CallName>(props: {
     const done = await act.run(
       reason === undefined ? props.input : ({ ...(props.input as object), reason: why } as InputOf<N>),
     );
-    if (done !== undefined) props.onDone(done);
+    if (done === undefined) return;
+    onClose();
+    props.onDone(done);
   };
   return (
     <Dialog isOpen title={title} onClose={onClose} closeLabel={closeLabel}>

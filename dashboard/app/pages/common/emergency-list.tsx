@@ -13,7 +13,7 @@ import {
 } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { actorLabel, ActorName } from '../administrator/actor-name.tsx';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from './confirm-dialog.tsx';
@@ -21,7 +21,9 @@ import { dateText } from '../../i18n/format.ts';
 import { BlockTime } from './block-time.tsx';
 
 type Row = OutputOf<'administrator.emergencies'>['rows'][number];
-type Action = 'countersign' | 'end' | 'justified' | 'not-justified';
+type Action = (typeof ACTIONS)[number];
+
+const ACTIONS = ['countersign', 'end', 'justified', 'not-justified'] as const;
 
 const PHASES = { waiting: 'busy', open: 'halt', lapsed: 'plain', over: 'plain' } as const satisfies Record<
   string,
@@ -30,6 +32,8 @@ const PHASES = { waiting: 'busy', open: 'halt', lapsed: 'plain', over: 'plain' }
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 const HOUR_MS = 3_600_000;
 
+const kindOf = (act: Action): 'danger' | 'primary' =>
+  act === 'end' || act === 'not-justified' ? 'danger' : 'primary';
 const isUrgent = ({ phase }: Row): boolean => phase === 'waiting' || phase === 'open';
 
 /** Emergency accesses, what waits or is open first and then the newest, with what the reader may do about each. */
@@ -41,11 +45,7 @@ export function EmergencyList(props: {
   const { rows, onDone } = props;
   const { asked, ask, height, ...answer } = useConfirmation<{ row: Row; act: Action }>(onDone);
   if (rows.length === 0) {
-    return (
-      <EmptyState title={t('administrator.emergencies.empty')}>
-        <p>{t('administrator.emergencies.empty.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('administrator.emergencies.empty')} />;
   }
   return (
     <>
@@ -61,7 +61,7 @@ export function EmergencyList(props: {
           call={props.action}
           input={{ id: asked.row.id, act: asked.act }}
           action={t(`administrator.emergency.${asked.act}`)}
-          kind={asked.act === 'end' || asked.act === 'not-justified' ? 'danger' : 'primary'}
+          kind={kindOf(asked.act)}
           {...answer}
         >
           <p>
@@ -121,30 +121,20 @@ function aboutRows({ about }: Row): SummaryRow[] {
 }
 
 function EmergencyActions({ may, onAsk }: { may: Row['may']; onAsk: (act: Action) => void }) {
-  if (!may.countersign && !may.end && !may.review) return null;
+  const allowed = ACTIONS.filter((act) => (act === 'countersign' || act === 'end' ? may[act] : may.review));
+  if (allowed.length === 0) return null;
   return (
     <div class="actions">
-      {may.countersign ? (
-        <Button onClick={() => onAsk('countersign')}>{t('administrator.emergency.countersign')}</Button>
-      ) : null}
-      {may.end ? (
-        <Button kind="danger" onClick={() => onAsk('end')}>
-          {t('administrator.emergency.end')}
+      {allowed.map((act) => (
+        <Button key={act} kind={kindOf(act)} onClick={() => onAsk(act)}>
+          {t(`administrator.emergency.${act}`)}
         </Button>
-      ) : null}
-      {may.review ? (
-        <>
-          <Button onClick={() => onAsk('justified')}>{t('administrator.emergency.justified')}</Button>
-          <Button kind="danger" onClick={() => onAsk('not-justified')}>
-            {t('administrator.emergency.not-justified')}
-          </Button>
-        </>
-      ) : null}
+      ))}
     </div>
   );
 }
 
-function rowsOf(row: Row): SummaryRow[] {
+function rowsOf(row: Row): (SummaryRow | false)[] {
   const reason = REASONS.find((each) => each === row.reason);
   const isJudged = row.verdict !== null;
   return [
@@ -186,14 +176,10 @@ function rowsOf(row: Row): SummaryRow[] {
           <Time atMs={row.expiresAtMs} />
         ),
     },
-    ...(row.endedAtMs === null
-      ? []
-      : [
-          {
-            label: t('administrator.emergency.ended'),
-            value: <BlockTime atMs={row.endedAtMs} />,
-          },
-        ]),
+    row.endedAtMs !== null && {
+      label: t('administrator.emergency.ended'),
+      value: <BlockTime atMs={row.endedAtMs} />,
+    },
     {
       label: t('administrator.emergency.verdict'),
       value: isJudged

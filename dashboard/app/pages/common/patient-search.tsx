@@ -4,7 +4,7 @@ import { Button, EmptyState, Literal, Panel, type FieldError } from '../../desig
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { IdentityFields, missingIdentityErrors, type IdentityValues } from './identity-fields.tsx';
 import { ActionStatus } from './action-status.tsx';
 
@@ -79,9 +79,7 @@ function Answer(props: {
   return (
     <div role="status">
       {answer.found.length === 0 ? (
-        <EmptyState title={t('doctor.find.none')}>
-          <p>{t('doctor.find.none.text')}</p>
-        </EmptyState>
+        <EmptyState {...titleAndText('doctor.find.none')} />
       ) : (
         <ul class="picks" aria-label={t('doctor.find.found')}>
           {answer.found.map(({ id, home }) => (

@@ -16,7 +16,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { RequestMessage } from '../sharing/request-details.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { defaultShare, withRecipient, type ShareValues } from '../sharing/share-values.ts';
@@ -40,9 +40,7 @@ export function Page() {
             {(all) => {
               const own = all.filter(({ state }) => state === 'in-charge');
               return own.length === 0 ? (
-                <EmptyState title={t('doctor.patients.none')}>
-                  <p>{t('doctor.patients.none.text')}</p>
-                </EmptyState>
+                <EmptyState {...titleAndText('doctor.patients.none')} />
               ) : (
                 <Wizard recipients={others} patients={own} />
               );

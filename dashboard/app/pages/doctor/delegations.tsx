@@ -13,7 +13,7 @@ import {
 import { useCall } from '../../state/use-call.ts';
 import type { Delegation } from '../../worker/doctor/delegations.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
@@ -41,9 +41,7 @@ export function Page() {
         {(all) => {
           const [running, past] = splitActiveAndPast(all, changed);
           return all.length === 0 ? (
-            <EmptyState title={t('doctor.delegations.none')}>
-              <p>{t('doctor.delegations.none.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('doctor.delegations.none')} />
           ) : (
             <>
               <List

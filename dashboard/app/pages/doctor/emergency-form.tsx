@@ -20,7 +20,7 @@ import type { PatientIdentityView } from '../../worker/record/patient-identity.t
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCredentials } from '../account/use-credentials.ts';
 import { Reauthenticate } from '../account/reauthenticate.tsx';
 import { PatientPicker } from './patient-picker.tsx';
@@ -116,11 +116,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
   };
   return (
     <Form onSubmit={submit} problems={problems}>
-      {isAbsent ? (
-        <Notice tone="halt" title={t('doctor.emergency.absent')}>
-          <p>{t('doctor.emergency.absent.text')}</p>
-        </Notice>
-      ) : null}
+      {isAbsent ? <Notice tone="halt" {...titleAndText('doctor.emergency.absent')} /> : null}
       <PatientPicker
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}

@@ -22,7 +22,7 @@ import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
 import type { EmergencyRow } from '../../worker/emergencies.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -192,9 +192,7 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
   return (
     <div class="stack">
       {gap === null ? null : (
-        <Notice tone={gap === 'behind' ? 'halt' : 'wait'} title={t(`doctor.emergency.${gap}`)}>
-          <p>{t(`doctor.emergency.${gap}.text`)}</p>
-        </Notice>
+        <Notice tone={gap === 'behind' ? 'halt' : 'wait'} {...titleAndText(`doctor.emergency.${gap}`)} />
       )}
       {summary === null ? null : <PatientSummarySheet summary={summary} />}
       {records.map(({ id, read, json }) => (

@@ -16,7 +16,7 @@ import { ALERTS_PATH, areTasksCounted, taskCounts } from '../../state/tasks.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
 import type { WorkListRow } from '../../worker/doctor/work-list.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 
@@ -52,54 +52,32 @@ export function Page() {
 
 function Tasks({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
-  const messages = taskCounts.value['/doctor/messages'] ?? 0;
-  const answers = taskCounts.value['/doctor/delegations'] ?? 0;
-  const alerts = taskCounts.value[ALERTS_PATH] ?? 0;
+  const counted = (page: string): number => taskCounts.value[page] ?? 0;
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
+  const tasks = [
+    { to: '/doctor/patients', text: 'doctor.home.sealed', count: sealed },
+    { to: '/doctor/requests', text: 'doctor.home.requests', count: requests },
+    { to: '/doctor/shared', text: 'doctor.home.shared', count: shared },
+    { to: '/doctor/emergency', text: 'doctor.home.emergencies', count: emergencies },
+    // Counted when the page stands: nothing moves away under a finger.
+    { to: ALERTS_PATH, text: 'alerts.title', count: counted(ALERTS_PATH) },
+    { to: '/doctor/messages', text: 'clinical.unread', count: counted('/doctor/messages') },
+    { to: '/doctor/delegations', text: 'doctor.home.answers', count: counted('/doctor/delegations') },
+  ] as const;
+  const waiting = tasks.filter(({ count }) => count > 0);
   return (
     <Panel title={t('doctor.home.waiting')}>
-      {messages + answers + requests + shared + emergencies + sealed + alerts === 0 ? (
+      {waiting.length === 0 ? (
         <p class="soft">
           {t(areTasksCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
         </p>
       ) : null}
       <ul class="numbered">
-        {sealed === 0 ? null : (
-          <li>
-            <Link to="/doctor/patients">{t('doctor.home.sealed', { count: sealed })}</Link>
+        {waiting.map(({ to, text, count }) => (
+          <li key={to}>
+            <Link to={to}>{t(text, { count })}</Link>
           </li>
-        )}
-        {requests === 0 ? null : (
-          <li>
-            <Link to="/doctor/requests">{t('doctor.home.requests', { count: requests })}</Link>
-          </li>
-        )}
-        {shared === 0 ? null : (
-          <li>
-            <Link to="/doctor/shared">{t('doctor.home.shared', { count: shared })}</Link>
-          </li>
-        )}
-        {emergencies === 0 ? null : (
-          <li>
-            <Link to="/doctor/emergency">{t('doctor.home.emergencies', { count: emergencies })}</Link>
-          </li>
-        )}
-        {/* Counted when the page stands: nothing moves away under a finger. */}
-        {alerts === 0 ? null : (
-          <li>
-            <Link to={ALERTS_PATH}>{t('alerts.title')}</Link>
-          </li>
-        )}
-        {messages === 0 ? null : (
-          <li>
-            <Link to="/doctor/messages">{t('clinical.unread', { count: messages })}</Link>
-          </li>
-        )}
-        {answers === 0 ? null : (
-          <li>
-            <Link to="/doctor/delegations">{t('doctor.home.answers', { count: answers })}</Link>
-          </li>
-        )}
+        ))}
       </ul>
     </Panel>
   );
@@ -107,11 +85,7 @@ function Tasks({ view }: { view: DoctorHome }) {
 
 function WorkList({ work }: { work: readonly WorkListRow[] }) {
   if (work.length === 0) {
-    return (
-      <EmptyState title={t('doctor.patients.none')}>
-        <p>{t('doctor.patients.none.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('doctor.patients.none')} />;
   }
   return (
     <Table

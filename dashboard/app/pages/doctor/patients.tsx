@@ -15,20 +15,17 @@ import { useCall } from '../../state/use-call.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { matchesName } from '../../i18n/name-match.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
 /** Everybody this doctor is or was in charge of. */
 export function Page() {
   const patients = useCall('doctor.patients', undefined);
-  const [height, setHeight] = useState<number>();
+  const { height, onDone } = useCommit(patients.reload);
   const [name, setName] = useState('');
-  const onDone = (done: { height: number }): void => {
-    setHeight(done.height);
-    patients.reload();
-  };
   return (
     <PageLayout
       title={t('doctor.patients.title')}
@@ -44,9 +41,7 @@ export function Page() {
       <CallResult state={patients}>
         {(list) =>
           list.length === 0 ? (
-            <EmptyState title={t('doctor.patients.none')}>
-              <p>{t('doctor.patients.none.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('doctor.patients.none')} />
           ) : (
             <>
               {list
@@ -75,7 +70,7 @@ export function Page() {
 }
 
 /** A patient's account was recovered: the doctor decides whether its new holder gets the record. */
-function GiveKeys({ row, onDone }: { row: PatientRow; onDone: (done: { height: number }) => void }) {
+function GiveKeys({ row, onDone }: { row: PatientRow; onDone: OnCommitted }) {
   const [isAsked, setAsked] = useState(false);
   const name = patientNameText(row.person, row.id);
   return (
@@ -94,10 +89,7 @@ function GiveKeys({ row, onDone }: { row: PatientRow; onDone: (done: { height: n
           action={t('doctor.seal.confirm')}
           kind="primary"
           onClose={() => setAsked(false)}
-          onDone={(done) => {
-            setAsked(false);
-            onDone(done);
-          }}
+          onDone={onDone}
         >
           <p>{t('doctor.seal.warning', { name })}</p>
         </ConfirmDialog>

@@ -4,7 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DelegationStatusTag } from './delegations.tsx';
 import { patientNameText, personNameText } from '../common/name-text.ts';
@@ -19,8 +19,7 @@ export function Page() {
       <CallResult state={state}>
         {(grants) =>
           grants.length === 0 ? (
-            <EmptyState title={t('doctor.shared.none')}>
-              <p>{t('doctor.shared.none.text')}</p>
+            <EmptyState {...titleAndText('doctor.shared.none')}>
               <Link to="/doctor/requests/new">{t('doctor.request.title')}</Link>
             </EmptyState>
           ) : (

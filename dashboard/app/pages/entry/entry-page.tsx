@@ -15,7 +15,7 @@ import { currentPath, currentQuery } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { AppointmentForm } from './appointment-form.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
@@ -80,9 +80,7 @@ export function Page({ parameters }: PageProps) {
 function MissedSummary({ patient }: { patient: string }) {
   const state = useCall('entry.misses-summary', { patient });
   return state.kind === 'ready' && state.value ? (
-    <Notice tone="wait" title={t('entry.missed')}>
-      <p>{t('entry.missed.text')}</p>
-    </Notice>
+    <Notice tone="wait" {...titleAndText('entry.missed')} />
   ) : null;
 }
 

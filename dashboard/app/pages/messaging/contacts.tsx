@@ -3,7 +3,7 @@ import { EmptyState, Link, Literal, PageLayout, Panel, Tag, Time } from '../../d
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 
@@ -19,8 +19,7 @@ export function ContactsPage() {
       <CallResult state={state}>
         {(people) =>
           people.length === 0 ? (
-            <EmptyState title={t(`contact.nobody.${role}`)}>
-              <p>{t(`contact.nobody.${role}.text`)}</p>
+            <EmptyState {...titleAndText(`contact.nobody.${role}`)}>
               <Link to={role === 'doctor' ? '/doctor/patients' : '/patient/doctors'}>
                 {t(`contact.nobody.${role}.link`)}
               </Link>

@@ -4,7 +4,7 @@ import { session } from '../../state/session.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -49,9 +49,7 @@ export function ConversationPage({ person }: { person: string }) {
           onSent={state.reload}
         />
       ) : (
-        <Notice>
-          <p>{t('contact.over.text', { name })}</p>
-        </Notice>
+        <Notice text={t('contact.over.text', { name })} />
       )}
       <p>
         <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('contact.back')}</Link>
@@ -86,11 +84,7 @@ function useMarkRead(person: string, state: CallState<Conversation>): void {
 function Messages(props: { conversation: Conversation; name: string; onOlder: () => void }) {
   const { conversation, name, onOlder } = props;
   if (conversation.messages.length === 0) {
-    return (
-      <EmptyState title={t('contact.empty')}>
-        <p>{t('contact.empty.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('contact.empty')} />;
   }
   return (
     <>

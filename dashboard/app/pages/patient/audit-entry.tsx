@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import { listText } from '../../i18n/locale.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { actorText, auditEntryText } from './audit-text.ts';
 import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -38,14 +38,16 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
         <SummaryList
           rows={[
             { label: t('patient.line.who'), value: <Literal>{actorText(row)}</Literal> },
-            ...(row.subject === ''
-              ? []
-              : [{ label: t('patient.line.whom'), value: personNameText(row.subjectName, row.subject) }]),
+            row.subject !== '' && {
+              label: t('patient.line.whom'),
+              value: personNameText(row.subjectName, row.subject),
+            },
             { label: t('patient.line.when'), value: <Time atMs={row.timeMs} withSeconds /> },
             { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${row.assurance}`) },
-            ...(row.records.length === 0
-              ? []
-              : [{ label: t('patient.line.records'), value: <Records ids={row.records} /> }]),
+            row.records.length !== 0 && {
+              label: t('patient.line.records'),
+              value: <Records ids={row.records} />,
+            },
           ]}
         />
         <details>
@@ -67,8 +69,7 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
         </details>
       </Panel>
       {row.isOwn ? null : (
-        <Notice title={t('patient.line.unknown')}>
-          <p>{t('patient.line.unknown.text')}</p>
+        <Notice {...titleAndText('patient.line.unknown')}>
           {row.kind.startsWith('emergency.') ? (
             <Link to="/patient/emergency">{t('patient.home.emergency.look')}</Link>
           ) : (

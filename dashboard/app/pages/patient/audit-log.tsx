@@ -19,7 +19,7 @@ import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import type { RefusalRow } from '../../worker/patient/audit-log.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { distinctRecords, groupIntoVisits } from '../../worker/patient/visits.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { auditEntryText, isViewingEntry } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
@@ -73,11 +73,7 @@ function AuditEntryList({ rows: all, isWhole }: { rows: readonly AuditEntryView[
   const rows = groupIntoVisits(all);
   if (rows.length === 0) {
     if (!isWhole) return null;
-    return (
-      <EmptyState title={t('patient.accesses.empty')}>
-        <p>{t('patient.accesses.empty.text')}</p>
-      </EmptyState>
-    );
+    return <EmptyState {...titleAndText('patient.accesses.empty')} />;
   }
   return (
     <section class="panel" aria-label={t('patient.accesses.list')}>

@@ -4,7 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { DeviceRow } from '../../worker/patient/devices.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { dateText } from '../../i18n/format.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { EnrolDevice } from './enrol-device.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { monthRangeText } from '../sharing/share-period.ts';
@@ -21,9 +21,7 @@ export function Page() {
         {(devices) => (
           <Panel title={t('patient.devices.list')}>
             {devices.length === 0 ? (
-              <EmptyState title={t('patient.devices.empty')}>
-                <p>{t('patient.devices.empty.text')}</p>
-              </EmptyState>
+              <EmptyState {...titleAndText('patient.devices.empty')} />
             ) : (
               <ul class="lines">
                 {devices.map((device) => (

@@ -4,7 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { DoctorRow } from '../../worker/patient/doctors.ts';
 import { dateText } from '../../i18n/format.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
@@ -31,9 +31,7 @@ export function Page() {
       <CallResult state={state}>
         {(doctors) =>
           doctors.length === 0 ? (
-            <EmptyState title={t('patient.doctors.empty')}>
-              <p>{t('patient.doctors.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('patient.doctors.empty')} />
           ) : (
             <>
               {GROUPS.map(([status, title]) => (

@@ -23,9 +23,7 @@ export function Page() {
       : t('patient.download.running');
   return (
     <PageLayout title={t('patient.download.title')} lead={t('patient.download.lead')}>
-      <Notice tone="halt">
-        <p>{t('patient.download.warning')}</p>
-      </Notice>
+      <Notice tone="halt" text={t('patient.download.warning')} />
       <Panel>
         {download.isRunning ? <ProgressBar step={undefined} label={label} /> : null}
         <ErrorMessage error={download.error} onRetry={() => void start()} />

@@ -1,5 +1,4 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
 import {
   Button,
   CommitNotice,
@@ -16,12 +15,13 @@ import { useCall } from '../../state/use-call.ts';
 import type { EmergencyView } from '../../worker/patient/emergency.ts';
 import { dateText } from '../../i18n/format.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
+import { useCommit } from '../../state/use-confirmation.ts';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 const VERDICTS = ['justified', 'not-justified'] as const;
@@ -33,13 +33,9 @@ export function Page() {
       <CallResult state={state}>
         {(view) => (
           <>
-            {view.isBehind ? (
-              <Notice tone="wait" title={t('patient.emergency.behind')}>
-                <p>{t('patient.emergency.behind.text')}</p>
-              </Notice>
-            ) : null}
-            <Choice view={view} onDone={state.reload} />
-            <Accesses view={view} onDone={state.reload} />
+            {view.isBehind ? <Notice tone="wait" {...titleAndText('patient.emergency.behind')} /> : null}
+            <Choice view={view} reload={state.reload} />
+            <Accesses view={view} reload={state.reload} />
             {view.deposit === null ? null : <Written key={view.deposit.height} />}
           </>
         )}
@@ -63,17 +59,12 @@ function Written() {
   );
 }
 
-function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
+function Choice({ view, reload }: { view: EmergencyView; reload: () => void }) {
   const optIn = useAction('patient.emergency-in');
   const optOut = useAction('patient.emergency-out');
-  const [height, setHeight] = useState<number>();
+  const { height, onDone } = useCommit(reload);
   const isOn = view.deposit !== null && !view.deposit.isTakenBack;
-  const act = async (action: typeof optIn): Promise<void> => {
-    const done = await action.run(undefined);
-    if (done === undefined) return;
-    setHeight(done.height);
-    onDone();
-  };
+  const act = async (action: typeof optIn): Promise<void> => onDone(await action.run(undefined));
   const running = [optIn, optOut].find(({ isRunning }) => isRunning);
   const error = optIn.error ?? optOut.error;
   return (
@@ -117,22 +108,13 @@ function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
   );
 }
 
-function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
+function Accesses({ view, reload }: { view: EmergencyView; reload: () => void }) {
   const end = useAction('patient.emergency-end');
-  const [height, setHeight] = useState<number>();
+  const { height, onDone } = useCommit(reload);
   const review = useAction('patient.emergency-review');
-  const stop = async (id: string): Promise<void> => {
-    const done = await end.run({ id });
-    if (done === undefined) return;
-    setHeight(done.height);
-    onDone();
-  };
-  const judge = async (id: string, verdict: (typeof VERDICTS)[number]): Promise<void> => {
-    const done = await review.run({ id, verdict });
-    if (done === undefined) return;
-    setHeight(done.height);
-    onDone();
-  };
+  const stop = async (id: string): Promise<void> => onDone(await end.run({ id }));
+  const judge = async (id: string, verdict: (typeof VERDICTS)[number]): Promise<void> =>
+    onDone(await review.run({ id, verdict }));
   return (
     <Panel title={t('patient.emergency.list')}>
       {view.accesses.length === 0 ? <p class="soft">{t('patient.emergency.none')}</p> : null}

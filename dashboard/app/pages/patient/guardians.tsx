@@ -8,7 +8,7 @@ import { t } from '../../i18n/translate.ts';
 import { guardianshipEndText, GuardianshipTag } from '../common/guardianship-tag.tsx';
 import { PersonName, shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
+import { type OnCommitted, useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
@@ -49,7 +49,7 @@ const lacksKeys = ({ state, keys }: Guardian): boolean =>
 function MyGuardians(props: {
   guardians: readonly Guardian[];
   onAsk: (asked: PendingAction) => void;
-  onDone: ConfirmationState<PendingAction>['onDone'];
+  onDone: OnCommitted;
 }) {
   const { guardians } = props;
   return (
@@ -110,7 +110,7 @@ function Facts({ row }: { row: Guardian | Dependant }) {
   );
 }
 
-function Renew({ onDone }: Pick<ConfirmationState<PendingAction>, 'onDone'>) {
+function Renew({ onDone }: { onDone: OnCommitted }) {
   const seal = useAction('patient.renew-keys');
   const act = async (): Promise<void> => {
     const done = await seal.run(undefined);

@@ -21,16 +21,13 @@ import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
 type RequestView = OutputOf<'patient.request'>;
 
 export function Page({ parameters }: PageProps) {
   const state = useCall('patient.request', { id: parameters['id'] ?? '' });
-  const [height, setHeight] = useState<number>();
-  const refused = (at: number): void => {
-    setHeight(at);
-    state.reload();
-  };
+  const { height, onDone } = useCommit(state.reload);
   return (
     <PageLayout title={t('patient.request.title')}>
       <CommitNotice height={height} what={t('patient.request.refused')} />
@@ -39,7 +36,7 @@ export function Page({ parameters }: PageProps) {
           <>
             <Facts request={request} />
             {request.status === 'open' && height === undefined ? (
-              <Answer request={request} onRefused={refused} />
+              <Answer request={request} onRefused={onDone} />
             ) : null}
           </>
         )}
@@ -89,7 +86,7 @@ function Facts({ request }: { request: RequestView }) {
   );
 }
 
-function Answer({ request, onRefused }: { request: RequestView; onRefused: (height: number) => void }) {
+function Answer({ request, onRefused }: { request: RequestView; onRefused: OnCommitted }) {
   const [reason, setReason] = useState('');
   const check = (): FieldError[] =>
     fieldErrorIf(reason.trim() === '', 'reason', t('sharing.request.reason.wrong'));
@@ -108,7 +105,7 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: (heig
           restore={(typed) => setReason(typed.reason ?? '')}
           check={check}
           input={() => ({ id: request.id, reason })}
-          onSent={({ height }) => onRefused(height)}
+          onSent={onRefused}
           action={t('sharing.request.refuse')}
           kind="danger"
           working={t('design.commit.waiting')}

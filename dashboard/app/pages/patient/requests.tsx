@@ -4,7 +4,7 @@ import { EmptyState, PageLayout, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RequestRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText } from '../sharing/request-details.tsx';
@@ -18,9 +18,7 @@ export function Page() {
       <CallResult state={state}>
         {({ rows: requests, older }) =>
           requests.length === 0 ? (
-            <EmptyState title={t('patient.requests.empty')}>
-              <p>{t('patient.requests.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('patient.requests.empty')} />
           ) : (
             <>
               {Object.entries(groupsOf(requests)).map(([group, some]) =>

@@ -14,7 +14,7 @@ import { taskCounts } from '../../state/tasks.ts';
 import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { sharePeriodText } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
@@ -74,11 +74,7 @@ function Group(props: {
   isFirst?: boolean;
 }) {
   if (props.grants.length === 0) {
-    return props.isFirst === true ? (
-      <EmptyState title={t('patient.sharing.empty')}>
-        <p>{t('patient.sharing.empty.text')}</p>
-      </EmptyState>
-    ) : null;
+    return props.isFirst === true ? <EmptyState {...titleAndText('patient.sharing.empty')} /> : null;
   }
   return (
     <section class="stack" aria-label={props.title}>
@@ -119,20 +115,12 @@ function GrantPanel({
       <SummaryList
         rows={[
           { label: t('patient.sharing.what'), value: what },
-          ...(grant.months.length === 0
-            ? []
-            : [{ label: t('sharing.new.months'), value: sharePeriodText(grant) }]),
-          ...(grant.state === 'running'
-            ? [
-                {
-                  label: t('sharing.new.later.label'),
-                  value: t(grant.includesNew ? 'sharing.later.yes' : 'sharing.later.no'),
-                },
-              ]
-            : []),
-          ...(grant.purpose === ''
-            ? []
-            : [{ label: t('patient.sharing.why'), value: purposeName(grant.purpose) }]),
+          grant.months.length !== 0 && { label: t('sharing.new.months'), value: sharePeriodText(grant) },
+          grant.state === 'running' && {
+            label: t('sharing.new.later.label'),
+            value: t(grant.includesNew ? 'sharing.later.yes' : 'sharing.later.no'),
+          },
+          grant.purpose !== '' && { label: t('patient.sharing.why'), value: purposeName(grant.purpose) },
           ...studyRow(grant.study),
         ]}
       />

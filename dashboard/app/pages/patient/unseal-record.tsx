@@ -16,7 +16,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SealedView } from '../../worker/patient/unseal.ts';
 import { dateText } from '../../i18n/format.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
@@ -49,8 +49,7 @@ export function Page() {
           view.isSealed ? (
             <UnsealOptions view={view} onDone={done} onRefresh={state.reload} />
           ) : isDone ? null : (
-            <Notice tone="good" title={t('sealed.open')}>
-              <p>{t('sealed.open.text')}</p>
+            <Notice tone="good" {...titleAndText('sealed.open')}>
               <Link to="/patient">{t('sealed.home')}</Link>
             </Notice>
           )
@@ -178,10 +177,7 @@ function StartNewRecord({ onDone }: { onDone: Done }) {
           input={undefined}
           action={t('sealed.anew.action')}
           onClose={() => setAsked(false)}
-          onDone={({ height }) => {
-            setAsked(false);
-            onDone(height);
-          }}
+          onDone={({ height }) => onDone(height)}
         >
           <p>{t('sealed.anew.final')}</p>
         </ConfirmDialog>

@@ -1,4 +1,4 @@
-import { CopyCode, Heading, Link, Literal, PageLayout, SummaryList } from '../../design/index.ts';
+import { CopyCode, Link, Literal, PageLayout, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -14,11 +14,11 @@ export function Page() {
     <PageLayout title={t('public.about.title')} lead={t('public.about.lead')}>
       {PROMISES.map((each) => (
         <section key={each}>
-          <Heading>{t(`public.about.${each}`)}</Heading>
+          <h2>{t(`public.about.${each}`)}</h2>
           <p>{t(`public.about.${each}.text`)}</p>
         </section>
       ))}
-      <Heading>{t('public.about.facts')}</Heading>
+      <h2>{t('public.about.facts')}</h2>
       <CallResult state={node}>
         {({ name, institutions, quorum, version, chainId }) => (
           <CallResult state={agreed}>

@@ -7,7 +7,6 @@ import {
   fieldErrorIf,
   FocusOnMount,
   Form,
-  Heading,
   Literal,
   Loading,
   Notice,
@@ -123,7 +122,7 @@ function RecoveryRequestReady({ made }: { made: NewKeys }) {
   return (
     <>
       <ErrorSummary problems={problems} />
-      <Heading>{t('public.recover.clinic.file')}</Heading>
+      <h2>{t('public.recover.clinic.file')}</h2>
       <p>{t('public.recover.clinic.file.text')}</p>
       <SummaryList
         rows={[

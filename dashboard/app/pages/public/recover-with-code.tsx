@@ -31,9 +31,7 @@ export function Page() {
       <FocusOnMount>
         <PageLayout title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
           {result.obstacle === 'too-many-changes' ? (
-            <Notice tone="halt">
-              <p>{t('keys.obstacle.too-many-changes')}</p>
-            </Notice>
+            <Notice tone="halt" text={t('keys.obstacle.too-many-changes')} />
           ) : null}
           <FirstPassphrase onDone={() => redirectAfterSignIn(result)} />
         </PageLayout>

@@ -114,11 +114,7 @@ function Questions({
             clearRegistrationDraft();
             navigate('/');
           }}
-          beforeSubmit={() => (
-            <Notice>
-              <p>{t(`public.register.${kind}.who-sees`, { name: node.name })}</p>
-            </Notice>
-          )}
+          beforeSubmit={() => <Notice text={t(`public.register.${kind}.who-sees`, { name: node.name })} />}
           outcome={<ActionStatus of={register} working={t('public.register.working')} />}
         />
         <p class="soft">

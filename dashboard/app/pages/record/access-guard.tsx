@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { EmptyState, ErrorMessage, Link, Notice } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import type { ChartLocation } from './chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 
@@ -23,17 +23,12 @@ export function RecordAccessGuard<T>(props: {
 }
 
 export function ShareEndedNotice() {
-  return (
-    <EmptyState title={t('doctor.granted.over')}>
-      <p>{t('doctor.granted.over.text')}</p>
-    </EmptyState>
-  );
+  return <EmptyState {...titleAndText('doctor.granted.over')} />;
 }
 
 function NotTheGuardian() {
   return (
-    <Notice tone="halt" title={t('ties.guardian.ward.not')}>
-      <p>{t('ties.guardian.ward.not.text')}</p>
+    <Notice tone="halt" {...titleAndText('ties.guardian.ward.not')}>
       <Link to="/patient/guardians">{t('ties.guardian.ward.all')}</Link>
     </Notice>
   );

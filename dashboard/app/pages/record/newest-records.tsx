@@ -26,9 +26,7 @@ export function NewestRecords({ input, base }: { input: InputOf<'record.newest'>
   if (state.kind !== 'ready' || state.value.length === 0) return null;
   return (
     <>
-      <Notice>
-        <p>{t('record.list.newest')}</p>
-      </Notice>
+      <Notice text={t('record.list.newest')} />
       <RecordsByDay rows={state.value} base={base} />
     </>
   );

@@ -73,10 +73,7 @@ function RecordAction(props: {
           action={t(words)}
           closeLabel={t('entry.keep')}
           onClose={() => setAsked(false)}
-          onDone={({ height }) => {
-            setAsked(false);
-            onDone(height);
-          }}
+          onDone={({ height }) => onDone(height)}
         >
           <p>{t(`${words}.text`)}</p>
         </ConfirmDialog>

@@ -141,7 +141,7 @@ function rowsOf(record: RecordView) {
   const { read, category, anchoredMs, json } = record;
   const usual = read?.type === 'Observation' ? referenceRangeText(json) : '';
   return [
-    ...(usual === '' ? [] : [{ label: t('record.results.usual'), value: <Literal>{usual}</Literal> }]),
+    usual !== '' && { label: t('record.results.usual'), value: <Literal>{usual}</Literal> },
     {
       label: t('record.when'),
       value:
@@ -151,9 +151,11 @@ function rowsOf(record: RecordView) {
           <Literal>{formatPhrase(read.time)}</Literal>
         ),
     },
-    ...(read === null || formatPhrase(read.by) === ''
-      ? []
-      : [{ label: t('record.by'), value: <Literal>{formatPhrase(read.by)}</Literal> }]),
+    read !== null &&
+      formatPhrase(read.by) !== '' && {
+        label: t('record.by'),
+        value: <Literal>{formatPhrase(read.by)}</Literal>,
+      },
     {
       label: t('record.written'),
       value: (

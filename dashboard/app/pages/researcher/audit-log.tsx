@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { EmptyState, Literal, PageLayout, ProofStatus, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
@@ -15,9 +15,7 @@ export function Page() {
       <CallResult state={accesses} what={t('researcher.reading')}>
         {({ rows, older, height, signers, total }) =>
           rows.length + older === 0 ? (
-            <EmptyState title={t('researcher.accesses.empty')}>
-              <p>{t('researcher.accesses.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('researcher.accesses.empty')} />
           ) : (
             <>
               <Table

@@ -1,6 +1,6 @@
 import { EmptyState, Link, Literal, PageLayout, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { PersonName } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
@@ -27,9 +27,7 @@ export function Page() {
       <CallResult state={requests} what={t('researcher.reading')}>
         {(rows) =>
           rows.length === 0 ? (
-            <EmptyState title={t('researcher.requests.empty')}>
-              <p>{t('researcher.requests.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('researcher.requests.empty')} />
           ) : (
             <Table
               caption={t('researcher.requests.title')}

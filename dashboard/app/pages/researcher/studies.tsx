@@ -1,7 +1,7 @@
 import { EmptyState, Link, Literal, PageLayout, Panel, SummaryList } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 type Study = OutputOf<'researcher.studies'>[number];
@@ -23,9 +23,7 @@ export function Page() {
       <CallResult state={studies} what={t('researcher.reading')}>
         {(all) =>
           all.length === 0 ? (
-            <EmptyState title={t('researcher.studies.empty')}>
-              <p>{t('researcher.studies.empty.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('researcher.studies.empty')} />
           ) : (
             <div class="grid">
               {all.map((study) => (

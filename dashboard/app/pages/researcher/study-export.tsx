@@ -15,7 +15,7 @@ import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { Cohort } from './cohort.tsx';
 
 type Exported = OutputOf<'researcher.export'>;
@@ -37,9 +37,7 @@ export function StudyExportPanel({ protocol, live }: { protocol: string; live: r
       <p>{t('researcher.export.text')}</p>
       <p class="soft">{t('researcher.export.seen')}</p>
       {live.length === 0 ? (
-        <Notice title={t('researcher.export.nothing')}>
-          <p>{t('researcher.export.nothing.text')}</p>
-        </Notice>
+        <Notice {...titleAndText('researcher.export.nothing')} />
       ) : (
         <>
           <RadiosField
@@ -112,7 +110,7 @@ function ExportResult({ made }: { made: Exported }) {
   );
 }
 
-function rowsOf(made: Exported): SummaryRow[] {
+function rowsOf(made: Exported): (SummaryRow | false)[] {
   const number = (value: number) => <span translate={false}>{numberText(value)}</span>;
   return [
     { label: t('researcher.made.patients'), value: number(made.patients) },
@@ -127,16 +125,10 @@ function rowsOf(made: Exported): SummaryRow[] {
     },
     { label: t('researcher.made.refused'), value: number(made.refused + made.notFhir) },
     { label: t('researcher.made.accesses'), value: number(made.accesses) },
-    ...(made.incomplete === 0
-      ? []
-      : [{ label: t('researcher.made.incomplete'), value: number(made.incomplete) }]),
-    ...(made.withoutNodes.length === 0
-      ? []
-      : [
-          {
-            label: t('researcher.made.without'),
-            value: <bdi translate={false}>{listText(made.withoutNodes)}</bdi>,
-          },
-        ]),
+    made.incomplete !== 0 && { label: t('researcher.made.incomplete'), value: number(made.incomplete) },
+    made.withoutNodes.length !== 0 && {
+      label: t('researcher.made.without'),
+      value: <bdi translate={false}>{listText(made.withoutNodes)}</bdi>,
+    },
   ];
 }

@@ -15,7 +15,7 @@ import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { StudyExportPanel } from './study-export.tsx';
 import { purposeText } from './studies.tsx';
@@ -52,9 +52,7 @@ export function Page({ parameters }: PageProps) {
       <CallResult state={studies} what={t('researcher.reading')}>
         {() =>
           study === undefined ? (
-            <EmptyState title={t('researcher.study.none')}>
-              <p>{t('researcher.study.none.text')}</p>
-            </EmptyState>
+            <EmptyState {...titleAndText('researcher.study.none')} />
           ) : (
             <StudyDetails study={study} />
           )

@@ -160,7 +160,7 @@ describe('a form that writes', () => {
       return;
     }
     if (kind === 'node' || kind === 'here') {
-      expect(text).toContain(`t('${rest}'`);
+      expect(text.replaceAll(/titleAndText\('([^']+)'/g, "t('$1.text'")).toContain(`t('${rest}'`);
       for (const tag of ['en', 'ar'] as const) {
         const message = messageOf(rest, tag);
         expect(message, `${rest} in ${tag}`).toBeTypeOf('string');

@@ -25,12 +25,11 @@ export function ImportResultNotice({ report }: { report: BrowserImportReport }) 
       <SummaryList
         rows={[
           { label: t('patient.import.taken'), value: numberText(report.taken) },
-          ...(report.known === 0
-            ? []
-            : [{ label: t('patient.import.known'), value: numberText(report.known) }]),
-          ...(report.withdrawn.length === 0
-            ? []
-            : [{ label: t('patient.import.withdrawn'), value: numberText(report.withdrawn.length) }]),
+          report.known !== 0 && { label: t('patient.import.known'), value: numberText(report.known) },
+          report.withdrawn.length !== 0 && {
+            label: t('patient.import.withdrawn'),
+            value: numberText(report.withdrawn.length),
+          },
           { label: t('patient.import.duplicates'), value: numberText(report.duplicates) },
           { label: t('patient.import.rejected'), value: numberText(report.rejected) },
         ]}
