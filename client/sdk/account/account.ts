@@ -14,7 +14,6 @@ import {
   toHex,
   utf8,
   wipe,
-  type AccountPlace,
   type AccountSecrets,
 } from '#crypto';
 import {
@@ -29,7 +28,7 @@ import {
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { addCredential, changeCredential } from './credentials.ts';
+import { addCredential, changeCredential, type NewCredential } from './credentials.ts';
 import { deriveAccountSecrets, legacyPassphrases, type Unlock } from './unlock.ts';
 
 export const ACCOUNT_NAME_LENGTH_MAX = 64;
@@ -100,8 +99,8 @@ export class Account {
   async keepFormerRoots(options: CallOptions = {}): Promise<void> {
     const { root, former = [] } = this.#connection.keys;
     const contents = concatBytes(...former.map((keys) => keys.root));
-    const wrap = { secrets: secretsOfFormerRoots(root), label: '', labelKey: this.#labelKey, contents };
-    await addCredential(this.#connection, { kind: 'recovery-code', ...wrap }, options);
+    const secrets = secretsOfFormerRoots(root);
+    await this.#store({ kind: 'recovery-code', secrets, label: '', contents }, options);
     wipe(contents);
   }
 
@@ -139,11 +138,8 @@ export class Account {
    */
   async lastView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
     const secrets = this.#viewSecrets(name);
-    const { box } = await this.#connection.api.get(
-      `/views/${toHex(secrets.lookup)}`,
-      keptViewSchema,
-      options,
-    );
+    const path = `/views/${toHex(secrets.lookup)}`;
+    const { box } = await this.#connection.api.get(path, keptViewSchema, options);
     try {
       return box === null ? undefined : openAccountBox(secrets, fromBase64Url(box), VIEW_BYTES_MAX);
     } catch {
@@ -186,21 +182,13 @@ export class Account {
   }
 
   async #add(unlock: Unlock, label: string, options: CallOptions): Promise<{ lookup: string }> {
-    return await this.#addSecrets(
-      unlock.kind,
-      await deriveAccountSecrets(this.#place, unlock),
-      label,
-      options,
-    );
+    const { chainId, nodeId } = this.#connection;
+    const secrets = await deriveAccountSecrets({ chainId, nodeId: fromHex(nodeId) }, unlock);
+    return await this.#store({ kind: unlock.kind, secrets, label }, options);
   }
 
-  async #addSecrets(
-    kind: WrapKind,
-    secrets: AccountSecrets,
-    label: string,
-    options: CallOptions,
-  ): Promise<{ lookup: string }> {
-    return await addCredential(this.#connection, { kind, secrets, label, labelKey: this.#labelKey }, options);
+  #store(credential: Omit<NewCredential, 'labelKey'>, options: CallOptions): Promise<{ lookup: string }> {
+    return addCredential(this.#connection, { ...credential, labelKey: this.#labelKey }, options);
   }
 
   /**
@@ -211,12 +199,7 @@ export class Account {
     const legacy = legacyPassphrases.get(this.#connection.keys);
     if (legacy === undefined) return;
     legacyPassphrases.delete(this.#connection.keys);
-    await this.#addSecrets('passphrase', legacy.secrets, legacy.name, options);
-  }
-
-  get #place(): AccountPlace {
-    const { chainId, nodeId } = this.#connection;
-    return { chainId, nodeId: fromHex(nodeId) };
+    await this.#store({ kind: 'passphrase', secrets: legacy.secrets, label: legacy.name }, options);
   }
 
   get #labelKey(): Uint8Array {

@@ -82,12 +82,8 @@ export async function changeCredential(
   change: CredentialChange,
   options: CallOptions,
 ): Promise<void> {
-  const { challenge } = await api.post(
-    '/session/challenge',
-    { person: toHex(keys.id) },
-    challengeSchema,
-    options,
-  );
+  const person = toHex(keys.id);
+  const { challenge } = await api.post('/session/challenge', { person }, challengeSchema, options);
   const signer = { chainId, nodeId: fromHex(nodeId), person: keys.id };
   const digest = credentialChangeDigest(signer, fromBase64Url(challenge), change);
   const signature = toBase64Url(signTagged(backend, DOMAIN.credential, digest, keys.sign.secretKey));

@@ -48,13 +48,8 @@ export async function hardenPassphrase(
   const json = { blinded: toHex(item.blinded), isNew };
   let answer;
   try {
-    answer = await api.post(
-      '/unlock/evaluations',
-      json,
-      hardeningSchema,
-      options,
-      isNew ? undefined : 'no-session',
-    );
+    const use = isNew ? 'renewing' : 'no-session';
+    answer = await api.post('/unlock/evaluations', json, hardeningSchema, options, use);
   } catch (error) {
     // A node of the first release.
     throw error instanceof ClientError && error.api?.code === 'not-found' ? noOtherInstitution() : error;

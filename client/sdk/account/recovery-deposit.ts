@@ -58,9 +58,9 @@ export async function recoverRoot(
 ): Promise<{ keys: PersonKeys; liars: readonly FalseRelease[] }> {
   const { backend, keys } = connection;
   const read = async () => await recoverableFrom(connection, options);
-  const { honest, lies } = await askCurrentHolders(await read(), read, async (init) => {
-    return await collectVerifiedReleases(connection, init, options);
-  });
+  const { honest, lies } = await askCurrentHolders(await read(), read, (init) =>
+    collectVerifiedReleases(connection, init, options),
+  );
   const root = await decodeSharedRoot(joinReleases(honest.map(({ release }) => release)), passphrase);
   return { keys: keysUnderId(derivePersonKeys(backend, root), keys.id), liars: lies };
 }

@@ -6,9 +6,6 @@ import {
   readerKeys,
   readFormerKeys,
   readKeyringEntries,
-  readPerson,
-  readRecovery,
-  readRecoverySharing,
   recoveredKeys,
   signKeyChange,
   STATE,
@@ -56,8 +53,7 @@ export class Recoveries {
 
   /** Whether parts of somebody's root lie with the institutions (proven). */
   async isDeposited(person: Uint8Array, options: CallOptions = {}): Promise<boolean> {
-    const { get } = await this.#connection.state.read([stateKeys.recoverySharing(person)], options);
-    return readRecoverySharing(get, person)?.endedHeight === null;
+    return (await this.#connection.state.entry(STATE.recoverySharing, person, options))?.endedHeight === null;
   }
 
   async withdrawDeposit(options: CallOptions = {}): Promise<Submitted> {
@@ -77,8 +73,8 @@ export class Recoveries {
     const { keys, state } = this.#connection;
     const { keys: former, liars } = await recoverRoot(this.#connection, passphrase, options);
     await this.#prove(former, options);
-    const { get } = await state.read([stateKeys.person(keys.id)], options);
-    if (readPerson(get, keys.id)?.role !== 'patient') return { former, categories: [], height: null, liars };
+    if ((await state.entry(STATE.person, keys.id, options))?.role !== 'patient')
+      return { former, categories: [], height: null, liars };
     return { former, ...(await this.#sealAnew(former, options)), liars };
   }
 
@@ -208,8 +204,7 @@ export class Recoveries {
 
   /** The newest recovery of a person; undefined when there was none (proven). */
   async find(person: Uint8Array, options: CallOptions = {}): Promise<Recovery | undefined> {
-    const proven = await this.#connection.state.read([stateKeys.recovery(person)], options);
-    return readRecovery(proven.get, person);
+    return await this.#connection.state.entry(STATE.recovery, person, options);
   }
 }
 

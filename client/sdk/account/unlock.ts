@@ -109,13 +109,8 @@ async function fetchWrappedRoot(
   { lookup }: AccountSecrets,
   options: CallOptions,
 ): Promise<{ box: Uint8Array; isFormer: boolean }> {
-  const { box, isFormer = false } = await api.post(
-    '/unlock',
-    { lookup: toHex(lookup) },
-    unlockedSchema,
-    options,
-    'no-session',
-  );
+  const json = { lookup: toHex(lookup) };
+  const { box, isFormer = false } = await api.post('/unlock', json, unlockedSchema, options, 'no-session');
   return { box: fromBase64Url(box), isFormer };
 }
 
@@ -188,13 +183,8 @@ async function resolveRecoveredKeys(
   options: CallOptions,
 ): Promise<PersonKeys> {
   try {
-    const { person } = await api.post(
-      '/unlock/recovered',
-      { keys: toHex(keys.id) },
-      recoveredSchema,
-      options,
-      'no-session',
-    );
+    const json = { keys: toHex(keys.id) };
+    const { person } = await api.post('/unlock/recovered', json, recoveredSchema, options, 'no-session');
     return person === null ? keys : keysUnderId(keys, fromHex(person));
   } catch (error) {
     // A node of an earlier release.

@@ -7,7 +7,7 @@ import {
   type TransactionKind,
 } from '#consensus/ledger';
 import { concatBytes, toHex } from '#crypto';
-import { readEntriesById, type NewestItems } from '../ledger/counted-list.ts';
+import type { NewestItems } from '../ledger/counted-list.ts';
 import { ClientError, refusalsSchema, type NodeRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
@@ -82,17 +82,10 @@ export class Audit {
     const { get, height } = await this.#connection.state.read([stateKeys.auditCount(patient)], options);
     const end = Math.min(before, readAuditCount(get, patient));
     const positions = Array.from({ length: Math.min(limit, end) }, (_, i) => end - 1 - i);
-    const entries = await readEntriesById(
-      this.#connection,
-      positions,
-      (position) => stateKeys.audit(patient, position),
-      (proven, position) => {
-        const line = readAudit(proven, patient, position);
-        if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
-        return { ...line, position };
-      },
-      options,
-    );
+    const key = (position: number): Uint8Array => stateKeys.audit(patient, position);
+    const read = (proven: Get, position: number): NumberedAuditLine =>
+      readNumberedLine(proven, patient, position);
+    const entries = await this.#connection.state.entries({ key, read }, positions, options);
     return { entries, older: end - entries.length, height };
   }
 
@@ -171,13 +164,15 @@ async function* readAuditPages(
       // The first line came between the two reads.
       if (count === 0 && total > 0) continue;
     }
-    const lines = Array.from({ length: count }, (_, i) => {
-      const line = readAudit(get, patient, first + i);
-      if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
-      return { ...line, position: first + i };
-    });
+    const lines = Array.from({ length: count }, (_, i) => readNumberedLine(get, patient, first + i));
     yield { lines, segment: { ...answer.evidence, first, count }, total, height };
     first += count;
     options.onProgress?.({ what: 'read', done: first, total });
   } while (first < total);
+}
+
+function readNumberedLine(get: Get, patient: Uint8Array, position: number): NumberedAuditLine {
+  const line = readAudit(get, patient, position);
+  if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
+  return { ...line, position };
 }

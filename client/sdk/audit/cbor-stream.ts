@@ -15,7 +15,7 @@ export interface AuditByteSource {
 }
 
 /** The head of a list or map in canonical CBOR is that of its length as a number, under another major type (RFC 8949, 3). */
-function encodeCborHead(major: number, length: number): Uint8Array {
+export function encodeCborHead(major: number, length: number): Uint8Array {
   return encode(length).map((byte, i) => (i === 0 ? byte | (major << 5) : byte));
 }
 

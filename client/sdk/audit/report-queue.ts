@@ -19,6 +19,7 @@ import {
   readPerson,
   RULES,
   rulesAt,
+  STATE,
   stateKeys,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
@@ -131,8 +132,7 @@ export class ReportQueue {
 
   /** Whether the patient is proven erased, and so has no audit list any more. */
   async isErased(patient: Uint8Array, options: CallOptions): Promise<boolean> {
-    const { get } = await this.#connection.state.read([stateKeys.person(patient)], options);
-    return readPerson(get, patient)?.status === 'revoked';
+    return (await this.#connection.state.entry(STATE.person, patient, options))?.status === 'revoked';
   }
 
   /** By name; undefined for a line that does not open. */

@@ -2,9 +2,8 @@ import { equalBytes, toHex } from '#crypto';
 import {
   KEYRING_PLACES,
   readAssignment,
-  readAssignmentRequest,
   readKeyring,
-  readPerson,
+  STATE,
   stateKeys,
   type Assignment,
   type AssignmentRequest,
@@ -14,10 +13,11 @@ import { CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { enrolOwnDevice, type DeviceAnswer } from './device-enrolment.ts';
 import type { Connection } from '../connection.ts';
-import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
+import { readCountedList, readListedEntries } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readKeyringRecipients } from '../keyring/recipients.ts';
+import type { EntryKind } from '../ledger/proven-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { uniqueBy } from '../collections.ts';
 
@@ -35,8 +35,14 @@ export interface KeyringReader {
   readonly hasKeys: boolean;
 }
 
-const pairOf = ({ patient, doctor }: { patient: Uint8Array; doctor: Uint8Array }): string =>
-  `${toHex(patient)}/${toHex(doctor)}`;
+type Pair = Pick<Assignment, 'patient' | 'doctor'>;
+
+const pairOf = ({ patient, doctor }: Pair): string => `${toHex(patient)}/${toHex(doctor)}`;
+
+const ASSIGNMENT: EntryKind<Pair, Assignment> = {
+  key: ({ patient, doctor }) => stateKeys.assignment(patient, doctor),
+  read: (get, { patient, doctor }) => readAssignment(get, patient, doctor),
+};
 
 /** Doctors in charge, devices, and the keys that they hold. */
 export class Care {
@@ -65,23 +71,16 @@ export class Care {
 
   /** Lists the unanswered requests for an assignment at an institution, for its administrators. */
   async assignmentRequests(home: Uint8Array, options: CallOptions = {}): Promise<AssignmentRequest[]> {
-    const ids = await readCountedList(this.#connection, 'assignment-requests-at', home, options);
-    const asked = await readEntriesById(
+    const asked = await readListedEntries(
       this.#connection,
-      ids,
-      stateKeys.assignmentRequest,
-      readAssignmentRequest,
+      STATE.assignmentRequest,
+      'assignment-requests-at',
+      home,
       options,
     );
     // Asked again after an end: only the newest of a pair can be open.
     const newest = uniqueBy(asked, pairOf);
-    const assignments = await readEntriesById(
-      this.#connection,
-      newest,
-      ({ patient, doctor }) => stateKeys.assignment(patient, doctor),
-      (get, { patient, doctor }) => readAssignment(get, patient, doctor),
-      options,
-    );
+    const assignments = await this.#connection.state.entries(ASSIGNMENT, newest, options);
     const open = new Set(assignments.filter(({ status }) => status === 'requested').map(pairOf));
     return newest.filter((one) => open.has(pairOf(one)));
   }
@@ -100,21 +99,14 @@ export class Care {
     doctor: Uint8Array,
     options: CallOptions = {},
   ): Promise<Assignment | undefined> {
-    const proven = await this.#connection.state.read([stateKeys.assignment(patient, doctor)], options);
-    return readAssignment(proven.get, patient, doctor);
+    return await this.#connection.state.entry(ASSIGNMENT, { patient, doctor }, options);
   }
 
   /** All assignments of a patient, past and proposed ones too. */
   async assignments(patient: Uint8Array, options: CallOptions = {}): Promise<Assignment[]> {
     const doctors = await readCountedList(this.#connection, 'assignments-of', patient, options);
-    const key = (doctor: Uint8Array): Uint8Array => stateKeys.assignment(patient, doctor);
-    return await readEntriesById(
-      this.#connection,
-      doctors,
-      key,
-      (get, doctor) => readAssignment(get, patient, doctor),
-      options,
-    );
+    const pairs = doctors.map((doctor) => ({ patient, doctor }));
+    return await this.#connection.state.entries(ASSIGNMENT, pairs, options);
   }
 
   /** Everybody to whom a doctor is or was assigned or proposed. */
@@ -133,14 +125,8 @@ export class Care {
     options: CallOptions = {},
   ): Promise<(Assignment & { hasKeys: boolean })[]> {
     const ids = await this.patientIds(doctor, options);
-    const key = (patient: Uint8Array): Uint8Array => stateKeys.assignment(patient, doctor);
-    const assignments = await readEntriesById(
-      this.#connection,
-      ids,
-      key,
-      (get, id) => readAssignment(get, id, doctor),
-      options,
-    );
+    const pairs = ids.map((patient) => ({ patient, doctor }));
+    const assignments = await this.#connection.state.entries(ASSIGNMENT, pairs, options);
     const keyrings = await this.#connection.state.read(
       ids.flatMap((id) => KEYRING_PLACES.map((place) => stateKeys.keyring(id, doctor, place))),
       options,
@@ -272,8 +258,7 @@ export class Care {
   }
 
   async devices(patient: Uint8Array, options: CallOptions = {}): Promise<Person[]> {
-    const ids = await readCountedList(this.#connection, 'devices-of', patient, options);
-    return await readEntriesById(this.#connection, ids, stateKeys.person, readPerson, options);
+    return await readListedEntries(this.#connection, STATE.person, 'devices-of', patient, options);
   }
 
   /** Fetches the keyring of a patient as it is now; for a doctor who was just assigned, or a device. */

@@ -19,7 +19,7 @@ import {
   type PersonKeys,
   type PublicKeys,
 } from '#crypto';
-import { readPerson, signDeviceConsent, stateKeys, verifyDeviceConsent } from '#consensus/ledger';
+import { signDeviceConsent, STATE, verifyDeviceConsent } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -185,8 +185,7 @@ export async function enrolOwnDevice(
   if (!isConsent || !verifyPublicKeys(backend, publicKeys))
     throw new ClientError('input-invalid', { what: 'keys of the device' });
   const device = personIdOf(publicKeys);
-  const { get } = await state.read([stateKeys.person(device)], options);
-  if (readPerson(get, device) === undefined)
+  if ((await state.entry(STATE.person, device, options)) === undefined)
     await submission.submit('device.enrol', { keys: publicKeys, signature }, options);
   return device;
 }

@@ -2,12 +2,11 @@ import { toHex } from '#crypto';
 import { validatorsHashOf } from '#consensus';
 import {
   CONSORTIUM,
-  readDashboard,
-  readInstitution,
   readProposal,
   readRuleChange,
   readRulesProposal,
   readSchedule,
+  STATE,
   stateKeys,
   validatorsOfEpoch,
   type DeclaredDashboard,
@@ -22,11 +21,11 @@ import {
 } from '#consensus/ledger';
 import { backupsSchema, type NodeBackup } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { readCountedList, readEntriesById } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { assessDeparture, type DepartureImpact } from './departure-impact.ts';
 import { readRoster, type RosterEntry } from './roster.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { readListedEntries } from '../ledger/counted-list.ts';
 
 /** Who belongs to the consortium, proven. */
 export interface ConsortiumView {
@@ -54,7 +53,8 @@ export class Consortium {
     const { get, height } = await state.read([stateKeys.schedule()], options);
     const { last, before } = readSchedule(get);
     const present = last.fromHeight <= height + 1 ? last : before;
-    const members = await this.#institutions(present, options);
+    const ids = present.members.map(({ id }) => id);
+    const members = await state.entries(STATE.institution, ids, options);
     const isComing = last.number > present.number;
     return {
       height,
@@ -76,8 +76,7 @@ export class Consortium {
 
   /** Every proposal, oldest first. */
   async proposals(options: CallOptions = {}): Promise<Proposal[]> {
-    const ids = await readCountedList(this.#connection, 'proposals', CONSORTIUM, options);
-    return await readEntriesById(this.#connection, ids, stateKeys.proposal, readProposal, options);
+    return await readListedEntries(this.#connection, STATE.proposal, 'proposals', CONSORTIUM, options);
   }
 
   /** The newest change of the ledger's rules that was decided, in force or to come. */
@@ -87,8 +86,7 @@ export class Consortium {
 
   /** Every proposal to change the ledger's rules, oldest first. */
   async rulesProposals(options: CallOptions = {}): Promise<RulesProposal[]> {
-    const ids = await readCountedList(this.#connection, 'proposals', CONSORTIUM, options);
-    return await readEntriesById(this.#connection, ids, stateKeys.rulesProposal, readRulesProposal, options);
+    return await readListedEntries(this.#connection, STATE.rulesProposal, 'proposals', CONSORTIUM, options);
   }
 
   /** Proposes that a newer version of the ledger's rules comes into force; voted on like a change of the members. */
@@ -126,8 +124,7 @@ export class Consortium {
     institution: Uint8Array,
     options: CallOptions = {},
   ): Promise<DeclaredDashboard | undefined> {
-    const proven = await this.#connection.state.read([stateKeys.dashboard(institution)], options);
-    return readDashboard(proven.get, institution);
+    return await this.#connection.state.entry(STATE.dashboard, institution, options);
   }
 
   /** Adds the sender's voice; gives the proposal as it stands after it: one about members, or one about rules. */
@@ -144,15 +141,6 @@ export class Consortium {
       proposal: readProposal(get, proposal),
       rulesProposal: readRulesProposal(get, proposal),
     };
-  }
-
-  async #institutions({ members }: Epoch, options: CallOptions): Promise<InstitutionEntry[]> {
-    const { state } = this.#connection;
-    const { get } = await state.read(
-      members.map(({ id }) => stateKeys.institution(id)),
-      options,
-    );
-    return members.flatMap(({ id }) => readInstitution(get, id) ?? []);
   }
 }
 

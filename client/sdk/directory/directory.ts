@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
-import { readPerson, stateKeys, type Person } from '#consensus/ledger';
-import { readEntriesById, type NewestItems, type NewestOptions } from '../ledger/counted-list.ts';
+import { STATE, type Person } from '#consensus/ledger';
+import type { NewestItems, NewestOptions } from '../ledger/counted-list.ts';
 import {
   ClientError,
   decodeNonEmptyBlock,
@@ -59,7 +59,7 @@ export class Directory {
       if (!acts.has(name)) acts.set(name, act);
     }
     const ids = [...acts.values()].map(eventSubject);
-    const people = await readEntriesById(this.#connection, ids, stateKeys.person, readPerson, options);
+    const people = await this.#connection.state.entries(STATE.person, ids, options);
     const listed = people.flatMap((person) => {
       const act = acts.get(toHex(person.id));
       return act === undefined ? [] : [{ person, act }];

@@ -2,8 +2,7 @@ import { toHex } from '#crypto';
 import {
   emergencyPhase,
   readEmergency,
-  readPerson,
-  readSharing,
+  STATE,
   stateKeys,
   type Emergency,
   type EmergencyPhase,
@@ -121,8 +120,7 @@ export class Emergencies {
   ): Promise<Submitted & { emergency: Uint8Array; salt: Uint8Array }> {
     const { backend, state, submission } = this.#connection;
     const { patient, reason, lifetimeMs } = init;
-    const proven = await state.read([stateKeys.person(patient)], options);
-    const recipient = readPerson(proven.get, patient);
+    const recipient = await state.entry(STATE.person, patient, options);
     if (!recipient) throw new ClientError('not-found', { what: 'person' });
     const salt = backend.random(32);
     const sealed = { text: init.text, salt, patient: recipient, readers: init.readers ?? [] };
@@ -172,10 +170,8 @@ export class Emergencies {
     id: Uint8Array,
     options: CallOptions = {},
   ): Promise<(Emergency & { phase: EmergencyPhase }) | undefined> {
-    const proven = await this.#connection.state.read([stateKeys.emergency(id)], options);
-    const emergency = readEmergency(proven.get, id);
-    const timeMs = proven.header?.time ?? this.#connection.genesis.timeMs;
-    return emergency && { ...emergency, phase: emergencyPhase(emergency, timeMs) };
+    const [found] = await this.findAll([id], options);
+    return found;
   }
 
   /** As `find`, for many at once: those that exist, in the order of the ids. */
@@ -194,8 +190,7 @@ export class Emergencies {
 
   /** The newest deposit of a patient, taken back or not. */
   async deposit(patient: Uint8Array, options: CallOptions = {}): Promise<EmergencySharing | undefined> {
-    const proven = await this.#connection.state.read([stateKeys.sharing(patient)], options);
-    return readSharing(proven.get, patient);
+    return await this.#connection.state.entry(STATE.sharing, patient, options);
   }
 
   /** Ids of the emergencies of a patient, oldest first. */

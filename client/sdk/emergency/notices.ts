@@ -2,8 +2,8 @@ import { equalBytes, toHex } from '#crypto';
 import {
   CONSORTIUM,
   emergencyPhase,
-  readEmergency,
   readPerson,
+  STATE,
   stateKeys,
   type Emergency,
   type EmergencyPhase,
@@ -13,7 +13,6 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import {
   readCountedList,
-  readEntriesById,
   readNewest,
   type NewestItems,
   type NewestOptions,
@@ -51,7 +50,7 @@ export async function emergencyNotices(
   if (!reader) throw new ClientError('not-found', { what: 'person', id: toHex(keys.id) });
   const lists = await listsFor(connection, reader, options);
   const { entries: ids, older } = await readNewest(connection, lists, options);
-  const all = await readEntriesById(connection, ids, stateKeys.emergency, readEmergency, options);
+  const all = await connection.state.entries(STATE.emergency, ids, options);
   const wards = new Set(
     lists.flatMap(({ list, owner }) => (list === 'emergencies-of' ? [toHex(owner)] : [])),
   );

@@ -7,13 +7,7 @@ import {
   type OpeningKey,
   type RecordHeader,
 } from '#crypto';
-import {
-  ACCESS_ITEMS_MAX,
-  readSharing,
-  stateKeys,
-  type Emergency,
-  type EmergencySharing,
-} from '#consensus/ledger';
+import { ACCESS_ITEMS_MAX, STATE, type Emergency, type EmergencySharing } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
@@ -23,12 +17,7 @@ import {
   fetchEmergencyProof,
   type EmergencyProof,
 } from '../evidence/emergency-receipt.ts';
-import {
-  fetchVerifiedHeaders,
-  openContent,
-  unlessErased,
-  type OpenedRecord,
-} from '../records/open-record.ts';
+import { fetchVerifiedHeaders, openUnlessErased, type OpenedRecord } from '../records/open-record.ts';
 import type { HolderInstitution } from '../threshold/verify-conversion.ts';
 import {
   collectVerifiedReleases,
@@ -121,23 +110,13 @@ async function loadReleaseBasis(
   options: CallOptions,
 ): Promise<ReleaseBasis> {
   for (;;) {
-    const { ground, sharesHeight } = await readReleaseBasis(connection, emergency, options);
-    if (ground.sharing.sharesHeight === sharesHeight) return ground;
+    const sharing = await connection.state.entry(STATE.sharing, emergency.patient, options);
+    if (emergency.countersignedHeight === null || sharing === undefined)
+      throw new ClientError('no-access', { what: 'not countersigned' });
+    const { holders, joined } = await readHolders(connection, sharing, options);
+    const { proof, sharesHeight } = await fetchEmergencyProof(connection, emergency, joined, options);
+    if (sharing.sharesHeight === sharesHeight) return { sharing, holders, proof };
   }
-}
-
-async function readReleaseBasis(
-  connection: Connection,
-  emergency: Emergency,
-  options: CallOptions,
-): Promise<{ ground: ReleaseBasis; sharesHeight: number }> {
-  const proven = await connection.state.read([stateKeys.sharing(emergency.patient)], options);
-  const sharing = readSharing(proven.get, emergency.patient);
-  if (emergency.countersignedHeight === null || sharing === undefined)
-    throw new ClientError('no-access', { what: 'not countersigned' });
-  const { holders, joined } = await readHolders(connection, sharing, options);
-  const { proof, sharesHeight } = await fetchEmergencyProof(connection, emergency, joined, options);
-  return { ground: { sharing, holders, proof }, sharesHeight };
 }
 
 interface EmergencyContext {
@@ -172,10 +151,7 @@ async function openBatch(
     const key: OpeningKey | undefined = Y && { kind: 'converted', compartment, Y };
     if (!key || !canOpen(backend, header, key))
       throw new ClientError('record-invalid', { what: 'does not open' });
-    const content = await unlessErased(connection, hit, options, () =>
-      openContent(connection, header, key, options),
-    );
-    return content && { ...content, hit };
+    return await openUnlessErased(connection, { hit, header }, key, options);
   });
   return { records: records.filter((one) => one !== undefined), receipt, releases };
 }

@@ -17,6 +17,7 @@ import {
   readGuardians,
   readPerson,
   readSignKeysAt,
+  STATE,
   stateKeys,
   type Emergency,
   type Person,
@@ -103,11 +104,8 @@ async function readersOf(
     ...readCovers(proven.get, patient.id).map(({ doctor }) => doctor),
   ];
   const distinct = uniqueIds(ids).slice(0, READERS_MAX);
-  const people = await state.read(distinct.map(stateKeys.person), options);
-  return distinct.flatMap((id) => {
-    const person = readPerson(people.get, id);
-    return person !== undefined && (person.status === 'active' || equalBytes(id, patient.id)) ? [person] : [];
-  });
+  const people = await state.entries(STATE.person, distinct, options);
+  return people.filter(({ id, status }) => status === 'active' || equalBytes(id, patient.id));
 }
 
 /**

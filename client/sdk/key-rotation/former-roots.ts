@@ -45,13 +45,8 @@ export async function withFormerKeys(
   if (keys.former !== undefined || equalBytes(keys.id, personIdOf(keys.publicKeys))) return keys;
   const api = new NodeHttpClient(node.baseUrl, node.fetch);
   const secrets = secretsOfFormerRoots(keys.root);
-  const { box } = await api.post(
-    '/unlock',
-    { lookup: toHex(secrets.lookup) },
-    unlockedSchema,
-    options,
-    'no-session',
-  );
+  const json = { lookup: toHex(secrets.lookup) };
+  const { box } = await api.post('/unlock', json, unlockedSchema, options, 'no-session');
   try {
     const roots = openAccountBox(secrets, fromBase64Url(box));
     const former = Array.from({ length: roots.length / ROOT_BYTES }, (_, i) => {

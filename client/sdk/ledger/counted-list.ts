@@ -1,5 +1,6 @@
-import { listCountKey, listItemKey, readCount, readItem, type Get, type ListName } from '#consensus/ledger';
+import { listCountKey, listItemKey, readCount, readItem, type ListName } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
+import type { EntryKind } from './proven-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { uniqueIds } from '../collections.ts';
 
@@ -43,20 +44,19 @@ export async function readCountedList(
   return positions.flatMap((i) => readItem(proven.get, list, owner, i) ?? []);
 }
 
-/** Entries behind ids, those that exist, in the order of the ids. */
-export async function readEntriesById<T, I = Uint8Array>(
+/** The entries whose ids a counted list holds, in its order. */
+export async function readListedEntries<T>(
   connection: Connection,
-  ids: readonly I[],
-  key: (id: I) => Uint8Array,
-  reader: (get: Get, id: I) => T | undefined,
+  kind: EntryKind<Uint8Array, T>,
+  list: OwnedList['list'],
+  owner: Uint8Array,
   options: CallOptions,
 ): Promise<T[]> {
-  if (ids.length === 0) return [];
-  const proven = await connection.state.read(ids.map(key), options);
-  return ids.flatMap((id) => {
-    const entry = reader(proven.get, id);
-    return entry === undefined ? [] : [entry];
-  });
+  return await connection.state.entries(
+    kind,
+    await readCountedList(connection, list, owner, options),
+    options,
+  );
 }
 
 /** The newest items of each of some lists, at most `limit` of one: as quick in a long list as in a short one. */

@@ -43,6 +43,12 @@ export interface ProvenValues {
   readonly get: Get;
 }
 
+/** Where entries of one kind lie in the state, and how they are decoded. */
+export interface EntryKind<Id, T> {
+  readonly key: (id: Id) => Uint8Array;
+  readonly read: (get: Get, id: Id) => T | undefined;
+}
+
 interface ProvenStateParts {
   readonly api: NodeHttpClient;
   readonly backend: Backend;
@@ -223,9 +229,8 @@ export class ProvenState {
   /** What the node gives for these keys, unverified. */
   async #stateOf(keys: readonly Uint8Array[], options: CallOptions): Promise<StateEvidence> {
     const asked = keys.map(toHex).toSorted();
-    return decodeStateEvidence(
-      await this.#parts.api.post('/state', { keys: asked }, provenStateSchema, options),
-    );
+    const answer = await this.#parts.api.post('/state', { keys: asked }, provenStateSchema, options);
+    return decodeStateEvidence(answer);
   }
 
   /** At most STATE_KEYS_MAX keys under one head, with the bytes that prove it to others. */
@@ -262,6 +267,22 @@ export class ProvenState {
     const { values: all, ...head } = await this.#reads.read(names, options);
     const values = new Map(names.map((name) => [name, all.get(name)]));
     return { ...head, values, get: getter(values) };
+  }
+
+  /** One entry of the state, such as `STATE.person`; undefined when it is proven absent. */
+  async entry<Id, T>(kind: EntryKind<Id, T>, id: Id, options: CallOptions): Promise<T | undefined> {
+    const { get } = await this.read([kind.key(id)], options);
+    return kind.read(get, id);
+  }
+
+  /** The entries that exist, in the order of the ids. */
+  async entries<Id, T>(kind: EntryKind<Id, T>, ids: readonly Id[], options: CallOptions): Promise<T[]> {
+    if (ids.length === 0) return [];
+    const { get } = await this.read(
+      ids.map((id) => kind.key(id)),
+      options,
+    );
+    return ids.map((id) => kind.read(get, id)).filter((entry) => entry !== undefined);
   }
 
   /** See `CallOptions.known`. */

@@ -3,8 +3,8 @@ import { encodeResource, objectsOf, parseResource, type Authored, type Resource 
 import type { Profile } from './profile.ts';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { openPatientResources, parsePatientResource } from './patient-lookup.ts';
-import { resourceRecord } from '../records/resource-record.ts';
+import { openPatientResources } from './patient-lookup.ts';
+import { resourceRecord, tryParseResource } from '../records/resource-record.ts';
 
 const GENDERS = ['female', 'male', 'other', 'unknown'] as const;
 /** What the office gave the patient as her number: it means something there and nowhere else. */
@@ -49,11 +49,10 @@ export async function writeOwnerOnce(
   const { hit, nonce } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   if (hit !== undefined) return;
   // One from before it had a name gets it with a new version.
-  const before = (await openPatientResources(client, { patient }, options)).find(
-    (record) =>
-      record.hit.amendedBy === null &&
-      parsePatientResource(record.resource).some((one) => isOwner(one, patient)),
-  );
+  const before = (await openPatientResources(client, { patient }, options)).find((record) => {
+    const stored = record.hit.amendedBy === null ? tryParseResource(record) : undefined;
+    return stored !== undefined && isOwner(stored, patient);
+  });
   const resource = before?.resource ?? (await ownerFromApplication(client, patient, options));
   if (resource === undefined) return;
   const derived = resourceRecord(parseResource(resource), { bytes: resource, author: toHex(client.keys.id) });

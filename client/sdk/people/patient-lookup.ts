@@ -1,8 +1,9 @@
-import { parseResource, type Resource } from '#client/clinical';
+import type { Resource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
+import { tryParseResource } from '../records/resource-record.ts';
 
 /** Hospitals that wrote down who she is; of more the newest. */
 const PATIENTS_MAX = 16;
@@ -37,7 +38,9 @@ export async function knownPatients(
   const known = await accountPatient(client, patient, options);
   if (known !== undefined) return [known];
   const records = await openPatientResources(client, { patient, limit: PATIENTS_MAX }, options);
-  return records.flatMap(({ resource }) => parsePatientResource(resource));
+  return records
+    .flatMap((record) => tryParseResource(record) ?? [])
+    .filter(({ resourceType }) => resourceType === 'Patient');
 }
 
 /** The Patients in her record, opened; none for who may not read them. @throws ClientError */
@@ -55,15 +58,5 @@ export async function openPatientResources(
   } catch (error) {
     if (error instanceof ClientError && error.code === 'no-access') return [];
     throw error;
-  }
-}
-
-export function parsePatientResource(bytes: Uint8Array): Resource[] {
-  try {
-    const resource = parseResource(bytes);
-    return resource.resourceType === 'Patient' ? [resource] : [];
-  } catch {
-    // Of whatever writer: what cannot be read says nothing of her.
-    return [];
   }
 }

@@ -3,6 +3,7 @@ import {
   approvalsNeeded,
   readMove,
   readPerson,
+  STATE,
   stateKeys,
   type Move,
   type Person,
@@ -12,7 +13,7 @@ import { ClientError, type PersonEvent } from '#node/api';
 import type { Connection } from '../connection.ts';
 import {
   readCountedList,
-  readEntriesById,
+  readListedEntries,
   type NewestItems,
   type NewestOptions,
 } from '../ledger/counted-list.ts';
@@ -91,8 +92,7 @@ export class People {
 
   /** Returns the entry of a person or a device, or undefined if the ledger proves that there is none. */
   async find(id: Uint8Array, options: CallOptions = {}): Promise<Person | undefined> {
-    const proven = await this.#connection.state.read([stateKeys.person(id)], options);
-    return readPerson(proven.get, id);
+    return await this.#connection.state.entry(STATE.person, id, options);
   }
 
   /**
@@ -102,8 +102,7 @@ export class People {
    * for (const person of await admin.people.waiting(admin.nodeId)) show(await admin.profiles.of(person));
    */
   async waiting(home: Uint8Array, options: CallOptions = {}): Promise<Person[]> {
-    const ids = await readCountedList(this.#connection, 'pending-at', home, options);
-    return await readEntriesById(this.#connection, ids, stateKeys.person, readPerson, options);
+    return await readListedEntries(this.#connection, STATE.person, 'pending-at', home, options);
   }
 
   /**
@@ -127,8 +126,7 @@ export class People {
 
   /** A patient's open wish to belong to another institution; undefined when there is none (proven). */
   async moveOf(person: Uint8Array, options: CallOptions = {}): Promise<Move | undefined> {
-    const proven = await this.#connection.state.read([stateKeys.move(person)], options);
-    return readMove(proven.get, person);
+    return await this.#connection.state.entry(STATE.move, person, options);
   }
 
   /** Patients who ask an institution to be their home, with the profile that is meant for it. */

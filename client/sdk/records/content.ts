@@ -9,6 +9,7 @@ import {
   expectText,
 } from '#crypto';
 import { ClientError } from '#node/api';
+import { encodeCborHead } from '../audit/cbor-stream.ts';
 
 /** What a record's body holds once it is open. */
 export interface RecordContent {
@@ -54,11 +55,6 @@ export function encodeContentPieces({ mediaType, resource, keywords }: RecordCon
   return pieces;
 }
 
-/** The same in one piece. */
-export function encodeContent(content: RecordContent): Uint8Array {
-  return concatBytes(...encodeContentPieces(content));
-}
-
 /** @throws ClientError `record-invalid`: the record opened, but its writer put something else in it. */
 export function decodeContent(bytes: Uint8Array): RecordContent {
   try {
@@ -86,18 +82,6 @@ export function decodeContent(bytes: Uint8Array): RecordContent {
   } catch (cause) {
     throw new ClientError('record-invalid', { what: 'content' }, { cause });
   }
-}
-
-/** The shortest head of CBOR (RFC 8949, 3) for a major type and a length below 2^32. */
-function encodeCborHead(major: number, length: number): Uint8Array {
-  const top = major << 5;
-  if (length < 24) return Uint8Array.of(top | length);
-  if (length < 0x100) return Uint8Array.of(top | 24, length);
-  const view = new DataView(new ArrayBuffer(length < 0x1_0000 ? 3 : 5));
-  view.setUint8(0, top | (length < 0x1_0000 ? 25 : 26));
-  if (length < 0x1_0000) view.setUint16(1, length);
-  else view.setUint32(1, length);
-  return new Uint8Array(view.buffer);
 }
 
 /** Where the resource begins, its head before it, and ends. @throws CryptoError `encoding` */

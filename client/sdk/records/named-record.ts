@@ -1,5 +1,5 @@
 import { decodeRecordHeader, recordIdOf, slotFor, utf8 } from '#crypto';
-import { readPerson, readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
+import { readPerson, readRecord, STATE, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { PERIOD_ALL } from '#client/clinical';
 import type { Connection } from '../connection.ts';
 import { contentNonceOf } from './content-nonce.ts';
@@ -68,7 +68,7 @@ async function newestOf(
   let record = first;
   for (let i = 0; i < VERSIONS_MAX && record?.amendedBy; i += 1) {
     const id = record.amendedBy;
-    record = readRecord((await state.read([stateKeys.record(id)], options)).get, id);
+    record = await state.entry(STATE.record, id, options);
   }
   return record?.amendedBy === null && record.erasedHeight === null ? record : undefined;
 }

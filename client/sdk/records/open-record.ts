@@ -76,11 +76,23 @@ export async function fetchVerifiedHeaders(
   return found;
 }
 
+/** Opens a record by its verified header; undefined when it was erased meanwhile. @throws ClientError */
+export async function openUnlessErased(
+  connection: Connection,
+  { hit, header }: Pick<AnchoredHeader, 'hit' | 'header'>,
+  key: OpeningKey | OpenedSlot,
+  options: CallOptions,
+): Promise<OpenedRecord | undefined> {
+  const open = (): Promise<RecordContent> => openContent(connection, header, key, options);
+  const content = await unlessErased(connection, hit, options, open);
+  return content && { ...content, hit };
+}
+
 /**
  * Undefined when the blocks are gone that `open` needs because the record was erased since the ledger was read.
  * @throws what `open` throws
  */
-export async function unlessErased<T>(
+async function unlessErased<T>(
   connection: Connection,
   hit: Hit,
   options: CallOptions,

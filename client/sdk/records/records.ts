@@ -18,8 +18,7 @@ import { AccessReports, buildAccessReports, type ReportedRecord } from '../audit
 import { findNamedRecord, type NamedRecord, type RecordName } from './named-record.ts';
 import {
   fetchVerifiedHeaders,
-  openContent,
-  unlessErased,
+  openUnlessErased,
   type AnchoredHeader,
   type OpenedRecord,
 } from './open-record.ts';
@@ -325,10 +324,7 @@ export class Records {
       throwIfAborted(options);
       const key = opened ?? keys.get(hit);
       if (!key) throw new ClientError('no-access', { what: 'no seed' });
-      const content = await unlessErased(this.#connection, hit, options, () =>
-        openContent(this.#connection, header, key, options),
-      );
-      return content && { ...content, hit };
+      return await openUnlessErased(this.#connection, { hit, header }, key, options);
     };
     return { anchored, open };
   }

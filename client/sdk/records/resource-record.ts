@@ -1,5 +1,12 @@
 import { utf8 } from '#crypto';
-import { categoryOf, clinicalMonthOf, KEYWORDS_MAX, keywordsOf } from '#client/clinical';
+import {
+  categoryOf,
+  clinicalMonthOf,
+  KEYWORDS_MAX,
+  keywordsOf,
+  parseResource,
+  type Resource,
+} from '#client/clinical';
 import type { UploadRecord } from './seal-and-upload.ts';
 
 /** Details of a record that its resource does not supply. */
@@ -34,4 +41,13 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
   const keywords = [...new Set([...derived, ...(init.keywords ?? [])])].slice(0, keywordsMax);
   const bytes = init.bytes ?? utf8(JSON.stringify(resource));
   return { resource: bytes, category, month, keywords, ...(labels && { labels }) };
+}
+
+/** Undefined for what is not a FHIR resource: one writer's malformed record must not keep the others from being read. */
+export function tryParseResource({ resource }: { readonly resource: Uint8Array }): Resource | undefined {
+  try {
+    return parseResource(resource);
+  } catch {
+    return undefined;
+  }
 }

@@ -16,8 +16,7 @@ import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { Hit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { OpenedRecord } from './open-record.ts';
-import { resourceRecord } from './resource-record.ts';
+import { resourceRecord, tryParseResource } from './resource-record.ts';
 import { isLabel, type UploadedRecord } from './seal-and-upload.ts';
 
 /** A FHIR R4 resource to write. The second form accepts the interfaces of FHIR type libraries. */
@@ -110,7 +109,10 @@ export async function searchResources(
       ? await client.records.openAll(hits, options)
       : (await client.sharing.openShared({ grant, hits }, options)).records;
   const fhir = opened.filter(({ mediaType }) => mediaType === 'application/fhir+json');
-  const parsed = fhir.flatMap(tryParse);
+  const parsed = fhir.flatMap((record) => {
+    const resource = tryParseResource(record);
+    return resource === undefined ? [] : [{ hit: record.hit, resource }];
+  });
   const matches = parsed.filter(({ resource }) => isInRangesOf(text, resource));
   return {
     resources: matches.map(({ resource }) => resource),
@@ -180,12 +182,3 @@ async function resolvePatient(
 }
 
 const isId = (value: unknown): boolean => value instanceof Uint8Array && value.length === 32;
-
-function tryParse({ hit, resource }: OpenedRecord): { hit: Hit; resource: Resource }[] {
-  try {
-    return [{ hit, resource: parseResource(resource) }];
-  } catch {
-    // One writer's malformed record must not block every search.
-    return [];
-  }
-}

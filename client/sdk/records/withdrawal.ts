@@ -3,7 +3,6 @@ import {
   CATEGORIES,
   enteredInErrorCopy,
   isRetractedBy,
-  parseResource,
   retractionIn,
   type ImportItem,
   type Resource,
@@ -12,7 +11,7 @@ import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { OpenedRecord } from './open-record.ts';
 import type { UploadedRecord, UploadRecord } from './seal-and-upload.ts';
-import { resourceRecord } from './resource-record.ts';
+import { resourceRecord, tryParseResource } from './resource-record.ts';
 
 /**
  * Takes back what earlier imports stored of these items: what their source deleted or marked as entered in error. Each
@@ -90,13 +89,4 @@ export function buildNextVersion(
     ...resourceRecord(resource, { category, month, author }),
     amends: { recordId: hit.recordId, header: hit.header },
   };
-}
-
-function tryParseResource({ resource }: OpenedRecord): Resource | undefined {
-  try {
-    return parseResource(resource);
-  } catch {
-    // Of whatever writer: what cannot be read is no version of anything.
-    return undefined;
-  }
 }

@@ -14,6 +14,7 @@ import {
   type SearchSeed,
 } from './tag-match.ts';
 import type { TagTable } from '#node/api';
+import { compartmentText, generationText } from './search-compartments.ts';
 
 const FIRST_YEAR = 1900;
 /** Appointments and plans lie ahead. */
@@ -24,7 +25,7 @@ class PeriodKeys {
   readonly #made = new Map<string, SearchLanes>();
 
   of(seeds: readonly SearchSeed[], periods: readonly string[]): SearchLanes {
-    const name = [...seeds.map(({ category, generation }) => `${category}.${generation}`), ...periods].join();
+    const name = [...seeds.map(generationText), ...periods].join();
     const known = this.#made.get(name);
     if (known) return known;
     const keys = new Int32Array(seeds.length * periods.length * LANE_KEY_WORDS);
@@ -226,7 +227,7 @@ export class WrittenCompartments {
     const { names, keys: indexKeys } = this.#periods.of(seeds, periods);
     const keys = laneIndexKeysOf(indexKeys, writer);
     const rows = lookUpTagRows(keywordKeysOf(keys, LISTING_KEYWORD), tags);
-    const isKnown = new Set(written.names.map(nameOf));
+    const isKnown = new Set(written.names.map(compartmentText));
     const fresh = [...rows.keys()].filter((lane) => {
       const seed = seeds[Math.floor(lane / periods.length)];
       for (const sequence of rows.get(lane) ?? []) {
@@ -235,7 +236,7 @@ export class WrittenCompartments {
         if (seed && seed.serial === records[sequence]?.kitSerial) this.#noteSteady(seed);
       }
       const name = names[lane];
-      return name !== undefined && !isKnown.has(nameOf(name));
+      return name !== undefined && !isKnown.has(compartmentText(name));
     });
     if (fresh.length === 0) return;
     written.names.push(...fresh.flatMap((lane) => names[lane] ?? []));
@@ -253,7 +254,7 @@ export class WrittenCompartments {
 }
 
 /** The categories of records; others are labels. */
-const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
+export const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
 
 /** The months in which records were anchored, those beside them, and what has none. */
 function monthsAround(records: readonly { readonly timeMs: number }[]): string[] {
@@ -263,9 +264,6 @@ function monthsAround(records: readonly { readonly timeMs: number }[]): string[]
   });
   return ['all', ...new Set(months.toSorted())];
 }
-
-const nameOf = ({ category, generation, period }: CompartmentName): string =>
-  `${category}/${generation}/${period}`;
 
 /** First what has no month and the years in which the records were anchored, then back from there, and ahead last. */
 export function yearsToTry(records: readonly { readonly timeMs: number }[]): Set<number> {

@@ -1,5 +1,5 @@
 /** Searches on the device, by comparing tags with the patient's record log. */
-import { concatBytes, toHex, type CompartmentName } from '#crypto';
+import { concatBytes, toHex } from '#crypto';
 import { laneIndexKeysOf, wordsOf } from '#crypto/words';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -17,7 +17,8 @@ import {
   type SearchSeed,
 } from './tag-match.ts';
 import { WrittenCompartments } from './local-compartments.ts';
-import { searchRemotely } from './remote-search.ts';
+import { searchRemotely, toSearchHit } from './remote-search.ts';
+import { compartmentText, generationText } from './search-compartments.ts';
 
 /** What a first look waits for, of each writer: after an import all of a long life is new. */
 const NEWEST_MS = 62 * 24 * 3_600_000;
@@ -124,7 +125,7 @@ async function searchRecentLog(
   const { patient, seeds, sinceMs = 0, terms, isFirstLook = false } = task;
   if (seeds === undefined && isFirstLook) return await searchPartialLog(search, options);
   if (sinceMs <= 0 || seeds === undefined) return undefined;
-  const [lanesOf, wanted] = [lanesFor(search), new Set(seeds.map(nameOf))];
+  const [lanesOf, wanted] = [lanesFor(search), new Set(seeds.map(generationText))];
   const look = (log: PatientLog): LocalResult | undefined => {
     const hits: Hit[] = [];
     let isWhole = true;
@@ -136,7 +137,7 @@ async function searchRecentLog(
           : written.recent(lane, lane.since(sinceMs), terms);
       isWhole &&= recent.isWhole;
       if (!isWhole && !isFirstLook) return undefined;
-      const matches = recent.matches.filter(({ compartment }) => wanted.has(nameOf(compartment)));
+      const matches = recent.matches.filter(({ compartment }) => wanted.has(generationText(compartment)));
       hits.push(...matches.map((match) => hitOf(log, lane, match)));
     }
     return toLocalResult(search, log, hits, isWhole);
@@ -174,19 +175,16 @@ async function searchPartialLog(search: SearchContext, options: CallOptions): Pr
 function sortHits(hits: readonly Hit[], compartments: SearchTask['compartments']): Hit[] {
   if (compartments === undefined)
     return hits.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence);
-  const ranks = new Map(compartments.map(({ name }, i) => [compartmentKey(name), i]));
-  const rankOf = ({ compartment }: Hit): number => ranks.get(compartmentKey(compartment)) ?? 0;
+  const ranks = new Map(compartments.map(({ name }, i) => [compartmentText(name), i]));
+  const rankOf = ({ compartment }: Hit): number => ranks.get(compartmentText(compartment)) ?? 0;
   return hits.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
-
-const compartmentKey = ({ category, generation, period }: CompartmentName): string =>
-  `${category}/${generation}/${period}`;
 
 /** Of a whole life: in the order of the seeds, as questions would find them. */
 function inOrderOf(seeds: readonly SearchSeed[] | undefined, hits: readonly Hit[]): readonly Hit[] {
   if (seeds === undefined) return hits;
-  const ranks = new Map(seeds.map((seed, i) => [nameOf(seed), i]));
-  const rankOf = ({ compartment }: Hit): number => ranks.get(nameOf(compartment)) ?? 0;
+  const ranks = new Map(seeds.map((seed, i) => [generationText(seed), i]));
+  const rankOf = ({ compartment }: Hit): number => ranks.get(generationText(compartment)) ?? 0;
   return hits.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
@@ -210,10 +208,10 @@ function lanesFor({
     const indexKeys = wordsOf(concatBytes(...compartments.map(({ ix }) => ix)));
     return ({ writer }) => ({ names, keys: laneIndexKeysOf(indexKeys, writer) });
   }
-  const wanted = new Set(seeds.map(nameOf));
+  const wanted = new Set(seeds.map(generationText));
   return (lane) => {
     const { names, keys } = written.of(lane);
-    const indexes = names.flatMap((name, i) => (wanted.has(nameOf(name)) ? [i] : []));
+    const indexes = names.flatMap((name, i) => (wanted.has(generationText(name)) ? [i] : []));
     return { names: indexes.flatMap((i) => names[i] ?? []), keys: selectLaneKeys(keys, indexes) };
   };
 }
@@ -225,29 +223,15 @@ function writtenFor(
 ): WrittenCompartments {
   const cache = compartmentCaches.get(connection) ?? new Map<string, WrittenCompartments>();
   compartmentCaches.set(connection, cache);
-  const name = `${toHex(patient)}/${held.map((seed) => `${nameOf(seed)}.${seed.serial}`).join('/')}`;
+  const name = `${toHex(patient)}/${held.map((seed) => `${generationText(seed)}.${seed.serial}`).join('/')}`;
   const written = cache.get(name) ?? new WrittenCompartments(held);
   cache.set(name, written);
   return written;
 }
 
-const nameOf = ({ category, generation }: Pick<SearchSeed, 'category' | 'generation'>): string =>
-  `${category}.${generation}`;
-
 function hitOf({ patient, amendedBy }: PatientLog, { writer, records }: LaneLog, match: LaneMatch): Hit {
   const record = records[match.sequence];
   if (record === undefined) throw new ClientError('proof-invalid', { what: 'a tag without its record' });
-  const { id: recordId, header, sequence, previous, height, timeMs } = record;
-  return {
-    recordId,
-    patient,
-    header,
-    writer,
-    sequence,
-    previous,
-    amendedBy: amendedBy.get(toHex(recordId)) ?? null,
-    height,
-    timeMs,
-    compartment: match.compartment,
-  };
+  const newer = amendedBy.get(toHex(record.id)) ?? null;
+  return toSearchHit({ ...record, patient, writer, amendedBy: newer }, match.compartment);
 }

@@ -18,15 +18,14 @@ import {
   wordsOf,
 } from '#crypto/words';
 import { readIndex, readNextSequence, readStanding, stateKeys } from '#consensus/ledger';
-import { CATEGORIES } from '#client/clinical';
 import { ClientError, TAG_QUERY_SIZES, tagsFoundSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { newLengthProbe, nextProbePositions, recordProbeResults, type LengthProbe } from './length-probe.ts';
 import type { SearchCompartment } from './search.ts';
-import { searchCompartmentsFor } from './search-compartments.ts';
+import { generationText, searchCompartmentsFor } from './search-compartments.ts';
 import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
-import { periodsOf, yearsToTry } from './local-compartments.ts';
+import { periodsOf, RECORD_CATEGORIES, yearsToTry } from './local-compartments.ts';
 
 /** Of a node, for one patient: who has very many generations of keys learns of the newest years alone. */
 const TAGS_ASKED_MAX = 64 * TAG_QUERY_SIZES[3];
@@ -79,10 +78,7 @@ export async function queryWrittenLanes(
   const standing = writers.map((writer) => readStanding(get, patient, writer));
   const mine = laneCaches.get(connection) ?? (new Map() as CachedLanes);
   laneCaches.set(connection, mine);
-  const name = [
-    toHex(patient),
-    ...seeds.map(({ category, generation }) => `${category}.${generation}`),
-  ].join();
+  const name = [toHex(patient), ...seeds.map(generationText)].join();
   const before = mine.get(name);
   if (before?.lengths === lengths.join()) return before.result;
   const result = await discoverLanes(connection, wanted, standing, options);
@@ -122,8 +118,6 @@ async function discoverLanes(
   await proveLaneLengths(connection, patient, found, options);
   return { lanes: found, isWhole: [...left.values()].every((count) => count <= 0) };
 }
-
-const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
 
 /** Lanes of these writers in which there is anything. */
 async function nonEmptyLanes(

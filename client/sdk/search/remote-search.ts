@@ -17,7 +17,7 @@ import { AnchorTagCache } from './anchor-tags.ts';
 import { queryWrittenLanes, type WrittenLane, type WrittenLanesResult } from './remote-compartments.ts';
 import { isLogUnavailable, listWriters, lookStateKeys } from './record-log.ts';
 import type { Hit, SearchCompartment, SearchResult, SearchTask } from './search.ts';
-import { searchCompartmentsFor } from './search-compartments.ts';
+import { compartmentText, searchCompartmentsFor } from './search-compartments.ts';
 import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
 
 const PAGE_FIRST = 4;
@@ -258,7 +258,7 @@ function padQueryKeys(keys: readonly Uint8Array[], { random }: Backend): Uint8Ar
 function intersect(lanes: readonly Lane[], keywordCount: number): { recordId: Uint8Array; lane: Lane }[] {
   const counts = new Map<string, { recordId: Uint8Array; lane: Lane; keywords: Set<number> }>();
   for (const lane of lanes) {
-    const place = `${lane.compartment.name.category}/${lane.compartment.name.generation}/${lane.compartment.name.period}`;
+    const place = compartmentText(lane.compartment.name);
     for (const recordId of lane.found) {
       const name = `${place}/${toHex(lane.writer)}/${toHex(recordId)}`;
       const entry = counts.get(name) ?? { recordId, lane, keywords: new Set<number>() };
@@ -297,19 +297,9 @@ async function hitsOf(
 
 /** What the ledger says of a record, with the compartment in which whoever asks has found it. */
 export function toSearchHit(
-  { id, patient, header, writer, sequence, previous, amendedBy, height, timeMs }: RecordEntry,
+  record: Pick<RecordEntry, 'id'> & Omit<Hit, 'recordId' | 'compartment'>,
   compartment: CompartmentName,
 ): Hit {
-  return {
-    recordId: id,
-    patient,
-    header,
-    writer,
-    sequence,
-    previous,
-    amendedBy,
-    height,
-    timeMs,
-    compartment,
-  };
+  const { id: recordId, patient, header, writer, sequence, previous, amendedBy, height, timeMs } = record;
+  return { recordId, patient, header, writer, sequence, previous, amendedBy, height, timeMs, compartment };
 }

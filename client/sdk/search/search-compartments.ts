@@ -1,3 +1,4 @@
+import type { CompartmentName } from '#crypto';
 import { bytesOfWords, indexKeysOf, LANE_KEY_WORDS } from '#crypto/words';
 import { ClientError } from '#node/api';
 import type { KeyringContents } from '../keyring/contents.ts';
@@ -37,3 +38,9 @@ export function searchCompartmentsFor(
     }));
   });
 }
+
+export const compartmentText = ({ category, generation, period }: CompartmentName): string =>
+  `${category}/${generation}/${period}`;
+
+export const generationText = ({ category, generation }: Omit<CompartmentName, 'period'>): string =>
+  `${category}.${generation}`;

@@ -110,7 +110,8 @@ export async function search(
   init: SearchInit,
   options: CallOptions = {},
 ): Promise<SearchResult> {
-  const found = await searchFor(connection, parseSearchTask(init), options);
+  const task = { ...init, terms: parseTerms(init), limit: init.limit ?? Number.POSITIVE_INFINITY };
+  const found = await searchFor(connection, task, options);
   const { erased } = connection;
   return { ...found, hits: found.hits.filter(({ recordId }) => !erased.has(toHex(recordId))) };
 }
@@ -140,11 +141,6 @@ function parseTerms({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
   if (!isListing || !anyOf.every((one) => KEYWORD.test(one))) return parseTypedTerms(texts, anyOf);
   const listed = [...new Set(texts.map(normaliseKeyword))].map((keyword) => [keyword]);
   return anyOf.length === 0 ? listed : [...listed, [...new Set(anyOf.map(normaliseKeyword))]];
-}
-
-/** @throws ClientError `input-invalid` */
-function parseSearchTask(init: SearchInit): SearchTask {
-  return { ...init, terms: parseTerms(init), limit: init.limit ?? Number.POSITIVE_INFINITY };
 }
 
 /**

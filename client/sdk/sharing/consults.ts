@@ -15,7 +15,7 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import { readFormerKeys, readGrant, readPerson, stateKeys, type Person } from '#consensus/ledger';
+import { readFormerKeys, readPerson, STATE, stateKeys, type Person } from '#consensus/ledger';
 import {
   ADVICE_BOX_BYTES_MAX,
   ADVICE_LENGTH_MAX,
@@ -65,12 +65,8 @@ export class Consults {
    */
   async read(grant: Uint8Array, options: CallOptions = {}): Promise<ConsultNote[]> {
     const { me, other } = await this.#parties(grant, options);
-    const { notes } = await this.#connection.api.post(
-      '/advice/read',
-      { grant: toHex(grant) },
-      adviceNotesSchema,
-      options,
-    );
+    const json = { grant: toHex(grant) };
+    const { notes } = await this.#connection.api.post('/advice/read', json, adviceNotesSchema, options);
     // A node that gives one twice has it count once.
     return uniqueBy(notes, (one) => one.note).map(({ note, isOwn, box }) => {
       const id = fromHex(note);
@@ -107,7 +103,7 @@ export class Consults {
   /** Proven: a node does not choose to whose key a note is sealed. */
   async #parties(grant: Uint8Array, options: CallOptions): Promise<{ me: Party; other: Party }> {
     const { keys, state } = this.#connection;
-    const found = readGrant((await state.read([stateKeys.grant(grant)], options)).get, grant);
+    const found = await state.entry(STATE.grant, grant, options);
     const two = found === undefined ? [] : [found.issuer, found.delegate];
     const otherId = two.find((id) => !equalBytes(id, keys.id));
     if (found === undefined || otherId === undefined || !two.some((id) => equalBytes(id, keys.id)))

@@ -9,7 +9,7 @@ import {
 } from '#crypto';
 import { readWriters, stateKeys } from '#consensus/ledger';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
+import { compartmentText, searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchCompartment } from '../search/search.ts';
 import { LISTING_KEYWORD, type SearchSeed } from '../search/tag-match.ts';
 import type { Connection } from '../connection.ts';
@@ -22,9 +22,6 @@ interface CompartmentQuery {
   /** The serial of the newest generation to include. */
   readonly serial: number;
 }
-
-export const compartmentText = ({ category, generation, period }: CompartmentName): string =>
-  `${category}/${generation}/${period}`;
 
 /**
  * Which key generations a grant covers. The issuer writes this into the keywords of the terms, so that the delegate can tell

@@ -10,23 +10,12 @@ import {
   type OpeningKey,
   type RecordHeader,
 } from '#crypto';
-import {
-  ACCESS_ITEMS_MAX,
-  readGrant,
-  stateKeys,
-  type AccessRequestBody,
-  type Grant,
-} from '#consensus/ledger';
+import { ACCESS_ITEMS_MAX, STATE, type AccessRequestBody, type Grant } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
-import {
-  fetchVerifiedHeaders,
-  openContent,
-  unlessErased,
-  type OpenedRecord,
-} from '../records/open-record.ts';
+import { fetchVerifiedHeaders, openUnlessErased, type OpenedRecord } from '../records/open-record.ts';
 import { collectProxyAnswers, type ProxyAnswers } from '../threshold/collect-conversions.ts';
 import type { ConvertedAccess, SignedProxyAnswer } from '../threshold/verify-conversion.ts';
 import { assertThresholdMet, readHolders } from '../threshold/collect-shares.ts';
@@ -37,6 +26,7 @@ import { purposeCommitment } from './sealed-note.ts';
 import type { Hit } from '../search/search.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { chunks } from '../collections.ts';
+import { compartmentText } from '../search/search-compartments.ts';
 
 /** A node that signed a conversion whose proof is invalid. */
 export interface FaultyProxy {
@@ -164,10 +154,7 @@ async function openConverted(
 ): Promise<OpenedRecord | undefined> {
   throwIfAborted(options);
   if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
-  const content = await unlessErased(connection, hit, options, () =>
-    openContent(connection, header, key, options),
-  );
-  return content && { ...content, hit };
+  return await openUnlessErased(connection, { hit, header }, key, options);
 }
 
 interface ConversionResult extends Pick<ProxyAnswers, 'honest' | 'refusals'> {
@@ -218,8 +205,7 @@ async function convertItems(
 
 /** @throws ClientError `not-found` */
 async function readCurrentGrant({ state }: Connection, id: Uint8Array, options: CallOptions): Promise<Grant> {
-  const { get } = await state.read([stateKeys.grant(id)], options);
-  const grant = readGrant(get, id);
+  const grant = await state.entry(STATE.grant, id, options);
   if (grant === undefined) throw new ClientError('not-found', { what: 'grant' });
   return grant;
 }
@@ -305,11 +291,8 @@ async function prepareConversionItems(
 function grantedFor({ grant, terms }: SharedHits, hit: Hit): GrantTerms['compartments'][number] {
   if (!equalBytes(hit.patient, grant.patient))
     throw new ClientError('no-access', { what: 'another patient' });
-  const { category, generation, period } = hit.compartment;
-  const found = terms.compartments.find(
-    ({ compartment: { name } }) =>
-      name.category === category && name.generation === generation && name.period === period,
-  );
+  const wanted = compartmentText(hit.compartment);
+  const found = terms.compartments.find(({ compartment }) => compartmentText(compartment.name) === wanted);
   if (!found) throw new ClientError('no-access', { what: 'outside the grant' });
   return found;
 }

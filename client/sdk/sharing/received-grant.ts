@@ -7,18 +7,19 @@ import {
   readKitSince,
   readRunningGrant,
   readSignKeysAt,
+  STATE,
   stateKeys,
   type Grant,
   type RunningGrant,
 } from '#consensus/ledger';
-import { readEntriesById } from '../ledger/counted-list.ts';
 import { isWrittenSince } from '../search/search-gaps.ts';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { compartmentText, parseGrantCoverage } from './grant-compartments.ts';
+import { parseGrantCoverage } from './grant-compartments.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
+import { compartmentText } from '../search/search-compartments.ts';
 
 /** One grant on the ledger with its opened terms. */
 export interface GrantPart {
@@ -119,7 +120,7 @@ export class ReceivedGrants {
   /** Undefined in the place of one whose terms do not open: whoever made it cannot spoil the rest. */
   async #extensions(ids: readonly Uint8Array[], options: CallOptions): Promise<(GrantPart | undefined)[]> {
     const fresh = ids.filter((id) => !this.#opened.has(toHex(id)));
-    const grants = await readEntriesById(this.#connection, fresh, stateKeys.grant, readGrant, options);
+    const grants = await this.#connection.state.entries(STATE.grant, fresh, options);
     await mapConcurrently(grants, (grant) =>
       this.#part(grant, options).catch((error: unknown) => {
         if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;

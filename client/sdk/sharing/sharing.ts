@@ -1,17 +1,9 @@
 import { toHex, type CID, type CompartmentName } from '#crypto';
-import {
-  ACCESS_ITEMS_MAX,
-  readGrant,
-  readRequest,
-  stateKeys,
-  type Grant,
-  type GrantRequest,
-} from '#consensus/ledger';
+import { ACCESS_ITEMS_MAX, STATE, type Grant, type GrantRequest } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import {
-  readCountedList,
-  readEntriesById,
+  readListedEntries,
   readNewest,
   type NewestItems,
   type NewestOptions,
@@ -26,10 +18,11 @@ import { openSharedEach, openSharedHits, type SharedHits, type SharedOpening } f
 import type { Submitted } from '../ledger/submission.ts';
 import { openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
-import { compartmentText, parseGrantCoverage } from './grant-compartments.ts';
+import { parseGrantCoverage } from './grant-compartments.ts';
 import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 import { checkCategories } from '../records/resources.ts';
+import { compartmentText } from '../search/search-compartments.ts';
 
 /** The terms of a new grant. `sharing.grant` has defaults for `months` and `purpose`. */
 export interface GrantInit extends RecordSelection {
@@ -90,18 +83,11 @@ export class Sharing {
     const { patient, to, message } = init;
     let link: CID | null = null;
     if (message !== undefined) {
-      link = await storeSealedNote(
-        this.#connection,
-        message,
-        await this.#keyrings.person(to, options),
-        options,
-      );
+      const recipient = await this.#keyrings.person(to, options);
+      link = await storeSealedNote(this.#connection, message, recipient, options);
     }
-    const submitted = await this.#connection.submission.submit(
-      'grant.request',
-      { patient, to, message: link },
-      options,
-    );
+    const body = { patient, to, message: link };
+    const submitted = await this.#connection.submission.submit('grant.request', body, options);
     return { ...submitted, request: submitted.hash };
   }
 
@@ -126,7 +112,10 @@ export class Sharing {
     direction: RequestDirection,
     options: NewestOptions = {},
   ): Promise<NewestItems<GrantRequest>> {
-    return await newestRequests(this.#connection, direction, options);
+    const { keys, state } = this.#connection;
+    const lists = [{ list: LISTS[direction], owner: keys.id }];
+    const { entries: ids, older } = await readNewest(this.#connection, lists, options);
+    return { entries: await state.entries(STATE.request, ids, options), older };
   }
 
   /** Why a request of this person was refused; undefined when no reason was given. */
@@ -203,7 +192,7 @@ export class Sharing {
 
   /** Lists the grants of a patient's record, including revoked and expired ones. */
   async grantsOf(patient: Uint8Array, options: CallOptions = {}): Promise<Grant[]> {
-    return await this.#grantsIn('grants-of', patient, options);
+    return await readListedEntries(this.#connection, STATE.grant, 'grants-of', patient, options);
   }
 
   /** The ids of the patient's grants that will reach what is written after her keys are next renewed. */
@@ -213,16 +202,8 @@ export class Sharing {
 
   /** Lists the grants to the signed-in person, including revoked and expired ones. */
   async received(options: CallOptions = {}): Promise<Grant[]> {
-    return await this.#grantsIn('grants-to', this.#connection.keys.id, options);
-  }
-
-  async #grantsIn(
-    list: 'grants-of' | 'grants-to',
-    owner: Uint8Array,
-    options: CallOptions,
-  ): Promise<Grant[]> {
-    const ids = await readCountedList(this.#connection, list, owner, options);
-    return await readEntriesById(this.#connection, ids, stateKeys.grant, readGrant, options);
+    const { id } = this.#connection.keys;
+    return await readListedEntries(this.#connection, STATE.grant, 'grants-to', id, options);
   }
 
   /**
@@ -233,11 +214,12 @@ export class Sharing {
     grantId: Uint8Array,
     options: CallOptions & { readonly others?: readonly Uint8Array[] } = {},
   ): Promise<Submitted> {
-    const { patient } = await this.#grant(grantId, options);
-    const { submission } = this.#connection;
+    const { state, submission } = this.#connection;
+    const found = await state.entry(STATE.grant, grantId, options);
+    if (!found) throw new ClientError('not-found', { what: 'grant', id: toHex(grantId) });
     for (const grant of options.others ?? []) await submission.submit('grant.revoke', { grant }, options);
     const revoked = await submission.submit('grant.revoke', { grant: grantId }, options);
-    await this.#keyrings.loadToSeal(patient, options);
+    await this.#keyrings.loadToSeal(found.patient, options);
     return revoked;
   }
 
@@ -348,13 +330,6 @@ export class Sharing {
     const { purpose } = received.terms;
     yield* openSharedEach(this.#connection, { batches: inOrder(received, init.hits), purpose }, options);
   }
-
-  async #grant(id: Uint8Array, options: CallOptions): Promise<Grant> {
-    const proven = await this.#connection.state.read([stateKeys.grant(id)], options);
-    const grant = readGrant(proven.get, id);
-    if (!grant) throw new ClientError('not-found', { what: 'grant', id: toHex(id) });
-    return grant;
-  }
 }
 
 /** Whether each of the named categories is shared in each of the named months. */
@@ -396,20 +371,4 @@ function inOrder(received: ReceivedGrant, hits: readonly Hit[]): SharedHits[] {
     else batches.push({ ...part, hits: [hit] });
   }
   return batches;
-}
-
-/** See `Sharing.newestRequests`. */
-async function newestRequests(
-  connection: Connection,
-  direction: RequestDirection,
-  options: NewestOptions,
-): Promise<NewestItems<GrantRequest>> {
-  const list = LISTS[direction];
-  const { entries: ids, older } = await readNewest(
-    connection,
-    [{ list, owner: connection.keys.id }],
-    options,
-  );
-  const entries = await readEntriesById(connection, ids, stateKeys.request, readRequest, options);
-  return { entries, older };
 }

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { encode } from '#crypto';
-import { decodeContent, encodeContent, encodeContentPieces } from '../../../../client/sdk/records/content.ts';
+import { concatBytes, encode } from '#crypto';
+import { decodeContent, encodeContentPieces } from '../../../../client/sdk/records/content.ts';
+
+const encodeContent = (content) => concatBytes(...encodeContentPieces(content));
 
 /** Bytes that differ from their neighbours. */
 const bytesOf = (seed: number, size: number): Uint8Array =>
