@@ -4,37 +4,38 @@ import { join } from 'node:path';
 import { tmpdir } from 'node:os';
 import { DevnetError } from '../devnet-error.ts';
 import { ACTOR_ENTRY } from '../entry-points.ts';
-import {
-  actorFailureCode,
-  type ActorArgs,
-  type ActorCommandName,
-  type ActorFailure,
-  type ActorResponse,
-  type ActorResult,
-  type BeginArgs,
-} from './protocol.ts';
+import type { OnProgress } from './handlers.ts';
+import type { ActorArgs, ActorCommandName, ActorFailure, ActorResponse, ActorResult } from './protocol.ts';
+import type { SessionInit } from './session.ts';
 
-export const COMMAND_TIMEOUT_MS = 60_000;
+const COMMAND_TIMEOUT_MS = 60_000;
 const END_TIMEOUT_MS = 15_000;
 
 /** A command that the person's process, her node or the network refused. */
 export class ActorCommandError extends Error {
   override readonly name = 'ActorCommandError';
   readonly refusal: ActorFailure;
-  /** The most telling code. */
-  readonly code: string;
   constructor(actor: string, command: string, refusal: ActorFailure) {
-    super(`${actor}: ${command} was refused: ${actorFailureCode(refusal)} (${refusal.message})`);
+    super(`${actor}: ${command} was refused: ${refusal.code} (${refusal.message})`);
     this.refusal = refusal;
-    this.code = actorFailureCode(refusal);
   }
 }
+
+export interface CallOptions {
+  timeoutMs?: number;
+  onProgress?: OnProgress;
+}
+
+/** A command without arguments may leave them out. */
+type CallArguments<A> = undefined extends A
+  ? [args?: A, options?: CallOptions]
+  : [args: A, options?: CallOptions];
 
 interface Waiting {
   command: string;
   resolve: (result: unknown) => void;
   reject: (error: unknown) => void;
-  onProgress: ((what: string, done: number, total: number) => void) | undefined;
+  onProgress: OnProgress | undefined;
 }
 
 /** The other end of a person's process. */
@@ -61,20 +62,21 @@ export class ActorProcess {
     });
   }
 
-  /** Starts the process of a person and makes or opens her keys in it. */
-  static async begin(args: BeginArgs, logFile: string): Promise<ActorProcess> {
+  /** Starts the process of a person and makes her keys in it. */
+  static async begin(name: string, args: SessionInit, logFile: string): Promise<ActorProcess> {
     const log = openSync(logFile, 'a', 0o600);
     try {
       const child = fork(ACTOR_ENTRY, [], {
         stdio: ['ignore', log, log, 'ipc'],
+        serialization: 'advanced',
         execArgv: ['--disable-warning=ExperimentalWarning'],
         env: {
           PATH: process.env['PATH'] ?? '',
           NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
         },
       });
-      const actor = new ActorProcess(args.name, child);
-      actor.person = (await actor.call('begin', args)).person;
+      const actor = new ActorProcess(name, child);
+      actor.person = await actor.call('begin', args);
       return actor;
     } finally {
       closeSync(log);
@@ -92,8 +94,7 @@ export class ActorProcess {
   /** @throws ActorCommandError when it was refused, DevnetError `actor-failed` when the process ended or did not answer */
   async call<K extends ActorCommandName>(
     command: K,
-    args: ActorArgs<K>,
-    options: { timeoutMs?: number; onProgress?: (what: string, done: number, total: number) => void } = {},
+    ...[args, options = {}]: CallArguments<ActorArgs<K>>
   ): Promise<ActorResult<K>> {
     if (!this.running) throw new DevnetError('actor-failed', [`the process of ${this.name} is not running`]);
     const id = this.#next;
@@ -117,25 +118,11 @@ export class ActorProcess {
     }
   }
 
-  /** Calls what must be refused. @returns the refusal, or undefined when it was not refused */
-  async tryCall<K extends ActorCommandName>(
-    command: K,
-    args: ActorArgs<K>,
-  ): Promise<ActorCommandError | undefined> {
-    try {
-      await this.call(command, args);
-      return undefined;
-    } catch (error) {
-      if (error instanceof ActorCommandError) return error;
-      throw error;
-    }
-  }
-
   /** The person leaves: the vault is saved, the process ends, its keys are in no memory any more. */
   async leave(): Promise<{ vaultBytes: number }> {
-    const result = await this.call('end', {}, { timeoutMs: END_TIMEOUT_MS });
+    const vaultBytes = await this.call('end', undefined, { timeoutMs: END_TIMEOUT_MS });
     await this.#exited;
-    return result;
+    return { vaultBytes };
   }
 
   /** Ends the process without further ado. */
@@ -149,7 +136,7 @@ export class ActorProcess {
     if (waiting === undefined) return;
     switch (answer.kind) {
       case 'progress':
-        waiting.onProgress?.(answer.what, answer.done, answer.total);
+        waiting.onProgress?.(answer.progress);
         return;
       case 'result':
         waiting.resolve(answer.result);

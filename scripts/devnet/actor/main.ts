@@ -1,75 +1,38 @@
 import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
-import { auditHandlers } from './audit-handlers.ts';
-import type {
-  ActorArgs,
-  ActorCommandName,
-  ActorFailure,
-  ActorHandlers,
-  ActorRequest,
-  ActorResponse,
-  BeginArgs,
-  OnProgress,
-} from './protocol.ts';
-import { emergencyHandlers } from './emergency-handlers.ts';
-import { peopleHandlers } from './people-handlers.ts';
-import { recordHandlers } from './record-handlers.ts';
-import { PersonSession, publicKeysJson } from './session.ts';
-import { sharingHandlers } from './sharing-handlers.ts';
+import { HANDLERS, type OnProgress } from './handlers.ts';
+import type { ActorFailure, ActorRequest, ActorResponse } from './protocol.ts';
+import { PersonSession, type SessionInit } from './session.ts';
 
 /**
  * The process of one person (or device). It alone holds her keys. It takes commands from the process that started it
  * and speaks HTTP to nodes; nothing listens here.
  */
-const HANDLERS: ActorHandlers = {
-  ...peopleHandlers,
-  ...recordHandlers,
-  ...sharingHandlers,
-  ...emergencyHandlers,
-  ...auditHandlers,
-};
 let session: PersonSession | undefined;
 
 function send(answer: ActorResponse, then: () => void = () => undefined): void {
   process.send?.(answer, undefined, undefined, then);
 }
 
-async function answer(request: ActorRequest): Promise<unknown> {
-  if (request.command === 'begin') {
-    const args = request.args as BeginArgs;
-    session = await PersonSession.begin(args);
-    return {
-      person: toHex(session.keys.id),
-      pid: process.pid,
-      keys: publicKeysJson(session.keys),
-      opened: session.opened,
-    };
+async function answer({ id, command, args }: ActorRequest): Promise<unknown> {
+  if (command === 'begin') {
+    session = await PersonSession.begin(args as SessionInit);
+    return toHex(session.keys.id);
   }
   if (session === undefined) throw new Error('not begun');
-  if (request.command === 'end') return { vaultBytes: await session.save() };
-  const onProgress: OnProgress = ({ what, done, total }) =>
-    send({ kind: 'progress', id: request.id, what, done, total });
-  return await handle(session, request.command, request.args, onProgress);
-}
-
-function handle<K extends Exclude<ActorCommandName, 'begin' | 'end'>>(
-  person: PersonSession,
-  command: K,
-  args: unknown,
-  onProgress: OnProgress,
-): Promise<unknown> {
-  return HANDLERS[command](person, args as ActorArgs<K>, onProgress);
+  if (command === 'end') return await session.save();
+  const onProgress: OnProgress = (progress) => send({ kind: 'progress', id, progress });
+  // `ActorProcess.call` has checked the arguments against the handler's type.
+  return await HANDLERS[command](session, args as never, onProgress);
 }
 
 function refusalOf(error: unknown): ActorFailure {
-  if (!(error instanceof Error)) return { code: 'unknown', api: null, reason: null, message: 'unknown' };
+  if (!(error instanceof Error)) return { code: 'unknown', message: 'unknown' };
   const code = 'code' in error && typeof error.code === 'string' ? error.code : error.name;
   const api = error instanceof ClientError ? error.api : undefined;
   const reason = api?.facts?.['refusal'];
   return {
-    code,
-    api: api?.code ?? null,
-    reason: typeof reason === 'string' ? reason : null,
+    code: typeof reason === 'string' ? reason : (api?.code ?? code),
     message: api?.message ?? error.message,
   };
 }

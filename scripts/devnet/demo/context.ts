@@ -2,8 +2,10 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
-import { ActorProcess, type ActorCommandError } from '../actor/actor-process.ts';
-import type { ActorArgs, ActorCommandName, BeginArgs, UploadedJson } from '../actor/protocol.ts';
+import { ActorCommandError, ActorProcess } from '../actor/actor-process.ts';
+import type { UploadedDigest } from '../actor/handlers.ts';
+import type { ActorFailure } from '../actor/protocol.ts';
+import type { SessionInit } from '../actor/session.ts';
 import { generateCanaries, type Canaries } from '../canary/needles.ts';
 import type { PacketCapture } from '../canary/capture.ts';
 import type { DevnetPlan } from '../plan.ts';
@@ -24,20 +26,18 @@ export const TOM_BUNDLE = join(
 
 /** What earlier steps found out and later ones use. */
 export interface DemoResults {
-  device?: string;
   /** Everything of Maria's that is anchored, as her side and the gateway put it in. */
-  marias: UploadedJson[];
-  toms: UploadedJson[];
+  marias: UploadedDigest[];
+  toms: UploadedDigest[];
   grant?: string;
   /** Maria's records that the grant covers. */
-  granted: UploadedJson[];
+  granted: UploadedDigest[];
   /** Access requests of Bob that were committed, by transaction. */
   accesses: string[];
   /** Records that Bob opened. */
   opened: string[];
   /** The reading of next month, which only an extension of the grant opens. */
   newReading?: string;
-  revokedHeight?: number;
   /** Word that stands in a note on one of the granted records. */
   noteRecord?: string;
 }
@@ -92,20 +92,17 @@ export class DemoContext {
     return toHex(institution.id);
   }
 
-  /** A person's process; started when it is first needed. */
-  async begin(name: string, home: string): Promise<ActorProcess> {
-    const known = this.#actors.get(name);
-    if (known?.running === true) return known;
+  /** Starts a person's process. */
+  async begin(name: string, home: string): Promise<void> {
     const isAdministrator = this.plan.nodes.some((node) => node.administrators.includes(name));
-    const args: BeginArgs = {
-      name,
-      // The canary stands in every passphrase: none may ever leave its person's process.
-      passphrase: isAdministrator
-        ? seededPassphrase(this.plan.seed, name)
-        : `${this.canaries.word('passphrase')} of ${name}`,
-      root: isAdministrator ? toHex(seededPersonRoot(this.plan.seed, name)) : null,
+    // The canary stands in every passphrase: none may ever leave its person's process.
+    const passphrase = isAdministrator
+      ? seededPassphrase(this.plan.seed, name)
+      : `${this.canaries.word('passphrase')} of ${name}`;
+    const args: SessionInit = {
+      root: isAdministrator ? seededPersonRoot(this.plan.seed, name) : undefined,
       genesisFile: genesisFile(this.dataDir),
-      vaultFile: join(this.peopleDir, `${name}.vault.json`),
+      vault: { file: join(this.peopleDir, `${name}.vault.json`), passphrase },
       home,
       nodes: this.plan.nodes.map((node) => ({
         name: node.name,
@@ -113,9 +110,7 @@ export class DemoContext {
         url: node.apiUrl,
       })),
     };
-    const actor = await ActorProcess.begin(args, join(this.peopleDir, `${name}.log`));
-    this.#actors.set(name, actor);
-    return actor;
+    this.#actors.set(name, await ActorProcess.begin(name, args, join(this.peopleDir, `${name}.log`)));
   }
 
   /** A person whose process was started in an earlier step. */
@@ -141,17 +136,22 @@ export function requireResult<T>(value: T | undefined, what: string): T {
  *
  * @throws DemoAssertionError when it was allowed, or refused for another reason
  */
-export async function assertRefused<K extends ActorCommandName>(
-  actor: ActorProcess,
-  command: K,
-  args: ActorArgs<K>,
+export async function assertRefused(
+  call: Promise<unknown>,
   codes: readonly string[],
   what: string,
-): Promise<ActorCommandError> {
-  const refused = await actor.tryCall(command, args);
-  if (refused === undefined)
-    throw new DemoAssertionError(`${what}: refused (${codes.join(' or ')})`, 'it was allowed');
-  if (!codes.includes(refused.code))
-    throw new DemoAssertionError(`${what}: refused as ${codes.join(' or ')}`, `refused as ${refused.code}`);
-  return refused;
+): Promise<ActorFailure> {
+  try {
+    await call;
+  } catch (error) {
+    if (!(error instanceof ActorCommandError)) throw error;
+    const { refusal } = error;
+    assertThat(
+      codes.includes(refusal.code),
+      `${what}: refused as ${codes.join(' or ')}`,
+      `refused as ${refusal.code}`,
+    );
+    return refusal;
+  }
+  throw new DemoAssertionError(`${what}: refused (${codes.join(' or ')})`, 'it was allowed');
 }

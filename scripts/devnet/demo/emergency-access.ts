@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { fromBase64Url, nobleBackend, toHex } from '#crypto';
+import { nobleBackend, toHex } from '#crypto';
 import { verifyEmergencyReceipt } from '#client/sdk';
 import { genesisFile } from '../prepare.ts';
-import { assertEqual, assertSameItems, assertThat } from './step.ts';
+import { assertEqual, assertSameItems, assertThat, digestsOf } from './step.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
 /** What Maria's emergency card says; the words are her own and go through no node in the clear. */
@@ -12,7 +12,7 @@ const CARD = ['allergic to penicillin: anaphylaxis', 'blood group 0 negative', '
 export async function prepareEmergencyCard(demo: DemoContext): Promise<void> {
   const maria = demo.actor('maria');
   const patient = maria.person;
-  await maria.call('shareForEmergency', { patient });
+  await maria.call('shareForEmergency', patient);
   for (const text of CARD) {
     const note = { patient, category: 'emergency', month: 'all', text, keywords: ['card'] };
     const { records } = await maria.call('uploadNote', note);
@@ -27,33 +27,22 @@ export async function prepareEmergencyCard(demo: DemoContext): Promise<void> {
 export async function playEmergencyAccess(demo: DemoContext, awake: readonly string[]): Promise<string> {
   const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];
   const patient = maria.person;
-  const asked = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
-  const { emergency } = asked;
-  await assertRefused(bob, 'openEmergency', { emergency }, ['no-access'], 'an emergency on one word alone');
+  const emergency = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
+  await assertRefused(bob.call('openEmergency', emergency), ['no-access'], 'an emergency on one word alone');
   await assertRefused(
-    demo.actor('north-admin-1'),
-    'countersignEmergency',
-    { emergency },
+    demo.actor('north-admin-1').call('countersignEmergency', emergency),
     ['other-institution'],
     'a countersignature from elsewhere',
   );
-  await demo.actor('east-admin-1').call('countersignEmergency', { emergency });
-  const opening = await bob.call('openEmergency', { emergency }, { timeoutMs: 60_000 });
+  await demo.actor('east-admin-1').call('countersignEmergency', emergency);
+  const opening = await bob.call('openEmergency', emergency);
   const card = demo.results.marias.filter(({ category }) => category === 'emergency');
   const ofCard = opening.opened.filter((one) => card.some(({ digest }) => digest === one.digest));
   assertEqual(opening.opened.length - ofCard.length, 1, 'summaries that her software keeps beside the card');
-  assertSameItems(
-    ofCard.map(({ digest }) => digest),
-    card.map(({ digest }) => digest),
-    'the emergency card that Bob opens, byte for byte',
-  );
+  assertSameItems(digestsOf(ofCard), digestsOf(card), 'the emergency card that Bob opens, byte for byte');
   const genesis = new Uint8Array(readFileSync(genesisFile(demo.dataDir)));
   const [, receipt] = opening.receipts;
-  const shown = verifyEmergencyReceipt(
-    nobleBackend,
-    genesis,
-    fromBase64Url(requireResult(receipt, 'a receipt')),
-  );
+  const shown = verifyEmergencyReceipt(nobleBackend, genesis, requireResult(receipt, 'a receipt'));
   assertEqual(toHex(shown.emergency), emergency, 'the emergency of the receipt');
   assertSameItems(
     shown.nodes.map(
@@ -62,17 +51,21 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
     awake,
     'institutions that released, by the receipt',
   );
-  const [notice] = (await maria.call('emergencyNotices', {})).notices;
+  const [notice] = await maria.call('emergencyNotices');
   assertEqual(`${notice?.phase} by ${notice?.doctor}`, `open by ${bob.person}`, 'what Maria is told');
-  await bob.call('endEmergency', { emergency });
-  await assertRefused(bob, 'openEmergency', { emergency }, ['not-enough-conversions'], 'a try after the end');
-  const [review] = (await demo.actor('north-admin-1').call('emergencyNotices', {})).notices;
+  await bob.call('endEmergency', emergency);
+  await assertRefused(
+    bob.call('openEmergency', emergency),
+    ['not-enough-conversions'],
+    'a try after the end',
+  );
+  const [review] = await demo.actor('north-admin-1').call('emergencyNotices');
   assertThat(
     review?.duty === 'review',
     'a review due at the institution of the patient',
     review?.duty ?? 'nothing',
   );
-  const { moved } = await maria.call('renewEmergency', { patient });
+  const moved = await maria.call('renewEmergency', patient);
   assertEqual(moved, opening.opened.length, 'emergency records in a new generation');
   return `at night ${awake.join(', ')} open the emergency summary and the ${card.length} records of the card for Bob in ${opening.ms.toFixed(0)} ms, after a second person vouched; Maria is told, the receipt verifies offline, and afterwards nothing opens`;
 }

@@ -30,7 +30,7 @@ export const peopleStep: DemoStep = {
     await Promise.all([...APPLICANTS, ...OTHERS].map(({ name, home }) => demo.begin(name, home)));
     await Promise.all(
       APPLICANTS.map(async ({ name, home, role }) => {
-        const { status } = await demo.actor(name).call('register', { role, home: demo.nodeId(home) });
+        const status = await demo.actor(name).call('register', { role, home: demo.nodeId(home) });
         assertEqual(status, 'pending', `${name} after registering`);
       }),
     );
@@ -43,7 +43,7 @@ export const peopleStep: DemoStep = {
     await approveDoctor(demo, 'carl', 'east');
     await assertRejectedHasNoAccess(demo);
     for (const name of ['maria', 'tom', 'alice', 'bob', 'carl']) {
-      assertEqual((await demo.actor(name).call('myself', {})).status, 'active', name);
+      assertEqual(await demo.actor(name).call('ownStatus'), 'active', name);
     }
     return `${demo.plan.nodes.length} institutions, chain ${demo.chainId.slice(0, 12)}; 5 of 6 applicants approved (doctors by two administrators), early, foreign and repeated tries refused, the refused one stays out`;
   },
@@ -61,21 +61,19 @@ async function assertGenesis(demo: DemoContext): Promise<void> {
 
 async function assertNoAccessBeforeApproval(demo: DemoContext): Promise<void> {
   const [maria, alice, bob] = [demo.actor('maria'), demo.actor('alice'), demo.actor('bob')];
-  const answer = await demo.actor('gateway').call('answerPatient', { patient: maria.person });
+  const answer = await demo.actor('gateway').call('answerPatient', maria.person);
   const device = { ...answer, categories: ['vital-signs'], months: ['2026-11'] };
-  await assertRefused(maria, 'enrolDevice', device, NOT_ACTIVE, 'a device enrolled before approval');
+  await assertRefused(maria.call('enrolDevice', device), NOT_ACTIVE, 'a device enrolled before approval');
   const request = { patient: maria.person, to: alice.person, message: 'now' };
-  await assertRefused(bob, 'requestAccess', request, NOT_ACTIVE, 'a request before approval');
-  const { people } = await demo.actor('north-admin-1').call('waiting', { home: demo.nodeId('north') });
+  await assertRefused(bob.call('requestAccess', request), NOT_ACTIVE, 'a request before approval');
+  const people = await demo.actor('north-admin-1').call('waiting', demo.nodeId('north'));
   const applied = APPLICANTS.filter(({ home }) => home === 'north').map(
     ({ name }) => demo.actor(name).person,
   );
   assertSameItems(people, applied, 'applications that wait at north');
   const foreign = demo.actor('east-admin-1');
   await assertRefused(
-    foreign,
-    'approve',
-    { person: maria.person },
+    foreign.call('approve', maria.person),
     ['other-institution'],
     'approval by a foreign administrator',
   );
@@ -94,12 +92,9 @@ async function approveDoctor(demo: DemoContext, name: string, home: string): Pro
     demo.actor(name),
   ];
   await approve(first, doctor, 1);
-  assertEqual((await doctor.call('myself', {})).status, 'pending', `${name} after one approval`);
-  const again = { person: doctor.person };
+  assertEqual(await doctor.call('ownStatus'), 'pending', `${name} after one approval`);
   await assertRefused(
-    first,
-    'approve',
-    again,
+    first.call('approve', doctor.person),
     ['already-decided-by-sender'],
     'a second approval by the same administrator',
   );
@@ -107,8 +102,8 @@ async function approveDoctor(demo: DemoContext, name: string, home: string): Pro
 }
 
 async function approve(administrator: ActorProcess, person: ActorProcess, remaining: number): Promise<void> {
-  const answer = await administrator.call('approve', { person: person.person });
-  assertEqual(answer.remaining, remaining, `approvals that ${person.name} still needs`);
+  const needed = await administrator.call('approve', person.person);
+  assertEqual(needed, remaining, `approvals that ${person.name} still needs`);
 }
 
 async function assertRejectedHasNoAccess(demo: DemoContext): Promise<void> {
@@ -119,13 +114,13 @@ async function assertRejectedHasNoAccess(demo: DemoContext): Promise<void> {
   ];
   const person = mallory.person;
   await first.call('refuse', { person, reason: 'not employed here' });
-  assertEqual((await first.call('statusOf', { person })).status, 'refused', 'mallory');
-  await assertRefused(mallory, 'myself', {}, NOT_ACTIVE, 'reading the ledger as a refused applicant');
+  assertEqual(await first.call('statusOf', person), 'refused', 'mallory');
+  await assertRefused(mallory.call('ownStatus'), NOT_ACTIVE, 'reading the ledger as a refused applicant');
   const late = {
     patient: demo.actor('maria').person,
     to: demo.actor('alice').person,
     message: 'let me in',
   };
-  await assertRefused(mallory, 'requestAccess', late, NOT_ACTIVE, 'a request by a refused applicant');
-  await assertRefused(second, 'approve', { person }, ['wrong-status'], 'approval after a refusal');
+  await assertRefused(mallory.call('requestAccess', late), NOT_ACTIVE, 'a request by a refused applicant');
+  await assertRefused(second.call('approve', person), ['wrong-status'], 'approval after a refusal');
 }

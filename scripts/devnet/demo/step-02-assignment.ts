@@ -13,24 +13,18 @@ export const assignmentStep: DemoStep = {
       .actor('north-admin-1')
       .call('assign', { patient, doctor: alice.person });
     assertEqual(
-      (await alice.call('fetchKeys', { patient })).categories,
+      await alice.call('fetchKeys', patient),
       0,
       'categories whose seeds Alice holds before acceptance',
     );
     const early = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
-    await assertRefused(alice, 'search', early, ['no-access'], 'a search by Alice before acceptance');
-    await assertRefused(
-      bob,
-      'acceptAssignment',
-      { doctor: bob.person },
-      ['not-found'],
-      'Bob appointing himself',
-    );
-    const { height: accepted } = await maria.call('acceptAssignment', { doctor: alice.person });
+    await assertRefused(alice.call('search', early), ['no-access'], 'a search by Alice before acceptance');
+    await assertRefused(bob.call('acceptAssignment', bob.person), ['not-found'], 'Bob appointing himself');
+    const { height: accepted } = await maria.call('acceptAssignment', alice.person);
     assertThat(accepted > assigned, `acceptance after block ${assigned}`, accepted);
-    const { categories } = await alice.call('fetchKeys', { patient });
+    const categories = await alice.call('fetchKeys', patient);
     assertThat(categories > 0, 'seeds that Alice can open', categories);
-    assertEqual((await bob.call('fetchKeys', { patient })).categories, 0, 'categories whose seeds Bob holds');
+    assertEqual(await bob.call('fetchKeys', patient), 0, 'categories whose seeds Bob holds');
     return `assigned in block ${assigned}, accepted by ${accepted}; the seeds of ${categories} categories are sealed to Alice and to nobody else`;
   },
 };

@@ -1,4 +1,5 @@
-import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { assertEqual, assertSameItems, assertThat, digestsOf, type DemoStep } from './step.ts';
+import type { CallOptions } from '../actor/actor-process.ts';
 import { waitForAgreement } from './network-state.ts';
 import { digestsOfBundle } from './expected-digests.ts';
 import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from './context.ts';
@@ -17,11 +18,10 @@ export const uploadStep: DemoStep = {
   async run(demo) {
     const [maria, tom] = [demo.actor('maria'), demo.actor('tom')];
     const gateway = demo.actor('gateway');
-    const answer = await gateway.call('answerPatient', { patient: maria.person });
+    const answer = await gateway.call('answerPatient', maria.person);
     const nextMonth = new Date(demo.nextMonthMs).toISOString().slice(0, 7);
     const months = [...new Set([...WEARABLE_MONTHS, '2026-12', nextMonth])];
-    const { device } = await maria.call('enrolDevice', { ...answer, categories: ['vital-signs'], months });
-    demo.results.device = device;
+    const device = await maria.call('enrolDevice', { ...answer, categories: ['vital-signs'], months });
     assertEqual(device, gateway.person, 'the enrolled device');
 
     const wearable = {
@@ -59,16 +59,8 @@ export const uploadStep: DemoStep = {
     demo.results.toms.push(...fromTom.records);
     demo.results.noteRecord = planted.records[0]?.record ?? '';
 
-    assertSameItems(
-      fromMaria.records.map(({ digest }) => digest),
-      digestsOfBundle(MARIA_BUNDLE),
-      "Maria's entries",
-    );
-    assertSameItems(
-      fromTom.records.map(({ digest }) => digest),
-      digestsOfBundle(TOM_BUNDLE),
-      "Tom's entries",
-    );
+    assertSameItems(digestsOf(fromMaria.records), digestsOfBundle(MARIA_BUNDLE), "Maria's entries");
+    assertSameItems(digestsOf(fromTom.records), digestsOfBundle(TOM_BUNDLE), "Tom's entries");
     assertEqual(
       fromGateway.records.length,
       (WEARABLE_END_MS - WEARABLE_START_MS) / WEARABLE_INTERVAL_MS,
@@ -85,10 +77,9 @@ export const uploadStep: DemoStep = {
   },
 };
 
-export function progressReporter(demo: DemoContext, who: string) {
+export function progressReporter(demo: DemoContext, who: string): Required<CallOptions> {
   return {
     timeoutMs: 120_000,
-    onProgress: (what: string, done: number, total: number) =>
-      demo.progress(`${who}: ${what} ${done} of ${total}`),
+    onProgress: ({ what, done, total }) => demo.progress(`${who}: ${what} ${done} of ${total}`),
   };
 }

@@ -1,5 +1,14 @@
 import { monthsBetween } from '#client/clinical';
-import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import {
+  assertAsUploaded,
+  assertEqual,
+  assertSameItems,
+  assertSameRecords,
+  assertThat,
+  digestsOf,
+  idsOf,
+  type DemoStep,
+} from './step.ts';
 import { digestsOfLoinc } from './expected-digests.ts';
 import { assertRefused, MARIA_BUNDLE, requireResult, type DemoContext } from './context.ts';
 
@@ -27,10 +36,10 @@ export const searchStep: DemoStep = {
     };
     const found = await alice.call('search', weight);
     assertThat(found.complete, 'an answer proven to be complete', 'one with open lanes');
-    const records = found.hits.map(({ record }) => record);
-    const { opened } = await alice.call('open', { records, via: FOREIGN_NODE }, { timeoutMs: 90_000 });
+    const records = idsOf(found.hits);
+    const opened = await alice.call('open', { records, via: FOREIGN_NODE }, { timeoutMs: 90_000 });
     assertSameItems(
-      opened.map(({ digest }) => digest),
+      digestsOf(opened),
       digestsOfLoinc(MARIA_BUNDLE, BODY_WEIGHT),
       'body weights, byte for byte',
     );
@@ -42,14 +51,18 @@ export const searchStep: DemoStep = {
       keywords: demo.canaries.word('keyword'),
     });
     assertSameItems(
-      byCanary.hits.map(({ record }) => record),
+      idsOf(byCanary.hits),
       [requireResult(demo.results.noteRecord, 'the note')],
       'hits of the planted keyword',
     );
     const nothing = await alice.call('search', { ...weight, months: ['2026-11'], keywords: 'no-such-word' });
     assertEqual(nothing.hits.length, 0, 'hits of a word that nowhere stands');
     assertThat(nothing.complete, 'a proven absence', 'an unproven one');
-    await assertRefused(alice, 'searchTampered', weight, ['proof-invalid'], 'an answer with one flipped bit');
+    await assertRefused(
+      alice.call('searchTampered', weight),
+      ['proof-invalid'],
+      'an answer with one flipped bit',
+    );
     return `${found.hits.length} hits for one code in ${found.ms.toFixed(0)} ms through ${FOREIGN_NODE}, complete up to block ${found.height} (${found.lanes} lanes, ${found.proofs} proofs); ${opened.length} opened, byte for byte as put in; one flipped bit in an answer is noticed`;
   },
 };
@@ -68,20 +81,7 @@ async function assertWearableSearch(demo: DemoContext): Promise<void> {
     keywords: '*',
     via: FOREIGN_NODE,
   });
-  assertSameItems(
-    listing.hits.map(({ record }) => record),
-    expected.map(({ record }) => record),
-    'vital signs of November',
-  );
-  const { opened } = await alice.call('open', {
-    records: listing.hits.slice(0, 8).map(({ record }) => record),
-    via: FOREIGN_NODE,
-  });
-  for (const { record, digest } of opened) {
-    assertEqual(
-      digest,
-      expected.find((one) => one.record === record)?.digest ?? 'none',
-      `content of ${record.slice(0, 8)}`,
-    );
-  }
+  assertSameRecords(listing.hits, expected, 'vital signs of November');
+  const opened = await alice.call('open', { records: idsOf(listing.hits.slice(0, 8)), via: FOREIGN_NODE });
+  assertAsUploaded(opened, expected);
 }

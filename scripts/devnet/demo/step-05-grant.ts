@@ -1,11 +1,11 @@
 import { monthsUntil } from '#client/sdk';
+import { DAY_MS } from '../durations.ts';
 import { identifyProcess, processState } from '../processes/process-table.ts';
 import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
-import { assertRefused, requireResult } from './context.ts';
+import { assertRefused } from './context.ts';
 
 /** Long enough to reach the next month from any date. */
 const DAYS = 45;
-const DAY_MS = 24 * 3_600_000;
 export const GRANTED_CATEGORY = 'vital-signs';
 export const GRANTED_MONTH = '2026-11';
 export const GRANT_THRESHOLD = 3;
@@ -18,7 +18,7 @@ export const grantStep: DemoStep = {
   async run(demo) {
     const [alice, bob] = [demo.actor('alice'), demo.actor('bob')];
     const patient = demo.actor('maria').person;
-    const { request } = await bob.call('requestAccess', {
+    const request = await bob.call('requestAccess', {
       patient,
       to: alice.person,
       message: 'second opinion on the heart rate',
@@ -34,27 +34,23 @@ export const grantStep: DemoStep = {
       includeNew: true,
     };
     await assertRefused(
-      bob,
-      'grant',
-      { ...terms, threshold: GRANT_THRESHOLD, request: null },
+      bob.call('grant', { ...terms, threshold: GRANT_THRESHOLD }),
       ['no-access', 'not-permitted'],
       'Bob granting to himself',
     );
     await assertRefused(
-      alice,
-      'grant',
-      { ...terms, threshold: GRANT_THRESHOLD - 1, request },
+      alice.call('grant', { ...terms, threshold: GRANT_THRESHOLD - 1, request }),
       ['threshold-wrong'],
       'a grant with fewer proxies than the quorum',
     );
     const { grant, height } = await alice.call('grant', { ...terms, threshold: GRANT_THRESHOLD, request });
-    demo.results.grant = requireResult(grant, 'a grant');
+    demo.results.grant = grant;
     const pid = alice.pid ?? 0;
     const id = identifyProcess(pid);
     const { vaultBytes } = await alice.leave();
     assertThat(processState(id) === 'gone', `the process of Alice (pid ${pid}) gone`, processState(id));
 
-    const opened = await bob.call('readGrant', { grant });
+    const opened = await bob.call('readGrant', grant);
     assertSameItems(opened.categories, [GRANTED_CATEGORY], 'categories that Bob was given');
     const months = [...new Set([GRANTED_MONTH, ...monthsUntil(nowMs, terms.expiresAtMs)])];
     assertSameItems(opened.months, months, 'months that Bob was given');

@@ -1,4 +1,11 @@
-import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import {
+  assertAsUploaded,
+  assertEqual,
+  assertSameRecords,
+  assertThat,
+  idsOf,
+  type DemoStep,
+} from './step.ts';
 import { GRANT_THRESHOLD, GRANTED_CATEGORY } from './step-05-grant.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
@@ -11,29 +18,19 @@ export const delegateStep: DemoStep = {
     const bob = demo.actor('bob');
     const grant = requireResult(demo.results.grant, 'the grant');
     const { granted } = demo.results;
-    const found = await bob.call('searchShared', { grant, keywords: '*' });
-    assertSameItems(
-      found.hits.map(({ record }) => record),
-      granted.map(({ record }) => record),
-      'records in the grant',
-    );
+    const found = await bob.call('searchShared', grant);
+    assertSameRecords(found.hits, granted, 'records in the grant');
     const opening = await bob.call(
       'openShared',
-      { grant, records: found.hits.map(({ record }) => record) },
+      { grant, records: idsOf(found.hits) },
       { timeoutMs: 90_000 },
     );
-    for (const { record, digest } of opening.opened) {
-      assertEqual(
-        digest,
-        granted.find((one) => one.record === record)?.digest ?? 'none',
-        `content of ${record.slice(0, 8)}`,
-      );
-    }
+    assertAsUploaded(opening.opened, granted);
     assertEqual(opening.opened.length, granted.length, 'records that Bob opened');
     demo.results.accesses.push(...opening.accesses);
-    demo.results.opened.push(...opening.opened.map(({ record }) => record));
+    demo.results.opened.push(...idsOf(opening.opened));
     const [access] = opening.accesses;
-    const { answers } = await bob.call('convert', { access: requireResult(access, 'an access request') });
+    const { answers } = await bob.call('convert', requireResult(access, 'an access request'));
     const elsewhere = answers.filter((name) => name !== 'east');
     assertThat(
       answers.length >= GRANT_THRESHOLD && elsewhere.length >= GRANT_THRESHOLD - 1,
@@ -76,7 +73,7 @@ async function assertOutOfScopeRefused(demo: DemoContext): Promise<string> {
     ['month', otherMonth],
   ] as const) {
     const select = { patient: maria, categories: [category], months: [month], keywords: '*' };
-    await assertRefused(bob, 'search', select, ['no-access'], `a search in another ${what}`);
+    await assertRefused(bob.call('search', select), ['no-access'], `a search in another ${what}`);
     const forced = await bob.call('forceOpen', { grant, record });
     demo.results.accesses.push(forced.access);
     assertThat(
@@ -87,9 +84,7 @@ async function assertOutOfScopeRefused(demo: DemoContext): Promise<string> {
     assertThat(!forced.opened, `a record of another ${what} shut`, 'it opened');
   }
   await assertRefused(
-    bob,
-    'forceOpen',
-    { grant, record: otherPatient.record },
+    bob.call('forceOpen', { grant, record: otherPatient.record }),
     ['other-patient'],
     'a record of another patient',
   );

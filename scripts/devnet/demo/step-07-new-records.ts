@@ -1,8 +1,7 @@
-import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { assertEqual, assertSameItems, assertSameRecords, assertThat, type DemoStep } from './step.ts';
 import { GRANT_THRESHOLD, GRANTED_CATEGORY, GRANTED_MONTH } from './step-05-grant.ts';
 import { requireResult, type DemoContext } from './context.ts';
-
-const HOUR_MS = 3_600_000;
+import { HOUR_MS } from '../durations.ts';
 
 /** Alice's share survives a key change and reaches a later month, although her process has ended. */
 export const newRecordsStep: DemoStep = {
@@ -26,13 +25,9 @@ export const newRecordsStep: DemoStep = {
     const reading = requireResult(records[0], 'a new reading');
     assertEqual(reading.month, new Date(demo.nextMonthMs).toISOString().slice(0, 7), 'month of the reading');
 
-    const found = await bob.call('searchShared', { grant, keywords: '*' });
+    const found = await bob.call('searchShared', grant);
     assertThat(found.complete, 'a complete answer', 'one that may miss records');
-    assertSameItems(
-      found.hits.map(({ record }) => record),
-      [...demo.results.granted, reading].map(({ record }) => record),
-      'records in the grant',
-    );
+    assertSameRecords(found.hits, [...demo.results.granted, reading], 'records in the grant');
     const generation = found.hits.find(({ record }) => record === reading.record)?.generation ?? 0;
     assertThat(generation >= 1, 'a reading under new keys', `generation ${generation}`);
     const { opened, accesses } = await bob.call('openShared', { grant, records: [reading.record] });
@@ -41,7 +36,7 @@ export const newRecordsStep: DemoStep = {
     demo.results.opened.push(reading.record);
     demo.results.newReading = reading.record;
 
-    const { lines } = await maria.call('whoHasSeen', { patient: maria.person });
+    const { lines } = await maria.call('whoHasSeen', maria.person);
     assertSameItems(
       lines.filter(({ kind }) => kind === 'grant.extend').map(({ actor }) => actor),
       [maria.person],
@@ -64,7 +59,6 @@ async function endAnotherShare(demo: DemoContext): Promise<number> {
     expiresAtMs: Date.now() + HOUR_MS,
     includeNew: false,
     threshold: GRANT_THRESHOLD,
-    request: null,
   });
-  return (await maria.call('revoke', { grant })).height;
+  return (await maria.call('revoke', grant)).height;
 }

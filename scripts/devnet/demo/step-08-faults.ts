@@ -1,7 +1,15 @@
 import { signalNode, startDevnetNode } from '../processes/lifecycle.ts';
 import { playEmergencyAccess, prepareEmergencyCard } from './emergency-access.ts';
 import { fetchStatuses, waitForAgreement, waitForStatus } from './network-state.ts';
-import { assertEqual, assertSameItems, assertThat, DemoAssertionError, type DemoStep } from './step.ts';
+import {
+  assertEqual,
+  assertSameItems,
+  assertThat,
+  DemoAssertionError,
+  digestsOf,
+  idsOf,
+  type DemoStep,
+} from './step.ts';
 import { progressReporter } from './step-03-upload.ts';
 import { assertRefused, type DemoContext } from './context.ts';
 
@@ -40,8 +48,8 @@ async function oneDown(demo: DemoContext): Promise<string> {
     },
     {
       ...progress,
-      onProgress(what, done, total) {
-        progress.onProgress(what, done, total);
+      onProgress({ what, done, total }) {
+        progress.onProgress({ what, done, total });
         // In the middle: something of it is agreed, and something is not.
         if (what === 'anchored' && done < total) killed ??= signalNode(demo.dataDir, 'south', 'SIGKILL');
       },
@@ -88,9 +96,7 @@ async function twoDown(demo: DemoContext): Promise<string> {
     keywords: ['away'],
   };
   const refused = await assertRefused(
-    maria,
-    'uploadNote',
-    note,
+    maria.call('uploadNote', note),
     ['no-quorum'],
     'an upload with two nodes dead',
   );
@@ -100,14 +106,10 @@ async function twoDown(demo: DemoContext): Promise<string> {
   // Reading one's own goes on: every record has a holder among the living.
   const select = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
   const found = await maria.call('search', select);
-  const { opened } = await maria.call(
-    'open',
-    { records: found.hits.map(({ record }) => record) },
-    { timeoutMs: 90_000 },
-  );
+  const opened = await maria.call('open', { records: idsOf(found.hits) }, { timeoutMs: 90_000 });
   assertSameItems(
-    opened.map(({ digest }) => digest),
-    digestsOf(demo, '2026-11'),
+    digestsOf(opened),
+    digestsOf(vitalSigns(demo).filter(({ month }) => month === '2026-11')),
     'records that Maria reads while two are dead',
   );
 
@@ -121,25 +123,11 @@ async function twoDown(demo: DemoContext): Promise<string> {
   const months = [...new Set(vitalSigns(demo).map(({ month }) => month))];
   const all = await maria.call('search', { ...select, months });
   assertThat(all.complete, 'a complete answer', 'an open lane');
-  const everything = await maria.call(
-    'open',
-    { records: all.hits.map(({ record }) => record) },
-    { timeoutMs: 120_000 },
-  );
-  assertSameItems(
-    everything.opened.map(({ digest }) => digest),
-    vitalSigns(demo).map(({ digest }) => digest),
-    'vital signs after all faults',
-  );
-  return `with south and west dead nothing commits (${refused.code}: "${refused.refusal.message}"), height stays ${stopped.height}, own records stay readable; back with four, all ${everything.opened.length} vital signs are there, byte for byte`;
+  const everything = await maria.call('open', { records: idsOf(all.hits) }, { timeoutMs: 120_000 });
+  assertSameItems(digestsOf(everything), digestsOf(vitalSigns(demo)), 'vital signs after all faults');
+  return `with south and west dead nothing commits (${refused.code}: "${refused.message}"), height stays ${stopped.height}, own records stay readable; back with four, all ${everything.length} vital signs are there, byte for byte`;
 }
 
 function vitalSigns(demo: DemoContext) {
   return demo.results.marias.filter(({ category }) => category === 'vital-signs');
-}
-
-function digestsOf(demo: DemoContext, month: string): string[] {
-  return vitalSigns(demo)
-    .filter((record) => record.month === month)
-    .map(({ digest }) => digest);
 }

@@ -1,4 +1,4 @@
-import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { assertEqual, assertSameItems, assertSameRecords, assertThat, type DemoStep } from './step.ts';
 import { GRANT_THRESHOLD, GRANTED_CATEGORY, GRANTED_MONTH } from './step-05-grant.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
@@ -13,10 +13,9 @@ export const revokeStep: DemoStep = {
     const old = await bankRequest(demo, requireResult(demo.results.opened[0], 'a record that Bob opened'));
     const recent = await bankRequest(demo, requireResult(demo.results.newReading, 'the new reading'));
 
-    const { height } = await maria.call('revoke', { grant });
-    demo.results.revokedHeight = height;
+    const { height } = await maria.call('revoke', grant);
     for (const { access, records } of [old, recent]) {
-      const after = await bob.call('convert', { access });
+      const after = await bob.call('convert', access);
       assertEqual(after.answers.length, 0, 'proxies that convert a banked request after the revocation');
       assertSameItems(
         after.refusals.map(({ node }) => node),
@@ -24,10 +23,14 @@ export const revokeStep: DemoStep = {
         'proxies that refuse',
       );
       for (const { node, code } of after.refusals) assertEqual(code, 'grant-revoked', `reason of ${node}`);
-      await assertRefused(bob, 'bankAccess', { grant, records }, ['grant-revoked'], 'a new access request');
+      await assertRefused(
+        bob.call('bankAccess', { grant, records }),
+        ['grant-revoked'],
+        'a new access request',
+      );
     }
 
-    const kept = await bob.call('searchShared', { grant, keywords: '*' });
+    const kept = await bob.call('searchShared', grant);
     const newer = await gateway.call('uploadNote', {
       patient: maria.person,
       category: GRANTED_CATEGORY,
@@ -36,23 +39,15 @@ export const revokeStep: DemoStep = {
       keywords: ['*', 'later'],
     });
     demo.results.marias.push(...newer.records);
-    const seen = await bob.call('searchShared', { grant, keywords: '*' });
-    assertSameItems(
-      seen.hits.map((hit) => hit.record),
-      kept.hits.map((hit) => hit.record),
-      'what Bob can list',
-    );
+    const seen = await bob.call('searchShared', grant);
+    assertSameRecords(seen.hits, kept.hits, 'what Bob can list');
     const own = await maria.call('search', {
       patient: maria.person,
       categories: [GRANTED_CATEGORY],
       months: [GRANTED_MONTH],
       keywords: 'later',
     });
-    assertSameItems(
-      own.hits.map((hit) => hit.record),
-      newer.records.map((one) => one.record),
-      'what Maria finds',
-    );
+    assertSameRecords(own.hits, newer.records, 'what Maria finds');
     const generation = own.hits[0]?.generation ?? 0;
     const reached = Math.max(...seen.hits.map((hit) => hit.generation));
     assertThat(generation > reached, `a generation after ${reached}`, generation);
@@ -70,7 +65,7 @@ async function bankRequest(
   const used = await bob.call('bankAccess', request);
   const banked = await bob.call('bankAccess', request);
   demo.results.accesses.push(used.access, banked.access);
-  const { answers } = await bob.call('convert', { access: used.access });
+  const { answers } = await bob.call('convert', used.access);
   assertThat(answers.length >= GRANT_THRESHOLD, 'proxies that convert before the revocation', answers.length);
   return { access: banked.access, records: request.records };
 }

@@ -16,7 +16,7 @@ export const auditStep: DemoStep = {
   async run(demo) {
     const [maria, bob, alice] = [demo.actor('maria'), demo.actor('bob'), demo.actor('alice')];
     const grant = requireResult(demo.results.grant, 'the grant');
-    const seen = await maria.call('whoHasSeen', { patient: maria.person });
+    const seen = await maria.call('whoHasSeen', maria.person);
     const bobs = seen.lines.filter(({ kind, actor }) => kind === 'access.request' && actor === bob.person);
     assertSameItems(
       bobs.map(({ transaction }) => transaction),

@@ -1,3 +1,4 @@
+import type { RecordDigest } from '../actor/handlers.ts';
 import type { DemoContext } from './context.ts';
 
 /** One claim of the mission, played and asserted. */
@@ -42,4 +43,22 @@ export function assertSameItems(actual: readonly string[], expected: readonly st
     `${what}: exactly ${expected.length}`,
     `${actual.length}, of which ${extra.length} unexpected and ${missing.length} missing`,
   );
+}
+
+type Records = readonly { record: string }[];
+
+export const idsOf = (records: Records): string[] => records.map(({ record }) => record);
+export const digestsOf = (records: readonly RecordDigest[]): string[] => records.map(({ digest }) => digest);
+
+/** @throws DemoAssertionError unless both lists name the same records */
+export function assertSameRecords(actual: Records, expected: Records, what: string): void {
+  assertSameItems(idsOf(actual), idsOf(expected), what);
+}
+
+/** @throws DemoAssertionError unless each opened record has the bytes that were uploaded under its id */
+export function assertAsUploaded(opened: readonly RecordDigest[], uploaded: readonly RecordDigest[]): void {
+  for (const { record, digest } of opened) {
+    const expected = uploaded.find((one) => one.record === record)?.digest ?? 'none';
+    assertEqual(digest, expected, `content of ${record.slice(0, 8)}`);
+  }
 }

@@ -1,9 +1,8 @@
-import { mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { decodeGenesis } from '#consensus/ledger';
-import { toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
-import { PersonSession } from '../actor/session.ts';
+import { PersonSession, type SessionInit } from '../actor/session.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { poll } from '../poll.ts';
@@ -17,7 +16,7 @@ const CATCH_UP_TIMEOUT_MS = 30_000;
 export class ScenarioCast {
   readonly #dataDir: string;
   readonly #plan: DevnetPlan;
-  readonly #nodes: { name: string; id: string; url: string }[];
+  readonly #nodes: SessionInit['nodes'];
   readonly #sessions = new Map<string, PersonSession>();
 
   constructor(dataDir: string, plan: DevnetPlan) {
@@ -32,14 +31,9 @@ export class ScenarioCast {
 
   /** Opens the keys of a person or device, which the seed gives. */
   async begin(account: string, home: string): Promise<PersonSession> {
-    const people = join(this.#dataDir, 'people');
-    mkdirSync(people, { recursive: true, mode: 0o700 });
     const session = await PersonSession.begin({
-      name: account,
-      passphrase: seededPassphrase(this.#plan.seed, account),
-      root: toHex(seededPersonRoot(this.#plan.seed, account)),
+      root: seededPersonRoot(this.#plan.seed, account),
       genesisFile: genesisFile(this.#dataDir),
-      vaultFile: join(people, `${account}.scenario.json`),
       home,
       nodes: this.#nodes,
     });
@@ -60,9 +54,9 @@ export class ScenarioCast {
   }
 
   nodeId(home: string): Uint8Array {
-    const [session] = this.#sessions.values();
-    if (session === undefined) throw new DevnetError('scenario-failed', ['nobody has begun']);
-    return session.nodeId(home);
+    const node = this.#nodes.find(({ name }) => name === home);
+    if (node === undefined) throw new DevnetError('scenario-failed', [`no node ${home}`]);
+    return fromHex(node.id);
   }
 
   /**

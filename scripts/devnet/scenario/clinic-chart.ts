@@ -14,6 +14,7 @@ import {
   WEIGHT,
   type Authored,
 } from '#client/clinical';
+import { DAY_MS } from '../durations.ts';
 import { FHIR_FIXTURES } from '../entry-points.ts';
 import { clinicIdentifier, type ClinicPerson } from './clinic-people.ts';
 import {
@@ -25,7 +26,6 @@ import {
 import { seededDraws, type SeededDraws } from './seeded-random.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
 
-const DAY_MS = 24 * 3_600_000;
 const SNOMED = 'http://snomed.info/sct';
 const RXNORM = 'http://www.nlm.nih.gov/research/umls/rxnorm';
 const SYNTHEA: Readonly<Record<string, string>> = {

@@ -1,11 +1,10 @@
 import { crc32, deflateSync } from 'node:zlib';
 import { attach, encodeResource } from '#client/clinical';
+import { DAY_MS, HOUR_MS } from '../durations.ts';
 import { CLINIC_PEOPLE, clinicDisplayName, type ClinicPerson } from './clinic-people.ts';
 import { seededDraws } from './seeded-random.ts';
 import { CHART_PROFILES } from './clinic-profiles.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
-
-const DAY_MS = 24 * 3_600_000;
 
 /** A doctor's letter (PDF) or an ECG strip (PNG): DocumentReference and Binary, as FHIR wants them. */
 export function generateDocuments(init: {
@@ -16,7 +15,7 @@ export function generateDocuments(init: {
   plan: { seed: string; endMs: number };
 }): UploadRecord[] {
   const { patient, kind, person, plan } = init;
-  const date = new Date(plan.endMs - 5 * DAY_MS + 10 * 3_600_000).toISOString();
+  const date = new Date(plan.endMs - 5 * DAY_MS + 10 * HOUR_MS).toISOString();
   const file =
     kind === 'ecg'
       ? { contentType: 'image/png', title: 'ECG strip, lead II', bytes: ecgPng(`${plan.seed}/${patient}`) }

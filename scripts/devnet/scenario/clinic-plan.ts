@@ -1,9 +1,9 @@
+import { DAY_MS } from '../durations.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { studyPurpose, type Study } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';
 import { CLINIC_PEOPLE, clinicAdministrators, type ClinicPerson } from './clinic-people.ts';
 
-const DAY_MS = 24 * 3_600_000;
 /** A month of wearables, up to yesterday. */
 export const WEARABLE_DAYS = 30;
 /** Institutions that the scenario speaks of. */

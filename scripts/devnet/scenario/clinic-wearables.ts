@@ -2,9 +2,9 @@ import { DOMAIN, hash, utf8 } from '#crypto';
 import { streamUploadRecord } from '#client/gateway';
 import type { UploadRecord } from '#client/sdk';
 import { simulateWearable } from '#client/clinical';
+import { DAY_MS, HOUR_MS } from '../durations.ts';
 import { seedNumber } from './seeded-random.ts';
 
-const DAY_MS = 24 * 3_600_000;
 /** One reading in this time, of four signs in turn: each sign every five minutes. */
 const INTERVAL_MS = 75_000;
 /** The watch lies on its charger for this long every day, a gap that plots must show as one. */
@@ -47,7 +47,7 @@ export function wearableMonth(init: {
 
 function daySamples(name: string, dayMs: number): DayOfSign[] {
   const seed = seedNumber(name);
-  const chargingMs = dayMs + 6 * 3_600_000 + (seed % 8) * 600_000;
+  const chargingMs = dayMs + 6 * HOUR_MS + (seed % 8) * 600_000;
   const days = new Map<string, DayOfSign>();
   const wearable = {
     seed,

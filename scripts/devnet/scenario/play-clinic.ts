@@ -1,5 +1,6 @@
 import { deviceAnswer } from '#client/sdk';
 import type { CliIo } from '#cli';
+import { DAY_MS } from '../durations.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from './accounts.ts';
 import { ScenarioCast } from './cast.ts';
@@ -12,7 +13,7 @@ import { playMessages } from './play-messages.ts';
 import { playGrants, playRequests } from './play-sharing.ts';
 import { wearableMonth } from './clinic-wearables.ts';
 
-const GUARDIANSHIP_MS = 365 * 24 * 3_600_000;
+const GUARDIANSHIP_MS = 365 * DAY_MS;
 
 export interface ScenarioContext {
   readonly cast: ScenarioCast;
@@ -183,7 +184,7 @@ async function playCharts({ cast, plan, report, signal }: ScenarioContext): Prom
 }
 
 async function playWearables({ cast, plan, report, signal }: ScenarioContext, days: number): Promise<void> {
-  const startMs = plan.endMs - days * 24 * 3_600_000;
+  const startMs = plan.endMs - days * DAY_MS;
   const counts = await Promise.all(
     plan.wearables.map(async ({ patient: account, device: name }) => {
       const home = plan.people.find((person) => person.account === account)?.home ?? '';

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { UploadRecord } from '#client/sdk';
 import { encodeSummary, parseResource } from '#client/clinical';
+import { HOUR_MS } from '../durations.ts';
 import { DevnetError } from '../devnet-error.ts';
 import { generateChart } from './clinic-chart.ts';
 import type { ClinicPlan, PlannedEmergency } from './clinic-plan.ts';
@@ -9,7 +10,7 @@ import { listedPatient } from './clinic-people.ts';
 
 /** The auditor, who vouched for nobody. */
 const REVIEWER = 'ada-nilsen';
-const LIFETIME_MS = 4 * 3_600_000;
+const LIFETIME_MS = 4 * HOUR_MS;
 
 /** Two patients opt in. Emergencies are left awaiting a countersignature, awaiting review, and reviewed. */
 export async function playEmergencies(context: ScenarioContext): Promise<void> {

@@ -6,11 +6,10 @@ import {
   wordsOf,
   type MessageParty,
 } from '#client/clinical';
+import { DAY_MS } from '../durations.ts';
 import { CLINIC_PEOPLE, clinicDisplayName } from './clinic-people.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
-
-const DAY_MS = 24 * 3_600_000;
 
 /** Appointments of her doctor's practice, then what the two write to each other: the last word waits to be read. */
 export async function playMessages({ cast, plan, report, signal }: ScenarioContext): Promise<void> {

@@ -1,12 +1,11 @@
 import { toHex, utf8 } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { consentRecord, purposeOf } from '#client/clinical';
-import { sharingHandlers } from '../actor/sharing-handlers.ts';
+import { DAY_MS } from '../durations.ts';
+import { bankAccess, convert } from '../actor/proxy-requests.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 import { listedPatient } from './clinic-people.ts';
 import type { PlannedGrant } from './clinic-plan.ts';
-
-const DAY_MS = 24 * 3_600_000;
 
 /** Grants under conditions, answers to requests among them; delegates open some of it, and one grant is taken back. */
 export async function playGrants(context: ScenarioContext): Promise<void> {
@@ -70,19 +69,15 @@ async function tryTooLate(
   grant: Uint8Array,
 ): Promise<void> {
   const delegate = cast.session(planned.delegate);
-  const name = toHex(grant);
-  const found = await sharingHandlers.searchShared(delegate, { grant: name, keywords: '*' }, () => undefined);
-  const records = found.hits.slice(0, 1).map(({ record }) => record);
-  const asked = await sharingHandlers.bankAccess(delegate, { grant: name, records }, () => undefined);
+  const { hits } = await delegate.client().sharing.search({ grant, keywords: '*' });
+  const asked = await bankAccess(delegate.client(), grant, hits.slice(0, 1));
   await cast.waitForHeight(planned.issuer, asked.height, signal);
   const { height } = await cast.client(planned.issuer).sharing.revoke(grant, { signal });
   await cast.waitForHeight(planned.delegate, height, signal);
-  await sharingHandlers
-    .convert(delegate, { access: asked.access }, () => undefined)
-    .catch((error: unknown) => {
-      // That too few proxies answered is what is to be seen.
-      if (!(error instanceof ClientError)) throw error;
-    });
+  await convert(delegate, asked.access).catch((error: unknown) => {
+    // That too few proxies answered is what is to be seen.
+    if (!(error instanceof ClientError)) throw error;
+  });
 }
 
 /** Requests that wait, and one that was refused. */

@@ -1,0 +1,274 @@
+/**
+ * What can be asked of a person's process. Ids are hex. Secret keys, passphrases and plaintexts never travel back: of
+ * what was opened, the caller gets hashes.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { fromHex, sha256, toHex, utf8 } from '#crypto';
+import { encodeObservation, parseBundle, simulateWearable } from '#client/clinical';
+import {
+  deviceAnswer,
+  resourceRecord,
+  type OpenedRecord,
+  type PhrClient,
+  type Progress,
+  type SearchResult,
+  type UploadRecord,
+} from '#client/sdk';
+import { HOUR_MS } from '../durations.ts';
+import { bankAccess, convert, forceOpen } from './proxy-requests.ts';
+import type { PersonSession } from './session.ts';
+
+export type OnProgress = (progress: Progress) => void;
+type Handlers = Record<string, (session: PersonSession, args: never, onProgress: OnProgress) => unknown>;
+
+/** Whose records, and through which node; the person's own node by default. */
+interface Chart {
+  patient: string;
+  via?: string | undefined;
+}
+
+interface Selection {
+  categories: string[];
+  months: string[];
+}
+
+type Query = Chart & Selection & { keywords: string };
+
+interface GrantTerms extends Selection {
+  patient: string;
+  delegate: string;
+  purpose: string;
+  expiresAtMs: number;
+  includeNew: boolean;
+  threshold: number;
+  /** The access request that the grant answers. */
+  request?: string;
+}
+
+export interface RecordDigest {
+  record: string;
+  /** SHA-256 of the resource's bytes. */
+  digest: string;
+}
+
+export type UploadedDigest = RecordDigest & { category: string; month: string };
+
+const people = {
+  async register(session, { role, home }: { role: 'patient' | 'doctor'; home: string }) {
+    return (await session.client().people.register({ role, home: fromHex(home) })).person.status;
+  },
+  async ownStatus(session) {
+    return (await session.client().people.myself())?.status ?? 'unknown';
+  },
+  async statusOf(session, person: string) {
+    return (await session.client().people.find(fromHex(person)))?.status ?? 'unknown';
+  },
+  async waiting(session, home: string) {
+    return (await session.client().people.waiting(fromHex(home))).map(({ id }) => toHex(id));
+  },
+  /** @returns how many approvals the person still needs */
+  async approve(session, person: string) {
+    return (await session.client().people.approve(fromHex(person))).remaining;
+  },
+  async refuse(session, { person, reason }: { person: string; reason: string }) {
+    await session.client().people.refuse(fromHex(person), reason);
+  },
+  async assign(session, { patient, doctor }: { patient: string; doctor: string }) {
+    const { height } = await session.client().care.assign(fromHex(patient), fromHex(doctor));
+    return { height };
+  },
+  async acceptAssignment(session, doctor: string) {
+    const { height } = await session.client().care.acceptAssignment(fromHex(doctor));
+    return { height };
+  },
+  /** @returns the number of categories whose seeds the person can open */
+  async fetchKeys(session, patient: string) {
+    return (await session.client().care.fetchKeys(fromHex(patient))).categories.length;
+  },
+  /** As a device: its public keys, and its consent to be this patient's. */
+  answerPatient(session, patient: string) {
+    const { backend, chainId } = session.client();
+    return deviceAnswer(backend, { chainId, patient: fromHex(patient) }, session.keys);
+  },
+  async enrolDevice(session, init: ReturnType<typeof deviceAnswer> & Selection) {
+    return toHex((await session.client().care.enrolDevice(init)).device);
+  },
+} satisfies Handlers;
+
+const records = {
+  uploadBundle(session, { file, ...chart }: Chart & { file: string }, onProgress) {
+    const { entries } = parseBundle(new Uint8Array(readFileSync(file)));
+    const resources = entries.map(({ bytes, resource }) => resourceRecord(resource, { bytes }));
+    return upload(session, chart, resources, onProgress);
+  },
+  uploadWearable(
+    session,
+    { patient, via, ...init }: Chart & Parameters<typeof simulateWearable>[0],
+    onProgress,
+  ) {
+    const readings = [...simulateWearable(init)].map((observation) =>
+      resourceRecord(observation, { bytes: encodeObservation(observation) }),
+    );
+    return upload(session, { patient, via }, readings, onProgress);
+  },
+  uploadNote(
+    session,
+    {
+      category,
+      month,
+      text,
+      keywords,
+      ...chart
+    }: Chart & { category: string; month: string; text: string; keywords: string[] },
+    onProgress,
+  ) {
+    const note = {
+      resourceType: 'Basic',
+      code: { text: 'note' },
+      extension: [{ url: 'urn:phr-mesh:note', valueString: text }],
+    };
+    const resource = utf8(JSON.stringify(note));
+    return upload(session, chart, [{ resource, category, month, keywords }], onProgress);
+  },
+  search: (session, query: Query) => search(session, session.client(query.via), query),
+  /** Searches while one bit of every proven answer is flipped on its way: must be refused. */
+  searchTampered: (session, query: Query) => search(session, session.tamperedClient(query.via), query),
+  /** Opens hits of this process's earlier searches. */
+  async open(session, { records: ids, via }: { records: string[]; via?: string }, onProgress) {
+    const opened = await session.client(via).records.openAll(session.recall(ids), { onProgress });
+    return opened.map(digestOf);
+  },
+} satisfies Handlers;
+
+const sharing = {
+  async requestAccess(session, { patient, to, message }: { patient: string; to: string; message: string }) {
+    const init = { patient: fromHex(patient), to: fromHex(to), message };
+    return toHex((await session.client().sharing.requestAccess(init)).request);
+  },
+  async grant(session, { patient, delegate, request, ...rest }: GrantTerms) {
+    const init = { ...rest, patient: fromHex(patient), delegate: fromHex(delegate) };
+    const answering = request === undefined ? {} : { request: fromHex(request) };
+    const { grant, height } = await session.client().sharing.grant({ ...init, ...answering });
+    return { grant: toHex(grant), height };
+  },
+  async revoke(session, grant: string) {
+    const { height } = await session.client().sharing.revoke(fromHex(grant));
+    return { height };
+  },
+  async readGrant(session, grant: string) {
+    const { terms } = await session.client().sharing.open(fromHex(grant));
+    const names = terms.compartments.map(({ compartment: { name } }) => name);
+    return {
+      categories: [...new Set(names.map(({ category }) => category))],
+      months: [...new Set(names.map(({ period }) => period))],
+      purpose: terms.purpose,
+    };
+  },
+  /** Lists everything that a grant covers. */
+  async searchShared(session, grant: string) {
+    return remember(session, await session.client().sharing.search({ grant: fromHex(grant), keywords: '*' }));
+  },
+  async openShared(session, args: { grant: string; records: string[] }, onProgress) {
+    const begun = performance.now();
+    const init = { grant: fromHex(args.grant), hits: session.recall(args.records) };
+    const { records: opened, accesses } = await session.client().sharing.openShared(init, { onProgress });
+    return { opened: opened.map(digestOf), accesses: accesses.map(toHex), ms: performance.now() - begun };
+  },
+  bankAccess: (session, args: { grant: string; records: string[] }) =>
+    bankAccess(session.client(), fromHex(args.grant), session.recall(args.records)),
+  convert,
+  forceOpen,
+} satisfies Handlers;
+
+const emergencies = {
+  /** Opts in to emergency access: deals the parts to the institutions. */
+  async shareForEmergency(session, patient: string) {
+    await session.client().emergencies.optIn({ patient: fromHex(patient) });
+  },
+  async requestEmergency(session, { patient, text }: { patient: string; text: string }) {
+    const init = { patient: fromHex(patient), reason: 'ETREAT', text, lifetimeMs: HOUR_MS } as const;
+    return toHex((await session.client().emergencies.request(init)).emergency);
+  },
+  async countersignEmergency(session, emergency: string) {
+    await session.client().emergencies.countersign(fromHex(emergency));
+  },
+  async openEmergency(session, emergency: string) {
+    const begun = performance.now();
+    const { records: opened, receipts } = await session.client().emergencies.open(fromHex(emergency));
+    return { opened: opened.map(digestOf), receipts, ms: performance.now() - begun };
+  },
+  async endEmergency(session, emergency: string) {
+    await session.client().emergencies.end(fromHex(emergency));
+  },
+  async emergencyNotices(session) {
+    const notices = await session.client().emergencies.notices();
+    return notices.map(({ duty, emergency: { phase, doctor } }) => ({ phase, duty, doctor: toHex(doctor) }));
+  },
+  /** Makes a new deposit. @returns how many emergency records moved to a new generation */
+  async renewEmergency(session, patient: string) {
+    return (await session.client().emergencies.renew({ patient: fromHex(patient) })).moved;
+  },
+} satisfies Handlers;
+
+const audit = {
+  /** The list is proven to be complete up to block `height`. */
+  async whoHasSeen(session, patient: string) {
+    const { lines, height } = await session.client().audit.whoHasSeen(fromHex(patient));
+    return {
+      lines: lines.map((line) => ({
+        kind: line.kind,
+        transaction: toHex(line.transaction),
+        actor: toHex(line.actor),
+        grant: line.grant === null ? null : toHex(line.grant),
+        records: line.records.map(toHex),
+      })),
+      height,
+    };
+  },
+  async exportAudit(session, { patient, file }: { patient: string; file: string }) {
+    const bytes = await session.client().audit.export(fromHex(patient));
+    writeFileSync(file, bytes);
+    return { bytes: bytes.length };
+  },
+} satisfies Handlers;
+
+export const HANDLERS = { ...people, ...records, ...sharing, ...emergencies, ...audit };
+
+async function upload(
+  session: PersonSession,
+  { patient, via }: Chart,
+  sent: readonly UploadRecord[],
+  onProgress: OnProgress,
+) {
+  const client = session.client(via);
+  const begun = performance.now();
+  const uploaded = await client.records.upload({ patient: fromHex(patient), records: sent }, { onProgress });
+  return {
+    records: uploaded.map(({ recordId }, index): UploadedDigest => {
+      const { resource = new Uint8Array(), category = '', month = '' } = sent[index] ?? {};
+      return { record: toHex(recordId), digest: toHex(sha256(resource)), category, month };
+    }),
+    heights: [...new Set(uploaded.map(({ height }) => height))],
+    /** Fewest institutions that signed for a record of this upload. */
+    holdersMin: Math.min(...uploaded.map(({ holders }) => holders)),
+    ms: performance.now() - begun,
+  };
+}
+
+async function search(session: PersonSession, client: PhrClient, query: Query) {
+  const begun = performance.now();
+  const { patient, categories, months, keywords } = query;
+  const result = await client.records.search({ patient: fromHex(patient), categories, months, keywords });
+  return { ...remember(session, result), ms: performance.now() - begun };
+}
+
+/** Keeps the hits in the session, so that only their ids travel. */
+function remember(session: PersonSession, { hits, height, complete, lanes, proofs }: SearchResult) {
+  for (const hit of hits) session.hits.set(toHex(hit.recordId), hit);
+  const found = hits.map((hit) => ({ record: toHex(hit.recordId), generation: hit.compartment.generation }));
+  return { hits: found, height, complete, lanes, proofs };
+}
+
+function digestOf({ hit, resource }: OpenedRecord): RecordDigest {
+  return { record: toHex(hit.recordId), digest: toHex(sha256(resource)) };
+}
