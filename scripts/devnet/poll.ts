@@ -10,7 +10,7 @@ export const POLL_MS = 50;
  */
 export async function poll<T>(
   ask: () => Promise<T | undefined> | T | undefined,
-  options: { timeoutMs: number; signal?: AbortSignal },
+  options: { timeoutMs: number; signal?: AbortSignal | undefined },
 ): Promise<T | undefined> {
   const deadline = performance.now() + options.timeoutMs;
   for (;;) {
@@ -18,6 +18,6 @@ export async function poll<T>(
     const answer = await ask();
     if (answer !== undefined) return answer;
     if (performance.now() >= deadline) return undefined;
-    await delay(POLL_MS, undefined, options.signal === undefined ? {} : { signal: options.signal });
+    await delay(POLL_MS, undefined, { signal: options.signal });
   }
 }

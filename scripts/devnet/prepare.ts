@@ -1,15 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  deriveNodeKeys,
-  derivePersonKeys,
-  DOMAIN,
-  hash,
-  nobleBackend,
-  uint64,
-  utf8,
-  type Backend,
-} from '#crypto';
+import { deriveNodeKeys, DOMAIN, hash, nobleBackend, uint64, utf8, type Backend } from '#crypto';
 import {
   decodeGenesis,
   defaultParameters,
@@ -24,9 +15,9 @@ import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
 import { DEVNET_NAME_PREFIX } from '#cli';
 import { DevnetError } from './devnet-error.ts';
 import { nodeFiles } from './processes/spawn.ts';
-import type { DevnetPlan } from './plan.ts';
+import type { DevnetPlan, NodePlan } from './plan.ts';
 import { DEVNET_COMMAND } from './entry-points.ts';
-import { seededNodeRoot, seededPersonRoot } from './seeded-keys.ts';
+import { seededNodeRoot, seededPersonKeys } from './seeded-keys.ts';
 import { aliveProcesses, readDevnetState, writeDevnetState } from './state-file.ts';
 
 /** Every devnet began at this moment, so that the same seed and ports give the same genesis. */
@@ -39,25 +30,7 @@ export function genesisFile(dataDir: string): string {
 /** The genesis of a plan, with rules of this version: the same bytes whenever and wherever it is computed. */
 export async function devnetGenesis(plan: DevnetPlan, version = RULES_KNOWN): Promise<Uint8Array> {
   const institutions = await Promise.all(
-    plan.nodes.slice(0, plan.founders).map(async (node): Promise<Institution> => {
-      const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(plan.seed, node.name));
-      return {
-        id: keys.id,
-        name: node.name,
-        validatorKey: keys.validator.publicKey,
-        sealKey: keys.seal.publicKey,
-        peerId: await peerIdFromSeed(keys.peerSeed),
-        addresses: [node.listen],
-        administrators: node.administrators.map(
-          // Each with a stream of its own: the order of the work must not show in the bytes.
-          (name) =>
-            derivePersonKeys(
-              seededBackend(nobleBackend, `${plan.seed}/${name}`),
-              seededPersonRoot(plan.seed, name),
-            ).publicKeys,
-        ),
-      };
-    }),
+    plan.nodes.slice(0, plan.founders).map((node) => seededInstitution(plan.seed, node)),
   );
   const genesis: Genesis = {
     version,
@@ -67,6 +40,23 @@ export async function devnetGenesis(plan: DevnetPlan, version = RULES_KNOWN): Pr
     institutions,
   };
   return encodeGenesis(genesis);
+}
+
+/** The public keys and addresses of a node and its administrators. */
+export async function seededInstitution(seed: string, node: NodePlan): Promise<Institution> {
+  const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(seed, node.name));
+  return {
+    id: keys.id,
+    name: node.name,
+    validatorKey: keys.validator.publicKey,
+    sealKey: keys.seal.publicKey,
+    peerId: await peerIdFromSeed(keys.peerSeed),
+    addresses: [node.listen],
+    administrators: node.administrators.map(
+      // Each with a stream of its own: the order of the work must not show in the bytes.
+      (name) => seededPersonKeys(seededBackend(nobleBackend, `${seed}/${name}`), seed, name).publicKeys,
+    ),
+  };
 }
 
 /**
@@ -88,22 +78,26 @@ export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<
   }
   mkdirSync(dataDir, { recursive: true });
   writeDevnetState(dataDir, { plan, processes: new Map() });
-  for (const node of plan.nodes) {
-    const files = nodeFiles(dataDir, node.name);
-    mkdirSync(files.directory, { recursive: true, mode: 0o700 });
-    const config: ConfigInput = {
-      name: node.name,
-      genesisFile: join('..', 'genesis.cbor'),
-      listen: [node.listen],
-      api: { port: node.apiPort },
-      devnet: true,
-    };
-    writeFileSync(files.config, `${JSON.stringify(config, undefined, 2)}\n`);
-    rmSync(files.key, { force: true });
-    createNodeKeyFile(files.key, { root: seededNodeRoot(plan.seed, node.name), devnet: true });
-  }
+  for (const node of plan.nodes) writeNode(dataDir, plan.seed, node);
   // Last, since its presence says that the rest is there.
   writeFileSync(genesisFile(dataDir), await devnetGenesis(plan));
+}
+
+/** Writes a node's configuration and key. A node that joins later is told its `peers`. */
+export function writeNode(dataDir: string, seed: string, node: NodePlan, peers?: ConfigInput['peers']): void {
+  const files = nodeFiles(dataDir, node.name);
+  mkdirSync(files.directory, { recursive: true, mode: 0o700 });
+  const config: ConfigInput = {
+    name: node.name,
+    genesisFile: join('..', 'genesis.cbor'),
+    listen: [node.listen],
+    api: { port: node.apiPort },
+    peers,
+    devnet: true,
+  };
+  writeFileSync(files.config, `${JSON.stringify(config, undefined, 2)}\n`);
+  rmSync(files.key, { force: true });
+  createNodeKeyFile(files.key, { root: seededNodeRoot(seed, node.name), devnet: true });
 }
 
 /** @throws DevnetError `already-running` with every live node's pid */

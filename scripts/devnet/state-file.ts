@@ -1,13 +1,4 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  writeSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { DevnetError } from './devnet-error.ts';
@@ -74,21 +65,14 @@ export function writeDevnetState(dataDir: string, state: DevnetState): void {
     processes: Object.fromEntries(state.processes),
   };
   const draft = join(dataDir, `${STATE_FILE}.${process.pid}.draft`);
-  const descriptor = openSync(draft, 'w', 0o644);
-  try {
-    writeSync(descriptor, `${JSON.stringify(value, undefined, 2)}\n`);
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+  writeFileSync(draft, `${JSON.stringify(value, undefined, 2)}\n`, { mode: 0o644, flush: true });
   renameSync(draft, join(dataDir, STATE_FILE));
 }
 
 /** Notes the process of one node beside the others, from the newest state on disk. */
-export function recordProcess(dataDir: string, node: string, id: ProcessId | undefined): void {
+export function recordProcess(dataDir: string, node: string, id: ProcessId): void {
   const state = requireDevnetState(dataDir);
-  if (id === undefined) state.processes.delete(node);
-  else state.processes.set(node, id);
+  state.processes.set(node, id);
   writeDevnetState(dataDir, state);
 }
 

@@ -1,9 +1,9 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, openSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { createConnection, createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { poll } from '../poll.ts';
-import { scanFile, scanRange, type ScanResult } from './scan-files.ts';
+import { scanFile, type ScanResult } from './scan-files.ts';
 import { encodedNeedles, windowOverlap, type Needle } from './needles.ts';
 
 /** Writes every frame of the loopback interface to a file, from an AF_PACKET socket (packet(7)); for machines without tcpdump. */
@@ -76,7 +76,7 @@ export async function startCapture(
         await sendOverLoopback(control);
         if (!existsSync(file)) return undefined;
         // Only what is new: others may send much over loopback meanwhile.
-        const { hits, bytes } = scanTail(file, searched, needles);
+        const { hits, bytes } = scanFile(file, needles, searched);
         searched += Math.max(0, bytes - windowOverlap(needles));
         return hits.length > 0 ? true : undefined;
       },
@@ -113,7 +113,7 @@ function captureOf(child: ChildProcess, file: string, by: string, control: strin
       const from = statSync(file).size;
       const last = encodedNeedles(`${control}last`);
       await sendOverLoopback(`${control}last`);
-      await poll(() => (scanTail(file, from, last).hits.length > 0 ? true : undefined), {
+      await poll(() => (scanFile(file, last, from).hits.length > 0 ? true : undefined), {
         timeoutMs: END_TIMEOUT_MS,
       });
       await end();
@@ -121,15 +121,6 @@ function captureOf(child: ChildProcess, file: string, by: string, control: strin
       return { ...scanFile(file, needles), dropped: drops === undefined ? undefined : Number(drops) };
     },
   };
-}
-
-function scanTail(file: string, from: number, needles: readonly Needle[]): ScanResult {
-  const descriptor = openSync(file, 'r');
-  try {
-    return scanRange(descriptor, { from, to: Number.MAX_SAFE_INTEGER }, needles, file);
-  } finally {
-    closeSync(descriptor);
-  }
 }
 
 async function endChild(child: ChildProcess): Promise<void> {

@@ -43,7 +43,8 @@ export async function scanDirectory(directory: string, needles: readonly Needle[
   return result;
 }
 
-export function scanFile(file: string, needles: readonly Needle[]): ScanResult {
+/** Searches a file from the offset `from` to its end. */
+export function scanFile(file: string, needles: readonly Needle[], from = 0): ScanResult {
   let descriptor: number;
   try {
     descriptor = openSync(file, 'r');
@@ -52,7 +53,7 @@ export function scanFile(file: string, needles: readonly Needle[]): ScanResult {
     return { hits: [], bytes: 0, parts: 0, skipped: [`${file}: gone or not readable`] };
   }
   try {
-    return scanRange(descriptor, { from: 0, to: Number.MAX_SAFE_INTEGER }, needles, file);
+    return scanRange(descriptor, { from, to: Number.MAX_SAFE_INTEGER }, needles, file);
   } finally {
     closeSync(descriptor);
   }

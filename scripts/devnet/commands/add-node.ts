@@ -1,21 +1,17 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { deriveNodeKeys, derivePersonKeys, nobleBackend, toHex, type PublicKeys } from '#crypto';
+import { readFileSync } from 'node:fs';
+import { deriveNodeKeys, nobleBackend, toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { membershipMajority, signAdmission, type Applicant } from '#consensus/ledger';
+import { membershipMajority, signAdmission } from '#consensus/ledger';
 import { createClient, isLedgerRefusal, TRUST_NODE, type PhrClient } from '#client/sdk';
-import { createNodeKeyFile } from '#node/node-key.ts';
-import type { ConfigInput } from '#node/config';
-import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
 import { EXIT, type CliIo, type Command } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
-import { nodeFiles } from '../processes/spawn.ts';
+import { DAY_MS } from '../durations.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
 import { planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
 import { poll } from '../poll.ts';
-import { genesisFile } from '../prepare.ts';
+import { genesisFile, seededInstitution, writeNode } from '../prepare.ts';
 import { inspectNodes, requireAlive } from '../processes/readiness.ts';
-import { seededNodeRoot, seededPersonRoot } from '../seeded-keys.ts';
+import { seededNodeRoot, seededPersonKeys } from '../seeded-keys.ts';
 import { requireDevnetState, writeDevnetState } from '../state-file.ts';
 import { DATA_OPTION, dataDirOption } from './up.ts';
 
@@ -36,7 +32,7 @@ it, and waits until it takes part in consensus.`,
   async run({ options, io }) {
     const fromHeight = options.integer('from-height', { min: 1, max: 999_999_999 });
     const dataDir = dataDirOption(options, io);
-    const added = await addNode(dataDir, { io, ...(fromHeight === undefined ? {} : { fromHeight }) });
+    const added = await addNode(dataDir, { io, fromHeight });
     io.out(`${added.node.name} decides from height ${added.fromHeight} on: ${added.node.dashboardUrl}\n`);
     return EXIT.ok;
   },
@@ -50,7 +46,7 @@ export interface AddedNode {
 /** Steps of `devnet add-node`, for tests as well. @throws DevnetError `not-ready` when it does not come in in time */
 export async function addNode(
   dataDir: string,
-  init: { io: Pick<CliIo, 'out' | 'signal'>; fromHeight?: number },
+  init: { io: Pick<CliIo, 'out' | 'signal'>; fromHeight?: number | undefined },
 ): Promise<AddedNode> {
   const { io } = init;
   const { plan, processes } = requireDevnetState(dataDir);
@@ -64,8 +60,9 @@ export async function addNode(
   if (first === undefined) throw new DevnetError('not-running', ['no node answers']);
   const fromHeight =
     init.fromHeight ?? (await first.head({ signal: io.signal })).height + ACTIVATION_DELAY_BLOCKS;
-  const expiresAtMs = (await first.head({ signal: io.signal })).time + 24 * 3_600_000;
-  const applicant = await seededApplicant(grown.seed, node, expiresAtMs);
+  const expiresAtMs = (await first.head({ signal: io.signal })).time + DAY_MS;
+  const { id: _id, ...institution } = await seededInstitution(seed, node);
+  const applicant = { ...institution, expiresAtMs };
   const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(grown.seed, node.name));
   const signature = signAdmission(nobleBackend, first.chainId, applicant, keys.validator.secretKey);
   const { members } = await first.consortium.view({ signal: io.signal });
@@ -75,7 +72,12 @@ export async function addNode(
   );
   io.out(`${node.name} applies; administrators vote\n`);
   const effective = await voteUntilDecided(voters, hash, io.signal);
-  writeNode(dataDir, grown.seed, node, members);
+  const peers = members.map(({ id, peerId, addresses }) => ({
+    node: toHex(id),
+    peerId,
+    addresses: [...addresses],
+  }));
+  writeNode(dataDir, seed, node, peers);
   writeDevnetState(dataDir, { plan: grown, processes });
   startDevnetNode(dataDir, node.name);
   await waitMember(dataDir, node.name, effective, io.signal);
@@ -97,26 +99,11 @@ async function administratorClients(
         genesis,
         nodeId: status.node,
         backend,
-        keys: derivePersonKeys(backend, seededPersonRoot(plan.seed, name)),
+        keys: seededPersonKeys(backend, plan.seed, name),
         members: TRUST_NODE,
       }),
     ),
   );
-}
-
-async function seededApplicant(seed: string, node: NodePlan, expiresAtMs: number): Promise<Applicant> {
-  const keys = deriveNodeKeys(nobleBackend, seededNodeRoot(seed, node.name));
-  return {
-    name: node.name,
-    validatorKey: keys.validator.publicKey,
-    sealKey: keys.seal.publicKey,
-    peerId: await peerIdFromSeed(keys.peerSeed),
-    addresses: [node.listen],
-    administrators: node.administrators.map(
-      (name): PublicKeys => derivePersonKeys(nobleBackend, seededPersonRoot(seed, name)).publicKeys,
-    ),
-    expiresAtMs,
-  };
 }
 
 /** Votes until the proposal is decided. Gives the first height of the change. @throws DevnetError `not-ready` */
@@ -138,31 +125,6 @@ export async function voteUntilDecided(
   throw new DevnetError('not-ready', [
     `too few administrators agree; ${membershipMajority(voters.length / 2)} institutions are needed`,
   ]);
-}
-
-function writeNode(
-  dataDir: string,
-  seed: string,
-  node: NodePlan,
-  members: readonly { id: Uint8Array; peerId: string; addresses: readonly string[] }[],
-): void {
-  const files = nodeFiles(dataDir, node.name);
-  mkdirSync(files.directory, { recursive: true, mode: 0o700 });
-  const config: ConfigInput = {
-    name: node.name,
-    genesisFile: join('..', 'genesis.cbor'),
-    listen: [node.listen],
-    api: { port: node.apiPort },
-    peers: members.map(({ id, peerId, addresses }) => ({
-      node: toHex(id),
-      peerId,
-      addresses: [...addresses],
-    })),
-    devnet: true,
-  };
-  writeFileSync(files.config, `${JSON.stringify(config, undefined, 2)}\n`);
-  if (!existsSync(files.key))
-    createNodeKeyFile(files.key, { root: seededNodeRoot(seed, node.name), devnet: true });
 }
 
 async function waitMember(

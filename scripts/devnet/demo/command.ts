@@ -26,23 +26,22 @@ line for each step. The exit code is 0 only if all steps pass.`,
   },
   async run({ options, io }) {
     const dataDir = resolve(io.cwd, options.text('data') ?? join(DATA_DEFAULT, 'demo'));
-    const port = options.integer('port', { min: 1024, max: 30_000 });
     return await playDemo({
       dataDir,
       io,
+      port: options.integer('port', { min: 1024, max: 30_000 }),
       keep: options.flag('keep'),
       verbose: options.flag('verbose'),
-      ...(port === undefined ? {} : { port }),
     });
   },
 };
 
-export interface DemoInit {
+interface DemoInit {
   dataDir: string;
   io: Pick<CliIo, 'out' | 'signal'>;
   keep: boolean;
   verbose: boolean;
-  port?: number;
+  port: number | undefined;
 }
 
 /** Plays the demo. @returns 0 only when all steps are true; whatever happens, nothing is left running */

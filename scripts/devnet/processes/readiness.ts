@@ -79,7 +79,7 @@ export async function waitReady(
       }
       return statuses.length === names.length ? statuses : undefined;
     },
-    { timeoutMs, ...(signal === undefined ? {} : { signal }) },
+    { timeoutMs, signal },
   );
   if (ready === undefined) {
     throw new DevnetError('not-ready', [

@@ -6,7 +6,6 @@ export interface SeededDraws {
   next(): number;
   /** A value between both, with so many decimals. */
   between(low: number, high: number, digits?: number): number;
-  pick<T>(list: readonly [T, ...T[]]): T;
 }
 
 /** mulberry32 over the first four bytes of a hash of the text. */
@@ -22,7 +21,6 @@ export function seededDraws(text: string): SeededDraws {
   return {
     next,
     between: (low, high, digits = 0) => Number((low + (high - low) * next()).toFixed(digits)),
-    pick: (list) => list[Math.floor(next() * list.length)] ?? list[0],
   };
 }
 
