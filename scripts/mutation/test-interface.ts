@@ -9,7 +9,6 @@ type Body = (...parameters: never[]) => unknown;
 
 export interface CollectedTest {
   readonly name: string;
-  readonly hooks: readonly Hooks[];
   run(): Promise<void>;
 }
 
@@ -23,9 +22,7 @@ interface Group {
   readonly hooks: readonly Hooks[];
 }
 
-interface WaitingGroup {
-  readonly names: readonly string[];
-  readonly hooks: readonly Hooks[];
+interface WaitingGroup extends Group {
   readonly body: Body;
   readonly parameters: readonly unknown[];
 }
@@ -66,7 +63,7 @@ function noteTest(name: string, body: Body, parameters: readonly unknown[]): voi
       for (const one of hooks.flatMap(({ after }) => after)) await one();
     }
   };
-  tests.push({ name: [...names, name].join(' > '), hooks, run });
+  tests.push({ name: [...names, name].join(' > '), run });
 }
 
 function noteGroup(name: string, body: Body, parameters: readonly unknown[]): void {

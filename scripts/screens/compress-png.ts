@@ -1,6 +1,6 @@
-import { crc32, deflateSync, inflateSync } from 'node:zlib';
+import { deflateSync, inflateSync } from 'node:zlib';
+import { encodePng, PNG_SIGNATURE } from '../devnet/png.ts';
 
-const SIGNATURE_BYTES = 8;
 const COLOURS_MAX = 256;
 const [RGB, PALETTE, RGBA] = [2, 3, 6];
 
@@ -21,13 +21,11 @@ export function compressPng(png: Buffer): Buffer {
   for (const [at, colour] of pixels.entries())
     rows[at + Math.floor(at / width) + 1] = places.get(colour) ?? 0;
   header[9] = PALETTE;
-  return Buffer.concat([
-    png.subarray(0, SIGNATURE_BYTES),
-    chunk('IHDR', header),
-    chunk('PLTE', Buffer.from(palette.flatMap(channels))),
-    chunk('IDAT', deflateSync(rows, { level: 9 })),
-    chunk('IEND', Buffer.alloc(0)),
-  ]);
+  return encodePng({
+    IHDR: header,
+    PLTE: Buffer.from(palette.flatMap(channels)),
+    IDAT: deflateSync(rows, { level: 9 }),
+  });
 }
 
 const channels = (colour: number): number[] => [colour >> 16, (colour >> 8) & 255, colour & 255];
@@ -41,19 +39,12 @@ function nearest(palette: readonly number[], colour: number): number {
 /** By type; several of one type are joined. */
 function chunksOf(png: Buffer): Map<string, Buffer> {
   const chunks = new Map<string, Buffer>();
-  for (let at = SIGNATURE_BYTES; at < png.length; at += 12 + png.readUInt32BE(at)) {
+  for (let at = PNG_SIGNATURE.length; at < png.length; at += 12 + png.readUInt32BE(at)) {
     const type = png.toString('latin1', at + 4, at + 8);
     const data = png.subarray(at + 8, at + 8 + png.readUInt32BE(at));
     chunks.set(type, Buffer.concat([chunks.get(type) ?? Buffer.alloc(0), data]));
   }
   return chunks;
-}
-
-function chunk(type: string, data: Buffer): Buffer {
-  const whole = Buffer.concat([Buffer.alloc(4), Buffer.from(type), data, Buffer.alloc(4)]);
-  whole.writeUInt32BE(data.length);
-  whole.writeUInt32BE(crc32(whole.subarray(4, -4)), whole.length - 4);
-  return whole;
 }
 
 /** Undoes the filters of the rows in place (PNG, section 9). @returns 0xRRGGBB for each pixel */
