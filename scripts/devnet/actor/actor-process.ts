@@ -6,7 +6,6 @@ import { DevnetError } from '../devnet-error.ts';
 import { ACTOR_ENTRY } from '../entry-points.ts';
 import type { OnProgress } from './handlers.ts';
 import type { ActorArgs, ActorCommandName, ActorFailure, ActorResponse, ActorResult } from './protocol.ts';
-import type { SessionInit } from './session.ts';
 
 const COMMAND_TIMEOUT_MS = 60_000;
 const END_TIMEOUT_MS = 15_000;
@@ -62,8 +61,8 @@ export class ActorProcess {
     });
   }
 
-  /** Starts the process of a person and makes her keys in it. */
-  static async begin(name: string, args: SessionInit, logFile: string): Promise<ActorProcess> {
+  /** Starts the process of a person. Its first command must be `begin`. */
+  static start(name: string, logFile: string): ActorProcess {
     const log = openSync(logFile, 'a', 0o600);
     try {
       const child = fork(ACTOR_ENTRY, [], {
@@ -75,9 +74,7 @@ export class ActorProcess {
           NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
         },
       });
-      const actor = new ActorProcess(name, child);
-      actor.person = await actor.call('begin', args);
-      return actor;
+      return new ActorProcess(name, child);
     } finally {
       closeSync(log);
     }

@@ -110,7 +110,10 @@ export class DemoContext {
         url: node.apiUrl,
       })),
     };
-    this.#actors.set(name, await ActorProcess.begin(name, args, join(this.peopleDir, `${name}.log`)));
+    const actor = ActorProcess.start(name, join(this.peopleDir, `${name}.log`));
+    // Noted first, so that `endActors` also ends a process that fails to begin.
+    this.#actors.set(name, actor);
+    actor.person = await actor.call('begin', args);
   }
 
   /** A person whose process was started in an earlier step. */
