@@ -333,7 +333,10 @@ export {
   /** @deprecated Handle the error `members-unconfirmed`. */
   MEMBERS_TRUST_MS,
 } from './sdk/ledger/member-history.ts';
-export type { NewestItems as Newest } from './sdk/ledger/counted-list.ts';
+export {
+  /** @deprecated Take the type from the method that returns it. */
+  type NewestItems as Newest,
+} from './sdk/ledger/counted-list.ts';
 export {
   /** @deprecated Use `client.identities`. */
   identityInputs,
@@ -380,7 +383,10 @@ export {
   /** @deprecated Use `client.erasure`, whose type is `PhrClient['erasure']`. */
   Erasure,
 } from './sdk/records/erasure.ts';
-export { provisionalFrom } from './sdk/records/lane-counters.ts';
+export {
+  /** @deprecated Only the device gateway needs this. */
+  provisionalFrom,
+} from './sdk/records/lane-counters.ts';
 export {
   /** @deprecated Use `client.records`, whose type is `PhrClient['records']`. */
   Records,

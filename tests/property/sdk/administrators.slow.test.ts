@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import { fc } from '../../seeded.ts';
-import { byTier } from '../../tier.ts';
+import { byTier, WAIT_MS } from '../../tier.ts';
 import { ATTACKS, exposedRecords, openOffice, ROUTINE } from './rogue-office.ts';
 
+/** Every sequence sets up a network of its own, and this file runs at a low priority beside the browser tests. */
+const TIMEOUT_MS = 30 * WAIT_MS;
 const ACTS = { ...ATTACKS, ...ROUTINE };
 const step = fc.tuple(
   fc.oneof(
@@ -41,36 +43,40 @@ async function play(steps) {
   return { office, inEmergencies };
 }
 
-test('two administrators open nothing but an emergency summary, by the audited route, whatever they do', async () => {
-  const done = new Set();
-  const property = fc.asyncProperty(
-    fc.array(step, { minLength: 6, maxLength: 16, size: 'max' }),
-    async (steps) => {
-      const { office, inEmergencies } = await play(steps);
-      expect(await exposedRecords(office)).toBe(0);
-      for (const { hit, emergency } of inEmergencies) {
-        expect(hit.compartment.category).toBe('emergency');
-        expect((await office.one.emergencies.of(office.patient)).map(toHex)).toContain(toHex(emergency));
-        done.add('read a summary');
-      }
-      for (const name of office.done) done.add(name);
-    },
-  );
-  const examples = KNOWN_ROUTES.map((steps) => [steps]);
-  await fc.assert(property, { examples, numRuns: examples.length + byTier(2, 60) });
-  // The attacks were not simply refused at their first step.
-  const reached = [
-    'appoint',
-    'recover',
-    'rotate',
-    'start anew',
-    'hand keys back',
-    'plant',
-    'read a summary',
-    'work',
-  ];
-  expect([...done]).toEqual(expect.arrayContaining(reached));
-});
+test(
+  'two administrators open nothing but an emergency summary, by the audited route, whatever they do',
+  async () => {
+    const done = new Set();
+    const property = fc.asyncProperty(
+      fc.array(step, { minLength: 6, maxLength: 16, size: 'max' }),
+      async (steps) => {
+        const { office, inEmergencies } = await play(steps);
+        expect(await exposedRecords(office)).toBe(0);
+        for (const { hit, emergency } of inEmergencies) {
+          expect(hit.compartment.category).toBe('emergency');
+          expect((await office.one.emergencies.of(office.patient)).map(toHex)).toContain(toHex(emergency));
+          done.add('read a summary');
+        }
+        for (const name of office.done) done.add(name);
+      },
+    );
+    const examples = KNOWN_ROUTES.map((steps) => [steps]);
+    await fc.assert(property, { examples, numRuns: examples.length + byTier(2, 60) });
+    // The attacks were not simply refused at their first step.
+    const reached = [
+      'appoint',
+      'recover',
+      'rotate',
+      'start anew',
+      'hand keys back',
+      'plant',
+      'read a summary',
+      'work',
+    ];
+    expect([...done]).toEqual(expect.arrayContaining(reached));
+  },
+  TIMEOUT_MS,
+);
 
 test.each([
   { act: 'the patient accepts their guardian', steps: [['appoint', 0, 0]], by: 'maria' },

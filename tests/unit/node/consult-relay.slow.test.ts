@@ -60,7 +60,7 @@ function at(node: number, { keys }: PhrClient): PhrClient {
     const body: unknown = typeof init.body === 'string' ? JSON.parse(init.body) : undefined;
     try {
       const actor = { kind: 'account', account: { id: keys.id } };
-      const answer = await handler({ actor, body, signal: init.signal } as never);
+      const answer = await Promise.resolve(handler({ actor, body, signal: init.signal } as never));
       if (answer.kind !== 'json') return new Response(null, { status: 204 });
       const value = answer.value as { notes?: Note[] };
       return Response.json(value.notes === undefined ? value : { notes: handOut(value.notes) });
