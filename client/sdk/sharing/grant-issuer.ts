@@ -25,6 +25,7 @@ import {
   readRunningGrant,
   readRunningGrants,
   recoveredKeys,
+  reshareThreshold,
   RULES,
   rulesAt,
   RUNNING_GRANTS_MAX,
@@ -196,7 +197,7 @@ export class GrantIssuer {
           // A part with nothing to add repeats a compartment, so that nodes see the same in every round.
           names: names.length > 0 ? names : round.slice(0, 1),
           padTo: size,
-          threshold: (least, members) => Math.min(members, Math.max(least, grant.threshold)),
+          threshold: (_, members) => reshareThreshold(this.#connection.genesis, grant, members),
           terms: { purpose: '', expiresAtMs },
         },
         options,

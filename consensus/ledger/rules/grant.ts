@@ -1,6 +1,7 @@
 import { equalBytes, grantIdOf, toHex } from '#crypto';
 import { GRANT_EXTENSIONS_MAX, GRANT_LIFETIME_MS_MAX, RUNNING_GRANTS_MAX } from '../bounds.ts';
 import { epochAt, grantThresholdLeast } from '../membership.ts';
+import { reshareThreshold } from '../resharing.ts';
 import {
   CONSORTIUM,
   nextExtensionOf,
@@ -154,7 +155,7 @@ const extendGrant: Rule<'grant.extend'> = (run, { body }) => {
   requireSerialBegun(run, patient, serial);
   require(body.rekeys.length === root.rekeys.length, 'commitments-wrong', { rekeys: root.rekeys.length });
   const most = epochAt(state.get, context.height).members.length;
-  const least = Math.min(root.threshold, most);
+  const least = reshareThreshold(context.genesis, root, most);
   require(body.threshold >= least, 'threshold-wrong', { least, most });
   const extension = { ...body, expiresAtMs: root.expiresAtMs, request: null };
   const id = newGrantId(run, extension);
