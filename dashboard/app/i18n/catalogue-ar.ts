@@ -1,23 +1,24 @@
-import { accountAr } from './ar/account.ts';
-import { administratorAr } from './ar/administrator.ts';
-import { alertsAr } from './ar/alerts.ts';
-import { auditorAr } from './ar/auditor.ts';
-import { clinicalAr } from './ar/clinical.ts';
-import { commonAr } from './ar/common.ts';
-import { doctorAr } from './ar/doctor.ts';
-import { entryAr } from './ar/entry.ts';
-import { errorsAr } from './ar/errors.ts';
-import { messagingAr } from './ar/messaging.ts';
-import { movesAndGuardiansAr } from './ar/moves-and-guardians.ts';
-import { networkAr } from './ar/network.ts';
-import { patientAddAr } from './ar/patient-add.ts';
-import { patientHomeAr } from './ar/patient-home.ts';
-import { patientImportAr } from './ar/patient-import.ts';
-import { patientSharingAr } from './ar/patient-sharing.ts';
-import { publicAr } from './ar/public.ts';
-import { recordAr } from './ar/record.ts';
-import { researcherAr } from './ar/researcher.ts';
-import { sharingAr } from './ar/sharing.ts';
+import account from './ar/account.json' with { type: 'json' };
+import administrator from './ar/administrator.json' with { type: 'json' };
+import alerts from './ar/alerts.json' with { type: 'json' };
+import auditor from './ar/auditor.json' with { type: 'json' };
+import clinical from './ar/clinical.json' with { type: 'json' };
+import common from './ar/common.json' with { type: 'json' };
+import doctor from './ar/doctor.json' with { type: 'json' };
+import entry from './ar/entry.json' with { type: 'json' };
+import errors from './ar/errors.json' with { type: 'json' };
+import messaging from './ar/messaging.json' with { type: 'json' };
+import movesAndGuardians from './ar/moves-and-guardians.json' with { type: 'json' };
+import network from './ar/network.json' with { type: 'json' };
+import patientAdd from './ar/patient-add.json' with { type: 'json' };
+import patientHome from './ar/patient-home.json' with { type: 'json' };
+import patientImport from './ar/patient-import.json' with { type: 'json' };
+import patientSharing from './ar/patient-sharing.json' with { type: 'json' };
+import publicPages from './ar/public.json' with { type: 'json' };
+import record from './ar/record.json' with { type: 'json' };
+import researcher from './ar/researcher.json' with { type: 'json' };
+import sharing from './ar/sharing.json' with { type: 'json' };
+import transactionKinds from './ar/transaction-kinds.json' with { type: 'json' };
 import type { Catalogue } from './types.ts';
 
 export { arabicLocale } from './arabic-locale/locale.ts';
@@ -25,24 +26,25 @@ export { recordDisplayAr } from './ar/record-display.ts';
 
 /** All Arabic texts of the pages, by key. This module is loaded when Arabic is chosen. */
 export const arabicCatalogue: Catalogue = {
-  ...accountAr,
-  ...administratorAr,
-  ...alertsAr,
-  ...auditorAr,
-  ...clinicalAr,
-  ...commonAr,
-  ...doctorAr,
-  ...entryAr,
-  ...errorsAr,
-  ...messagingAr,
-  ...movesAndGuardiansAr,
-  ...networkAr,
-  ...patientAddAr,
-  ...patientHomeAr,
-  ...patientImportAr,
-  ...patientSharingAr,
-  ...publicAr,
-  ...recordAr,
-  ...researcherAr,
-  ...sharingAr,
+  ...account,
+  ...administrator,
+  ...alerts,
+  ...auditor,
+  ...clinical,
+  ...common,
+  ...doctor,
+  ...entry,
+  ...errors,
+  ...messaging,
+  ...movesAndGuardians,
+  ...network,
+  ...patientAdd,
+  ...patientHome,
+  ...patientImport,
+  ...patientSharing,
+  ...publicPages,
+  ...record,
+  ...researcher,
+  ...sharing,
+  ...transactionKinds,
 };

@@ -1,46 +1,55 @@
-import { accountEn } from './en/account.ts';
-import { administratorEn } from './en/administrator.ts';
-import { alertsEn } from './en/alerts.ts';
-import { auditorEn } from './en/auditor.ts';
-import { clinicalEn } from './en/clinical.ts';
-import { commonEn } from './en/common.ts';
-import { doctorEn } from './en/doctor.ts';
-import { entryEn } from './en/entry.ts';
-import { errorsEn } from './en/errors.ts';
-import { messagingEn } from './en/messaging.ts';
-import { movesAndGuardiansEn } from './en/moves-and-guardians.ts';
-import { networkEn } from './en/network.ts';
-import { patientAddEn } from './en/patient-add.ts';
-import { patientHomeEn } from './en/patient-home.ts';
-import { patientImportEn } from './en/patient-import.ts';
-import { patientSharingEn } from './en/patient-sharing.ts';
-import { publicEn } from './en/public.ts';
-import { recordEn } from './en/record.ts';
-import { researcherEn } from './en/researcher.ts';
-import { sharingEn } from './en/sharing.ts';
+import { REJECT_TEXTS } from '#client/clinical';
+import account from './en/account.json' with { type: 'json' };
+import administrator from './en/administrator.json' with { type: 'json' };
+import alerts from './en/alerts.json' with { type: 'json' };
+import auditor from './en/auditor.json' with { type: 'json' };
+import clinical from './en/clinical.json' with { type: 'json' };
+import common from './en/common.json' with { type: 'json' };
+import doctor from './en/doctor.json' with { type: 'json' };
+import entry from './en/entry.json' with { type: 'json' };
+import errors from './en/errors.json' with { type: 'json' };
+import messaging from './en/messaging.json' with { type: 'json' };
+import movesAndGuardians from './en/moves-and-guardians.json' with { type: 'json' };
+import network from './en/network.json' with { type: 'json' };
+import patientAdd from './en/patient-add.json' with { type: 'json' };
+import patientHome from './en/patient-home.json' with { type: 'json' };
+import patientImport from './en/patient-import.json' with { type: 'json' };
+import patientSharing from './en/patient-sharing.json' with { type: 'json' };
+import publicPages from './en/public.json' with { type: 'json' };
+import record from './en/record.json' with { type: 'json' };
+import researcher from './en/researcher.json' with { type: 'json' };
+import sharing from './en/sharing.json' with { type: 'json' };
+import transactionKinds from './en/transaction-kinds.json' with { type: 'json' };
+
+/** Why an import skipped a row. The pages use the same texts as the command line. */
+const rejectReasons = Object.fromEntries(
+  Object.entries(REJECT_TEXTS).map(([code, text]) => [`patient.import.reject.${code}`, text]),
+) as Record<`patient.import.reject.${keyof typeof REJECT_TEXTS}`, string>;
 
 /** All English texts of the pages, by key. */
 export const englishCatalogue = {
-  ...accountEn,
-  ...administratorEn,
-  ...alertsEn,
-  ...auditorEn,
-  ...clinicalEn,
-  ...commonEn,
-  ...doctorEn,
-  ...entryEn,
-  ...errorsEn,
-  ...messagingEn,
-  ...movesAndGuardiansEn,
-  ...networkEn,
-  ...patientAddEn,
-  ...patientHomeEn,
-  ...patientImportEn,
-  ...patientSharingEn,
-  ...publicEn,
-  ...recordEn,
-  ...researcherEn,
-  ...sharingEn,
+  ...account,
+  ...administrator,
+  ...alerts,
+  ...auditor,
+  ...clinical,
+  ...common,
+  ...doctor,
+  ...entry,
+  ...errors,
+  ...messaging,
+  ...movesAndGuardians,
+  ...network,
+  ...patientAdd,
+  ...patientHome,
+  ...patientImport,
+  ...patientSharing,
+  ...publicPages,
+  ...record,
+  ...researcher,
+  ...sharing,
+  ...transactionKinds,
+  ...rejectReasons,
 };
 
 /** A key that has no text does not compile. */

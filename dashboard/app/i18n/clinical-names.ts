@@ -1,10 +1,10 @@
-import { clinicalEn } from './en/clinical.ts';
+import clinical from './en/clinical.json' with { type: 'json' };
 import { listText } from './locale.ts';
 import { t } from './translate.ts';
 
-type Key = keyof typeof clinicalEn;
+type Key = keyof typeof clinical;
 
-const isKey = (key: string): key is Key => Object.hasOwn(clinicalEn, key);
+const isKey = (key: string): key is Key => Object.hasOwn(clinical, key);
 
 /** Name of a sharing category; what is not in our list is shown as it is called. */
 export function categoryName(category: string): string {

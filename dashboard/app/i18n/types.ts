@@ -3,8 +3,6 @@ import type { Phrase } from '#client/clinical';
 /** A text with `{facts}` in it, or one text for each plural form of the language; `count` chooses. */
 export type TranslationText = string | ({ other: string } & Partial<Record<Intl.LDMLPluralRule, string>>);
 export type Catalogue = Readonly<Record<string, TranslationText>>;
-/** The same keys in another language. */
-export type Translation<W extends Catalogue> = { readonly [K in keyof W]: TranslationText };
 
 /** What a language does to texts that are not among its words. What it does not know stays as it was written. */
 export interface Locale {

@@ -1,7 +1,7 @@
 import { hasTranslation, t } from '../../i18n/translate.ts';
-import type { administratorEn } from '../../i18n/en/administrator.ts';
+import type { TranslationKey } from '../../i18n/catalogue-en.ts';
 
-type KindKey = Extract<keyof typeof administratorEn, `administrator.kind.${string}`>;
+type KindKey = Extract<TranslationKey, `administrator.kind.${string}`>;
 
 /** What a transaction did, in words; a kind that came later stands for itself. */
 export function transactionKindText(kind: string): string {

@@ -1,9 +1,9 @@
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
-import type { patientHomeEn } from '../../i18n/en/patient-home.ts';
+import type { TranslationKey } from '../../i18n/catalogue-en.ts';
 import { personNameText } from '../common/name-text.ts';
 
-type ActKey = Extract<keyof typeof patientHomeEn, `patient.act.${string}`>;
+type ActKey = Extract<TranslationKey, `patient.act.${string}`>;
 
 /** Acts by which somebody has seen something of the content, or tried to find it. */
 const SEEING = new Set(['access.request', 'access.search', 'access.report', 'emergency.countersign']);

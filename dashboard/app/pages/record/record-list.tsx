@@ -11,7 +11,7 @@ import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { RecordRows, RECORDS_PER_PAGE } from './record-rows.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
-import { clinicalEn as clinical } from '../../i18n/en/clinical.ts';
+import clinical from '../../i18n/en/clinical.json' with { type: 'json' };
 import { categoryName } from '../../i18n/clinical-names.ts';
 
 const PREFIX = 'clinical.category.';

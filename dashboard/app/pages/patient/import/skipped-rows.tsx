@@ -1,15 +1,15 @@
 import { Literal, Table } from '../../../design/index.ts';
 import { unitName, type RejectDetails } from '#client/clinical';
 import { listText } from '../../../i18n/locale.ts';
-import { t } from '../../../i18n/translate.ts';
-import { patientImportEn } from '../../../i18n/en/patient-import.ts';
+import { hasTranslation, t } from '../../../i18n/translate.ts';
+import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
 
-type RejectKey = Extract<keyof typeof patientImportEn, `patient.import.reject.${string}`>;
+type RejectKey = Extract<TranslationKey, `patient.import.reject.${string}`>;
 
 function reasonText(code: string, { unit = '', choices = [] }: RejectDetails): string {
   const key = `patient.import.reject.${code}`;
-  if (!Object.hasOwn(patientImportEn, key)) return code;
-  return t(key as RejectKey, { unit: unitName(unit), choices: listText(choices.map(unitName)) });
+  if (!hasTranslation(key)) return code;
+  return t(key as string as RejectKey, { unit: unitName(unit), choices: listText(choices.map(unitName)) });
 }
 
 interface SkippedRow {
