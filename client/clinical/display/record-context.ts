@@ -26,6 +26,8 @@ export interface RecordContext {
   isSomebodyElse(reference: unknown, from?: JsonObject): boolean;
   /** A newer version of the same resource is there. */
   isSuperseded(resource: unknown): boolean;
+  /** A short name for the hospital, server or file that a resource came from; undefined when that is not known. */
+  sourceOf(resource: unknown): string | undefined;
 }
 
 export interface RecordContextInit {
@@ -106,6 +108,7 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
       return true;
     return display !== undefined && !sharesName(wordsOf(display), personWords(patient));
   };
+  const urlOf = new Map([...(init.urls ?? [])].map(([url, resource]) => [resource as unknown, url]));
   return {
     patient,
     resources: all,
@@ -114,8 +117,11 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     resolve,
     isSomebodyElse,
     isSuperseded: (resource) => isObject(resource) && superseded.has(resource),
+    sourceOf: (resource) => hostOf(urlOf.get(resource)) ?? hostOf(textOf(at(resource, 'meta', 'source'))),
   };
 }
+
+const hostOf = (url: string | undefined): string | undefined => /^https?:\/\/([^/?#]+)/.exec(url ?? '')?.[1];
 
 /** The Patient of most records; a document says itself whom it is about. */
 function patientOf(all: readonly Resource[], resolve: RecordContext['resolve']): Resource | null {
