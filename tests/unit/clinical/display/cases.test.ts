@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -16,10 +16,11 @@ interface Case {
   record: object[];
 }
 
-const file = new URL('../../../fixtures/reading/cases.jsonl', import.meta.url);
-const CASES = readFileSync(file, 'utf8')
-  .trim()
-  .split('\n')
+const FIXTURES = new URL('../../../fixtures/reading/', import.meta.url);
+const CASES = readdirSync(FIXTURES)
+  .filter((name) => name.endsWith('.jsonl'))
+  .toSorted()
+  .flatMap((name) => readFileSync(new URL(name, FIXTURES), 'utf8').trim().split('\n'))
   .map((line) => JSON.parse(line) as Case);
 
 /** Whatever its case, never inside a longer word or number. */
