@@ -1,0 +1,113 @@
+/**
+ * The common laboratory tests on blood. Serum, plasma and whole blood count as one specimen. A test on another specimen,
+ * with a timing of its own (fasting) or by an assay whose numbers differ (high-sensitivity troponin) is another analyte.
+ *
+ * Codes are from LOINC (loinc.org, copyright Regenstrief Institute, Inc.).
+ */
+export interface Analyte {
+  /** The short name that clinicians use. */
+  readonly name: string;
+  /** Abbreviations and other names that mean exactly this test. */
+  readonly aliases: readonly string[];
+  /** The usual units as UCUM codes, each with the LOINC code of a result in that unit. */
+  readonly units: Readonly<Record<string, string>>;
+  /** Every LOINC code of this test. */
+  readonly codes: readonly string[];
+  /** Grams per mole. Without it, masses and moles are not converted into each other. */
+  readonly molarMass?: number;
+  /** Equivalents per mole of an ion. */
+  readonly valence?: number;
+}
+
+type Details = Pick<Analyte, 'molarMass' | 'valence'> & { readonly otherCodes?: string };
+
+function analyte(
+  names: string,
+  units: Analyte['units'],
+  { otherCodes, ...chemistry }: Details = {},
+): Analyte {
+  const [name = '', ...aliases] = names.split('; ');
+  const codes = [...new Set([...Object.values(units), ...(otherCodes?.split(' ') ?? [])])];
+  return { name, aliases, units, codes, ...chemistry };
+}
+
+const CHOLESTEROL = { molarMass: 386.65 };
+const GLUCOSE = { molarMass: 180.156 };
+const BILIRUBIN = { molarMass: 584.66 };
+
+export const HBA1C = analyte(
+  'HbA1c; A1c; Hemoglobin A1c; Haemoglobin A1c; Hgb A1c; Glycated hemoglobin; Glycated haemoglobin; Glycohemoglobin',
+  { '%': '4548-4', 'mmol/mol': '59261-8' },
+  { otherCodes: '17856-6 4549-2' },
+);
+
+// oxfmt-ignore
+export const ANALYTES: readonly Analyte[] = [
+  // Electrolytes and kidney function
+  analyte('Sodium; Na; Natrium; Sodio', { 'mmol/L': '2951-2' }, { valence: 1, otherCodes: '2947-0' }),
+  analyte('Potassium; K; Kalium; Potasio', { 'mmol/L': '2823-3' }, { valence: 1, otherCodes: '6298-4' }),
+  analyte('Chloride; Cl; Chlorid', { 'mmol/L': '2075-0' }, { valence: 1, otherCodes: '2069-3' }),
+  analyte('Bicarbonate; HCO3; Bikarbonat', { 'mmol/L': '1963-8' }, { valence: 1, otherCodes: '1959-6' }),
+  analyte('Total CO2; TCO2; Total carbon dioxide', { 'mmol/L': '2028-9' }, { valence: 1, otherCodes: '20565-8' }),
+  analyte('Calcium; Ca; Total calcium; Kalzium; Calcio', { 'mg/dL': '17861-6', 'mmol/L': '2000-8' }, { molarMass: 40.078, valence: 2, otherCodes: '49765-1' }),
+  analyte('Magnesium; Mg; Magnesio', { 'mg/dL': '19123-9', 'mmol/L': '2601-3' }, { molarMass: 24.305, valence: 2 }),
+  analyte('Phosphate; Phosphorus; Phos; PO4; Phosphat', { 'mg/dL': '2777-1', 'mmol/L': '14879-1' }, { molarMass: 30.974 }),
+  analyte('Creatinine; Creat; Crea; Cr; Kreatinin; Creatinina', { 'mg/dL': '2160-0', 'umol/L': '14682-9' }, { molarMass: 113.12, otherCodes: '38483-4 59826-8' }),
+  analyte('eGFR; GFR; Estimated GFR; Estimated glomerular filtration rate', { 'mL/min/{1.73_m2}': '69405-9' }, { otherCodes: '33914-3 62238-1 77147-7 98979-8' }),
+  analyte('Urea nitrogen; BUN; Blood urea nitrogen', { 'mg/dL': '3094-0', 'mmol/L': '14937-7' }, { molarMass: 28.014, otherCodes: '6299-2' }),
+  analyte('Urea; Harnstoff', { 'mmol/L': '22664-7', 'mg/dL': '3091-6' }, { molarMass: 60.056 }),
+  analyte('Uric acid; Urate; Harnsäure', { 'mg/dL': '3084-1', 'umol/L': '14933-6' }, { molarMass: 168.11 }),
+
+  // Glucose and lipids
+  analyte('Glucose; Glu; Blood sugar; Glukose; Glucosa; Blutzucker', { 'mg/dL': '2345-7', 'mmol/L': '14749-6' }, { ...GLUCOSE, otherCodes: '2339-0 15074-8' }),
+  analyte('Fasting glucose; FPG; FBG; FBS; Fasting blood sugar', { 'mg/dL': '1558-6', 'mmol/L': '14771-0' }, GLUCOSE),
+  HBA1C,
+  analyte('Lactate; Lactic acid; Laktat', { 'mmol/L': '2524-7', 'mg/dL': '14118-4' }, { molarMass: 90.08, valence: 1, otherCodes: '32693-4' }),
+  analyte('Total cholesterol; Cholesterol; Chol; Cholesterin; Colesterol', { 'mg/dL': '2093-3', 'mmol/L': '14647-2' }, CHOLESTEROL),
+  analyte('LDL cholesterol; LDL; LDL-C; LDL-Cholesterin', { 'mg/dL': '2089-1', 'mmol/L': '22748-8' }, { ...CHOLESTEROL, otherCodes: '13457-7 18262-6 39469-2' }),
+  analyte('HDL cholesterol; HDL; HDL-C; HDL-Cholesterin', { 'mg/dL': '2085-9', 'mmol/L': '14646-4' }, CHOLESTEROL),
+  analyte('Triglycerides; Triglyceride; Trig; Trigs; Triglyzeride', { 'mg/dL': '2571-8', 'mmol/L': '14927-8' }, { molarMass: 885.4 }),
+
+  // Liver and pancreas
+  analyte('ALT; ALAT; SGPT; GPT; Alanine aminotransferase; Alanine transaminase', { 'U/L': '1742-6' }, { otherCodes: '1743-4 1744-2' }),
+  analyte('AST; ASAT; SGOT; GOT; Aspartate aminotransferase; Aspartate transaminase', { 'U/L': '1920-8' }, { otherCodes: '30239-8' }),
+  analyte('Alkaline phosphatase; ALP; Alk phos', { 'U/L': '6768-6' }),
+  analyte('GGT; Gamma GT; Gamma glutamyl transferase', { 'U/L': '2324-2' }),
+  analyte('Total bilirubin; Bilirubin; Bili; TBil', { 'mg/dL': '1975-2', 'umol/L': '14631-6' }, BILIRUBIN),
+  analyte('Direct bilirubin; DBil', { 'mg/dL': '1968-7', 'umol/L': '14629-0' }, BILIRUBIN),
+  analyte('Albumin; Alb', { 'g/dL': '1751-7', 'g/L': '1751-7' }, { otherCodes: '61151-7 61152-5' }),
+  analyte('Total protein; Gesamteiweiß', { 'g/dL': '2885-2', 'g/L': '2885-2' }),
+  analyte('Lipase', { 'U/L': '3040-3' }),
+
+  // Blood count and clotting
+  analyte('Haemoglobin; Hemoglobin; Hb; Hgb; Hämoglobin; Hemoglobina', { 'g/dL': '718-7', 'g/L': '718-7', 'mmol/L': '59260-0' }, { molarMass: 16_114.5 }),
+  analyte('Haematocrit; Hematocrit; Hct; PCV; Hämatokrit', { '%': '20570-8', 'L/L': '20570-8' }, { otherCodes: '4544-3' }),
+  analyte('White blood cells; WBC; White blood cell count; White cell count; Leukocytes; Leucocytes; Leukozyten', { '10*9/L': '26464-8', '10*3/uL': '26464-8' }, { otherCodes: '6690-2' }),
+  analyte('Red blood cells; RBC; Red blood cell count; Red cell count; Erythrocytes; Erythrozyten', { '10*12/L': '26453-1', '10*6/uL': '26453-1' }, { otherCodes: '789-8' }),
+  analyte('Platelets; PLT; Platelet count; Thrombocytes; Thrombozyten', { '10*9/L': '26515-7', '10*3/uL': '26515-7' }, { otherCodes: '777-3' }),
+  analyte('Neutrophils; ANC; Neutrophil count; Absolute neutrophil count', { '10*9/L': '26499-4', '10*3/uL': '26499-4' }, { otherCodes: '751-8' }),
+  analyte('MCV; Mean corpuscular volume; Mean cell volume', { fL: '30428-7' }, { otherCodes: '787-2' }),
+  analyte('INR; International normalized ratio; International normalised ratio', { '{INR}': '6301-6' }, { otherCodes: '34714-6' }),
+
+  // Inflammation and heart
+  analyte('CRP; C-reactive protein', { 'mg/L': '1988-5', 'mg/dL': '1988-5' }),
+  analyte('ESR; Erythrocyte sedimentation rate; Sed rate', { 'mm/h': '30341-2' }, { otherCodes: '4537-7' }),
+  analyte('BNP; B-type natriuretic peptide; Brain natriuretic peptide; Natriuretic peptide B', { 'pg/mL': '30934-4', 'ng/L': '30934-4' }, { otherCodes: '42637-9' }),
+  analyte('NT-proBNP; NTproBNP; proBNP', { 'pg/mL': '33762-6', 'ng/L': '33762-6' }),
+  analyte('Troponin I; TnI; cTnI', { 'ng/mL': '10839-9', 'ng/L': '10839-9' }),
+  analyte('Troponin T; TnT; cTnT', { 'ng/mL': '6598-7', 'ng/L': '6598-7' }),
+  analyte('High-sensitivity troponin I; hs-TnI; hs-cTnI; hsTnI', { 'ng/L': '89579-7' }),
+  analyte('High-sensitivity troponin T; hs-TnT; hs-cTnT; hsTnT', { 'ng/L': '67151-1' }),
+  analyte('Creatine kinase; CK; CPK', { 'U/L': '2157-6' }),
+
+  // Hormones, iron, vitamins and drug levels
+  analyte('TSH; Thyrotropin; Thyroid stimulating hormone', { 'm[IU]/L': '3016-3' }, { otherCodes: '11579-0 11580-8' }),
+  analyte('Free T4; FT4; Free thyroxine', { 'ng/dL': '3024-7', 'pmol/L': '14920-3' }, { molarMass: 776.87 }),
+  analyte('PSA; Prostate specific antigen', { 'ng/mL': '2857-1', 'ug/L': '2857-1' }),
+  analyte('Ferritin', { 'ng/mL': '2276-4', 'ug/L': '2276-4' }),
+  analyte('Iron; Fe; Eisen', { 'ug/dL': '2498-4', 'umol/L': '14798-3' }, { molarMass: 55.845 }),
+  analyte('Vitamin B12; B12; Cobalamin', { 'pg/mL': '2132-9', 'pmol/L': '14685-2' }, { molarMass: 1355.4 }),
+  analyte('Vitamin D; 25-OH vitamin D; 25-hydroxyvitamin D', { 'ng/mL': '62292-8', 'nmol/L': '68438-1' }, { molarMass: 400.64 }),
+  analyte('Lithium; Li', { 'mmol/L': '14334-7' }, { valence: 1 }),
+  analyte('Digoxin', { 'ng/mL': '10535-3', 'nmol/L': '14698-5' }, { molarMass: 780.94 }),
+];

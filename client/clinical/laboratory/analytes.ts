@@ -1,0 +1,76 @@
+/** Finds an analyte by code or name, and converts its results between units. Nothing is guessed: unknown is undefined. */
+import { ANALYTES, HBA1C, type Analyte } from './analyte-table.ts';
+import { parseLabUnit, type LabUnit } from './lab-units.ts';
+
+const BY_CODE = new Map(ANALYTES.flatMap((analyte) => analyte.codes.map((code) => [code, analyte])));
+
+export const analyteByCode = (loinc: string): Analyte | undefined => BY_CODE.get(loinc);
+
+/** Words that do not change which test is meant. Any other word, such as "urine" or "ionised", does. */
+const NEUTRAL_WORDS = new Set(['serum', 'plasma', 'blood', 'whole', 'level', 'in', 'or']);
+
+/** Ignores case, accents, punctuation and word order: "Cholesterol, Total" is "Total cholesterol". */
+const nameKey = (name: string): string =>
+  name
+    .normalize('NFKD')
+    .replaceAll(/\p{M}/gu, '')
+    .toLowerCase()
+    .split(/[^\p{L}\p{N}%/]+/u)
+    .filter((word) => word !== '' && !NEUTRAL_WORDS.has(word))
+    .toSorted()
+    .join(' ');
+
+const BY_NAME = new Map(
+  ANALYTES.flatMap((analyte) => [analyte.name, ...analyte.aliases].map((name) => [nameKey(name), analyte])),
+);
+
+/** The analyte that a whole name or abbreviation means: "K", "Potassium, serum", "Potassium (K)", but not "Urine potassium". */
+export function analyteByName(name: string): Analyte | undefined {
+  const [, outside = '', inside = ''] = /^([^()]+)\(([^()]+)\)\s*$/.exec(name) ?? [];
+  const glossed = BY_NAME.get(nameKey(outside));
+  return BY_NAME.get(nameKey(name)) ?? (glossed === BY_NAME.get(nameKey(inside)) ? glossed : undefined);
+}
+
+/** The LOINC code for a result in this unit; undefined if the analyte is not measured in such a unit. */
+export function analyteCode(analyte: Analyte, unit: string): string | undefined {
+  const kind = parseLabUnit(unit)?.kind;
+  const wanted = kind === 'equivalents' && analyte.valence !== undefined ? 'moles' : kind;
+  if (wanted === undefined) return undefined;
+  return Object.entries(analyte.units).find(([usual]) => parseLabUnit(usual)?.kind === wanted)?.[1];
+}
+
+/**
+ * Converts a result between two units, as UCUM codes or as laboratories write them. Without an analyte, only the scale can
+ * change (g/dL to g/L). Returns undefined if either unit is unknown or there is no exact conversion.
+ */
+export function convertLabValue(
+  value: number,
+  from: string,
+  to: string,
+  analyte?: Analyte,
+): number | undefined {
+  const [source, target] = [parseLabUnit(from), parseLabUnit(to)];
+  if (source === undefined || target === undefined) return undefined;
+  const converted = convert(value, source, target, analyte);
+  return converted === undefined ? undefined : Number(converted.toPrecision(12));
+}
+
+/** The master equation between IFCC (mmol/mol) and NGSP (%) results; see ngsp.org/ifccngsp.asp. */
+const NGSP = { slope: 0.09148, intercept: 2.152 };
+
+function convert(value: number, from: LabUnit, to: LabUnit, analyte?: Analyte): number | undefined {
+  if (from.kind === to.kind) return (value * from.scale) / to.scale;
+  if (analyte === HBA1C && from.kind === 'mmol/mol' && to.kind === 'fraction')
+    return (value * NGSP.slope + NGSP.intercept) / 100 / to.scale;
+  if (analyte === HBA1C && from.kind === 'fraction' && to.kind === 'mmol/mol')
+    return (value * from.scale * 100 - NGSP.intercept) / NGSP.slope;
+  const [source, target] = [molesPerLitre(from, analyte), molesPerLitre(to, analyte)];
+  return source === undefined || target === undefined ? undefined : (value * source) / target;
+}
+
+function molesPerLitre({ kind, scale }: LabUnit, analyte?: Analyte): number | undefined {
+  const perMole =
+    kind === 'mass' ? analyte?.molarMass : kind === 'equivalents' ? analyte?.valence : undefined;
+  if (kind === 'moles') return scale;
+  return perMole === undefined ? undefined : scale / perMole;
+}

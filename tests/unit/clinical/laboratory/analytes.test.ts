@@ -1,0 +1,97 @@
+import { describe, expect, it } from 'vitest';
+import { ANALYTES } from '../../../../client/clinical/laboratory/analyte-table.ts';
+import {
+  analyteByCode,
+  analyteByName,
+  analyteCode,
+  convertLabValue,
+} from '../../../../client/clinical/laboratory/analytes.ts';
+
+/** LOINC's check digit is Luhn's. */
+function hasValidCheckDigit(code: string): boolean {
+  const digits = Array.from(code.replace('-', ''), Number).toReversed();
+  const sum = digits.reduce((total, digit, i) => total + (i % 2 === 0 ? digit : (digit * 2) % 9 || digit), 0);
+  return sum % 10 === 0;
+}
+
+describe('the table of analytes', () => {
+  it('gives each code and each name to one analyte', () => {
+    expect(hasValidCheckDigit('2160-1')).toBe(false);
+    for (const analyte of ANALYTES) {
+      expect(analyte.codes.filter((code) => !hasValidCheckDigit(code))).toEqual([]);
+      for (const code of analyte.codes) expect(analyteByCode(code), code).toBe(analyte);
+      for (const name of [analyte.name, ...analyte.aliases]) expect(analyteByName(name), name).toBe(analyte);
+    }
+  });
+
+  it('converts between the usual units of every analyte and back', () => {
+    for (const analyte of ANALYTES) {
+      const [first = '', ...others] = Object.keys(analyte.units);
+      for (const unit of [first, ...others]) {
+        const there = convertLabValue(7, first, unit, analyte) ?? Number.NaN;
+        expect(convertLabValue(there, unit, first, analyte), `${analyte.name} ${unit}`).toBeCloseTo(7, 6);
+        expect(analyteCode(analyte, unit)).toBe(analyte.units[unit]);
+      }
+    }
+  });
+
+  it.each([
+    ['Creatinine', 'mg/dL', 'µmol/L', 88.4],
+    ['Bilirubin', 'mg/dl', 'umol/l', 17.1],
+    ['Calcium', 'mg/dL', 'mmol/L', 0.2495],
+    ['Calcium', 'mEq/L', 'mmol/L', 0.5],
+    ['Magnesium', 'MG/DL', 'mmol/L', 0.4114],
+    ['Phosphate', 'mg/dL', 'mmol/L', 0.3229],
+    ['Glucose', 'mg/dL', 'mmol/L', 0.05551],
+    ['Lactate', 'mg/dL', 'mmol/L', 0.111],
+    ['LDL', 'mg/dL', 'mmol/L', 0.02586],
+    ['Triglycerides', 'mg/dL', 'mmol/L', 0.01129],
+    ['BUN', 'mg/dL', 'mmol/L', 0.357],
+    ['Urea', 'mg/dL', 'mmol/L', 0.1665],
+    ['Uric acid', 'mg/dL', 'umol/L', 59.48],
+    ['Hb', 'g/dL', 'mmol/L', 0.6206],
+    ['Iron', 'mcg/dL', 'umol/L', 0.179],
+    ['Vitamin D', 'ng/mL', 'nmol/L', 2.496],
+    ['B12', 'pg/mL', 'pmol/L', 0.738],
+    ['FT4', 'ng/dL', 'pmol/L', 12.87],
+    ['Digoxin', 'ng/mL', 'nmol/L', 1.281],
+    ['ALT', 'IU/L', 'µkat/L', 0.01667],
+    ['TSH', 'uIU/mL', 'm[IU]/L', 1],
+    ['WBC', 'x10³/µL', '10*9/L', 1],
+    ['WBC', 'K/uL', '/mm3', 1000],
+  ])('converts %s from %s to %s by the published factor', (name, from, to, factor) => {
+    expect((convertLabValue(1, from, to, analyteByName(name)) ?? 0) / factor).toBeCloseTo(1, 2.8);
+  });
+
+  it('converts HbA1c by the master equation', () => {
+    expect(convertLabValue(53, 'mmol/mol', '%', analyteByName('A1c'))).toBeCloseTo(7, 2);
+  });
+
+  it.each([
+    ['Creatinine', 'mg/24h', 'mg/dL'],
+    ['Creatinine', '', 'mg/dL'],
+    ['Ferritin', 'pmol/L', 'ng/mL'],
+    ['Neutrophils', '%', '10*9/L'],
+    ['Haemoglobin', 'G/L', 'g/dL'],
+    ['Phosphate', 'mEq/L', 'mmol/L'],
+  ])('does not guess %s in "%s"', (name, from, to) => {
+    expect(convertLabValue(1, from, to, analyteByName(name))).toBeUndefined();
+  });
+
+  it('recognises a whole name only', () => {
+    for (const name of ['K', 'K+', 'POTASSIUM, SERUM', 'Potassium (K)', 'Serum potassium level'])
+      expect(analyteByName(name)?.name, name).toBe('Potassium');
+    expect(analyteByName('Cholesterol, Total')?.name).toBe('Total cholesterol');
+    for (const name of [
+      '',
+      'Blood',
+      'Potassium (urine)',
+      'Vitamin K',
+      'Calcium, ionised',
+      'Cholesterol/HDL',
+      'Neutrophils %',
+      'Non-HDL cholesterol',
+    ])
+      expect(analyteByName(name), name).toBeUndefined();
+  });
+});
