@@ -1,4 +1,3 @@
-import { createReadStream } from 'node:fs';
 import {
   ImportOverviewBuilder,
   openRecords,
@@ -17,10 +16,10 @@ import {
   type StepSourceByDay,
 } from '#client/clinical';
 import { explainErrorCode } from '../../errors/guide.ts';
+import { localFile } from '../../files/local-file.ts';
 import type { ImportInputFile } from './input-files.ts';
 import { wrapLine } from '../../terminal/text.ts';
 
-const CHUNK_BYTES = 256 * 1024;
 const LISTED_MAX = 20;
 
 export interface ImportFileOptions extends ImportAnswers {
@@ -34,10 +33,10 @@ export interface ImportFileOptions extends ImportAnswers {
 
 /** Opens a file for one reading; the stream ends with the items. */
 export async function openImportFile(
-  { path, name }: ImportInputFile,
+  { path, name, size }: ImportInputFile,
   init: ImportFileOptions & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
 ): Promise<OpenedFile> {
-  return await openRecords(() => createReadStream(path, { highWaterMark: CHUNK_BYTES }), { ...init, name });
+  return await openRecords(localFile(path, size), { ...init, name });
 }
 
 /** What an option mends, for those reasons that one mends. */

@@ -71,7 +71,8 @@ const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl|
 /** By its first files. Behind the mark of each stand flags (2), how it is packed (4) and its name (26). */
 function kindOfArchive(head: Uint8Array): DetectedFormat {
   const entries = new TextDecoder('windows-1252').decode(head).split('PK\u0003\u0004').slice(1);
-  if (entries.some((entry) => (entry.charCodeAt(2) & 1) === 1))
+  // Only the first mark is certain to begin a file: packed data can contain the same bytes.
+  if (((entries[0]?.charCodeAt(2) ?? 0) & 1) === 1)
     throw new RecordsError('format-unknown', { is: 'an archive with a password: unpack it first' });
   if (entries[0] !== undefined && !ZIP_COMPRESSION_METHODS.includes(entries[0].charCodeAt(4)))
     throw new RecordsError('format-unknown', { is: NO_ARCHIVE });
@@ -79,7 +80,8 @@ function kindOfArchive(head: Uint8Array): DetectedFormat {
   const [first = ''] = names;
   let is: string | undefined;
   if (OFFICE_FIRST.test(first)) {
-    if (names.some((name) => name.startsWith('xl/'))) return 'xlsx';
+    // A workbook's parts need not be in xl/.
+    if (!names.some((name) => /^(?:word|ppt)\//.test(name))) return 'xlsx';
     is = 'a Word or PowerPoint file';
   } else if (first.startsWith('mimetypeapplication/vnd.oasis')) is = `an OpenDocument file: ${AS_CSV}`;
   else if (names.some((name) => /^Index\/[\w-]+\.iwa/.test(name)))

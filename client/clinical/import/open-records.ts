@@ -5,6 +5,7 @@ import { detectFormat } from './detect-format.ts';
 import { parseFile, type OpenRecordsOptions } from './parse-file.ts';
 import type { ByteSource, ImportFormat, ImportItem, ParsedItem } from './import-item.ts';
 import { peek } from './streams/peek.ts';
+import { readChunks, seekable, type SeekableFile } from './streams/seekable-file.ts';
 import { at, objectsOf } from '../resource.ts';
 import { subjectPatientId } from './file-people.ts';
 import { deduplicate } from './deduplicate.ts';
@@ -23,23 +24,24 @@ const BUFFERED_BYTES_MAX = 1024 * 1024 * 1024;
  * Opens a file of any kind that is read here: FHIR as JSON, lines or XML, Apple Health, CDA documents, tables, and
  * archives of them. The command line, the page and whoever else takes files come in here.
  *
- * A compressed file is verified before its first item, so it is read more than once. Pass a function that opens the
- * file anew; any other source of a compressed file is held in memory.
+ * A compressed file is verified before its first item, so it is read more than once. Pass a seekable file, or a
+ * function that opens the file anew; any other source of a compressed file is held in memory.
  * @throws RecordsError `format-unknown`, `file-damaged`; while the items are read, the errors of each format
  */
 export async function openRecords(
-  source: ByteSource | (() => ByteSource),
+  source: ByteSource | SeekableFile | (() => ByteSource),
   options: OpenRecordsOptions,
 ): Promise<OpenedFile> {
   const counter: ByteCounter = { bytesRead: 0 };
-  let reopen = typeof source === 'function' ? source : undefined;
-  let file = await peek(typeof source === 'function' ? source() : source);
+  const input = inputOf(source, options.signal);
+  let { reopen, whole } = input;
+  let file = await peek(input.first);
   let { name } = options;
   let kind = detectFormat(file.head, file.isWhole, name);
   if (kind === 'gzip') {
     const open = await rereadable(file.source, reopen, options.signal);
     for await (const _ of gunzip(open()));
-    reopen = () => gunzip(open());
+    [reopen, whole] = [() => gunzip(open()), undefined];
     name = name.replace(/\.gz(?:ip)?$/i, '');
     file = await peek(reopen());
     kind = detectFormat(file.head, file.isWhole, name);
@@ -49,9 +51,32 @@ export async function openRecords(
   const named = { ...options, name };
   const items =
     format === 'zip'
-      ? await openArchive(await rereadable(file.source, reopen, options.signal), named, counter)
+      ? await openArchive(
+          whole ?? (await seekable(await rereadable(file.source, reopen, options.signal))),
+          named,
+          counter,
+        )
       : parseFile(format, file, named, counter);
   return { format, items: deduplicate(format, filterByPeople(items, options), counter, options) };
+}
+
+interface Input {
+  readonly first: ByteSource;
+  readonly reopen?: (() => ByteSource) | undefined;
+  readonly whole?: SeekableFile | undefined;
+}
+
+function inputOf(source: Parameters<typeof openRecords>[0], signal: AbortSignal | undefined): Input {
+  if (typeof source === 'function') return { first: source(), reopen: source };
+  if (Symbol.asyncIterator in source || Symbol.iterator in source) return { first: source };
+  const whole: SeekableFile = {
+    size: source.size,
+    read: async (start, end) => {
+      signal?.throwIfAborted();
+      return await source.read(start, end);
+    },
+  };
+  return { first: readChunks(whole), reopen: () => readChunks(whole), whole };
 }
 
 /** A function that reads a file from its beginning: first from the stream that is open, then by `reopen`. */

@@ -1,10 +1,11 @@
-import { Gunzip } from 'fflate';
+import { Gunzip, ZipPassThrough } from 'fflate';
 import { concatBytes } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
-import { readSlices, SLICE_BYTES, toDataView } from '../streams/byte-reader.ts';
-import { Crc32 } from './crc32.ts';
+import { UnpackBudget } from './unpack-budget.ts';
 import type { ByteSource } from '../import-item.ts';
 
+/** Most that is decompressed at a time: a slice can grow a thousandfold. */
+const SLICE_BYTES = 16 * 1024;
 /** CRC-32 and length. */
 const TRAILER_BYTES = 8;
 /** fflate reports the end of a member after the next member's header, so that much is kept of earlier slices. */
@@ -15,15 +16,16 @@ const FINAL_ZEROS_MAX = 1 + TRAILER_BYTES;
 /**
  * The contents of a gzip file (RFC 1952) with any number of members. Zeros after the last member are padding, as they are
  * for gzip itself. A checksum follows its data, so nothing is verified until the generator ends.
- * @throws RecordsError `file-damaged`
+ * @throws RecordsError `file-damaged`, `too-large`
  */
 export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
   const parts: Uint8Array[] = [];
   let checksum = new Crc32();
   let recent: Uint8Array = new Uint8Array(0);
   let position = 0;
+  let unpacked = 0;
   const isTrailerBefore = (end: number): boolean => {
-    const trailer = toDataView(recent);
+    const trailer = new DataView(recent.buffer, recent.byteOffset, recent.length);
     const at = recent.length - (position - end) - TRAILER_BYTES;
     return at >= 0 && checksum.matches(trailer.getUint32(at, true), trailer.getUint32(at + 4, true));
   };
@@ -34,6 +36,7 @@ export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
   const inflater = new Gunzip((data) => {
     checksum.add(data);
     parts.push(data);
+    unpacked += data.length;
   });
   inflater.onmember = (start) => {
     if (!isTrailerBefore(start)) throw new RecordsError('file-damaged');
@@ -46,6 +49,7 @@ export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
     } catch {
       throw new RecordsError('file-damaged');
     }
+    new UnpackBudget(position).spend(unpacked);
     return parts.splice(0);
   };
 
@@ -68,5 +72,30 @@ export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
   while (!isTrailerBefore(position)) {
     if (position === end) throw new RecordsError('file-damaged');
     remember(new Uint8Array(1));
+  }
+}
+
+async function* readSlices(source: ByteSource): AsyncGenerator<Uint8Array> {
+  for await (const chunk of source)
+    for (let at = 0; at < chunk.length; at += SLICE_BYTES) yield chunk.subarray(at, at + SLICE_BYTES);
+}
+
+/** CRC-32 and length of a stream, as gzip records them. fflate computes these when it writes, but never checks them. */
+class Crc32 {
+  // An uncompressed zip entry is fflate's only public way to its CRC-32.
+  readonly #entry = new ZipPassThrough('');
+
+  constructor() {
+    this.#entry.ondata = () => undefined;
+  }
+
+  add(bytes: Uint8Array): void {
+    this.#entry.push(bytes);
+  }
+
+  /** Ends the stream and compares it. Lengths count modulo 2^32, as in gzip. */
+  matches(crc: number, size: number): boolean {
+    this.#entry.push(new Uint8Array(0), true);
+    return this.#entry.crc >>> 0 === crc && this.#entry.size >>> 0 === size >>> 0;
   }
 }

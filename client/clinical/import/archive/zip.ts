@@ -1,176 +1,173 @@
-/**
- * Zip archives (PKWARE's APPNOTE.TXT), read by their central directory. fflate's streaming reader does not expose the
- * checksums, and finds entries by searching for signatures, which can also occur inside their data.
- */
-import { Inflate } from 'fflate';
-import { concatBytes, equalBytes } from '#crypto';
+/** Zip archives, read by their central directory with zip.js. Every member is checked against its CRC-32 and size. */
+import {
+  configure,
+  Reader,
+  WARNING_MISMATCHED_LOCAL_FILE_HEADER_COMPRESSION_METHOD,
+  WARNING_MISMATCHED_LOCAL_FILE_HEADER_FILENAME,
+  ZipReader,
+  type Entry,
+  type FileEntry,
+} from '@zip.js/zip.js/lib/zip-core-custom.js';
 import { RecordsError } from '../../records-error.ts';
-import { ByteReader, toDataView } from '../streams/byte-reader.ts';
-import { Crc32 } from './crc32.ts';
 import { ZIP_COMPRESSION_METHODS } from '../detect-format.ts';
-import type { ByteSource } from '../import-item.ts';
+import type { SeekableFile } from '../streams/seekable-file.ts';
+import { UnpackBudget } from './unpack-budget.ts';
 
-const FILES_MAX = 100_000;
-const [LOCAL, CENTRAL, END, LOCATOR_64] = [0x04034b50, 0x02014b50, 0x06054b50, 0x07064b50];
-const [LOCAL_BYTES, CENTRAL_BYTES, END_BYTES, LOCATOR_64_BYTES] = [30, 46, 22, 20];
-/** Holds the end records and the longest comment. */
-const TAIL_BYTES = 66 * 1024;
-/** A field with this value is in the entry's Zip64 extra field (4.5.3). */
-const IN_ZIP_64 = 0xff_ff_ff_ff;
-const ENCRYPTED = 0x1;
+const ARCHIVE_FILES_MAX = 100_000;
+/** The directory is read in one piece; this leaves 640 bytes for each file. */
+const DIRECTORY_BYTES_MAX = 64 * 1024 * 1024;
+/** Most that is decompressed at a time: a chunk can grow a thousandfold. */
+const CHUNK_BYTES = 64 * 1024;
+const CENTRAL_HEADER_BYTES = 46;
+const HEADER_MISMATCHES = [
+  WARNING_MISMATCHED_LOCAL_FILE_HEADER_FILENAME,
+  WARNING_MISMATCHED_LOCAL_FILE_HEADER_COMPRESSION_METHOD,
+];
 
-export interface ZipEntry {
+export interface ZipMember {
+  /** Its path in the archive, with forward slashes. */
   readonly name: string;
-  readonly rawName: Uint8Array;
+  /** Bytes when unpacked. */
+  readonly size: number;
+  readonly modifiedMs: number;
   /** Neither encrypted nor compressed by an unsupported method. */
   readonly isSupported: boolean;
-  readonly method: number;
-  readonly crc: number;
-  readonly size: number;
-  readonly packedSize: number;
-  /** Of its local header. */
-  readonly offset: number;
+  /** The checksum follows the data, so nothing is verified until the generator ends. @throws RecordsError `file-damaged` */
+  readonly open: () => AsyncGenerator<Uint8Array>;
 }
 
-const damaged = (): RecordsError => new RecordsError('file-damaged');
+/** Lets zip.js read a file, and tells a failure of the file system or an abort from damage in the archive. */
+class ArchiveReader extends Reader<SeekableFile> {
+  readonly #file: SeekableFile;
+  #failure: unknown;
+
+  constructor(file: SeekableFile) {
+    super(file);
+    this.#file = file;
+    this.size = file.size;
+  }
+
+  override async readUint8Array(start: number, length: number): Promise<Uint8Array> {
+    const end = Math.min(this.size, start + length);
+    if (!(start >= 0 && start < end)) return new Uint8Array(0);
+    try {
+      if (end - start > DIRECTORY_BYTES_MAX)
+        throw new RecordsError('too-large', { filesMax: ARCHIVE_FILES_MAX });
+      // Copied, because zip.js takes `slice` for a copy, which it is not for a Node.js Buffer.
+      return new Uint8Array(await this.#file.read(start, end));
+    } catch (error) {
+      this.#failure = error;
+      throw error;
+    }
+  }
+
+  /** What to throw for an error of zip.js. Its own errors are dropped, because they can quote a file's name. */
+  failure(): unknown {
+    return this.#failure ?? new RecordsError('file-damaged');
+  }
+}
 
 /**
- * Lists an archive in the order of its data, after checking the checksum of each supported entry that `isWanted`.
- * @param open gives the archive from its beginning, each time it is called
+ * Lists the files of an archive in the order of their data.
+ * @param budget shared with the archives inside this one
  * @throws RecordsError `file-damaged`, `too-large`
  */
-export async function verifyZip(
-  open: () => ByteSource,
-  isWanted: (entry: ZipEntry) => boolean,
-): Promise<ZipEntry[]> {
-  const entries = await readDirectory(open).catch((error: unknown) => {
-    throw error instanceof RangeError ? damaged() : error;
+export async function listZip(
+  file: SeekableFile,
+  budget = new UnpackBudget(file.size),
+): Promise<ZipMember[]> {
+  // The platform's DecompressionStream does the work, so no worker or WebAssembly module is loaded.
+  configure({ useWebWorkers: false, chunkSize: CHUNK_BYTES, maxWorkers: Number.MAX_SAFE_INTEGER });
+  const reader = new ArchiveReader(file);
+  const zip = new ZipReader(reader, {
+    checkCrc32: true,
+    // Writers disagree with themselves about harmless flags; `checkHeader` compares what matters.
+    checkLocalDirectory: false,
+    checkLocalFilename: true,
+    // Names are only shown, never used as paths.
+    filenameValidation: 'tolerant',
   });
-  const reader = new ByteReader(open());
+  const entries: Entry[] = [];
+  const fail = (): never => {
+    throw reader.failure();
+  };
+  const listing = zip.getEntriesGenerator();
+  for (let next = await listing.next().catch(fail); !next.done; next = await listing.next().catch(fail))
+    if (entries.push(next.value) > ARCHIVE_FILES_MAX)
+      throw new RecordsError('too-large', { filesMax: ARCHIVE_FILES_MAX });
+  if (await hasUncountedEntry(reader, zip.directoryOffset ?? 0, entries)) fail();
+  const files = entries
+    // A damaged attribute must not turn a file into a folder.
+    .filter((entry): entry is FileEntry => entry.uncompressedSize > 0 || !entry.directory)
+    .toSorted((a, b) => a.offset - b.offset);
+  budget.spend(files.reduce((sum, entry) => sum + entry.uncompressedSize, 0));
+  for (const entry of files) if (!(await checkHeader(entry).catch(fail))) fail();
+  return files
+    .map((entry) => ({
+      // Windows PowerShell 5 separates folders with backslashes.
+      name: entry.filename.replaceAll('\\', '/'),
+      size: entry.uncompressedSize,
+      modifiedMs: entry.lastModDate.getTime(),
+      isSupported: !entry.encrypted && ZIP_COMPRESSION_METHODS.includes(entry.compressionMethod),
+      open: () => unzip(entry, reader),
+    }))
+    .filter(({ name, size }) => size > 0 || !name.endsWith('/'));
+}
+
+/** A damaged count must not hide files: no further header may follow the last one that was counted. */
+async function hasUncountedEntry(
+  reader: ArchiveReader,
+  directory: number,
+  entries: readonly Entry[],
+): Promise<boolean> {
+  const end = entries.reduce(
+    (at, { rawFilename, rawExtraField, rawComment }) =>
+      at + CENTRAL_HEADER_BYTES + rawFilename.length + rawExtraField.length + rawComment.length,
+    directory,
+  );
+  return String.fromCodePoint(...(await reader.readUint8Array(end, 4))) === 'PK\u0001\u0002';
+}
+
+/**
+ * No checksum covers a member's name and method, so they are compared with their copies in its local header. Rejects
+ * when members share their data, as those of a zip bomb do.
+ */
+async function checkHeader(entry: FileEntry): Promise<boolean> {
+  await entry.getData(new WritableStream(), { passThrough: true, checkOverlappingEntryOnly: true });
+  const { localDirectory: local, warnings = [] } = entry;
+  return (
+    local?.encrypted === entry.encrypted && !warnings.some(({ reason }) => HEADER_MISMATCHES.includes(reason))
+  );
+}
+
+/** Reads a member to its end. @throws RecordsError `file-damaged` */
+export async function verifyMember({ open }: Pick<ZipMember, 'open'>): Promise<void> {
+  for await (const _ of open());
+}
+
+async function* unzip(entry: FileEntry, archive: ArchiveReader): AsyncGenerator<Uint8Array> {
+  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+  const reader = readable.getReader();
+  // zip.js leaves the stream open when it fails before the first byte.
+  const isWhole = entry.getData(writable).then(
+    () => true,
+    () =>
+      reader.cancel().then(
+        () => false,
+        () => false,
+      ),
+  );
+  const next = () => reader.read().catch(() => Promise.reject(archive.failure()));
   try {
-    for (const entry of entries)
-      if (entry.isSupported && isWanted(entry)) for await (const _ of unzip(reader, entry));
-      else await skipHeader(reader, entry);
+    let size = 0;
+    for (let chunk = await next(); !chunk.done; chunk = await next()) {
+      size += chunk.value.length;
+      // The budget trusts the directory, so a member may not be larger than the directory says.
+      if (size > entry.uncompressedSize) throw archive.failure();
+      yield chunk.value;
+    }
+    if (!(await isWhole)) throw archive.failure();
   } finally {
-    await reader.close();
+    await reader.cancel().catch(() => undefined);
   }
-  return entries;
 }
-
-/** The contents of an entry that lies ahead of the reader. @throws RecordsError `file-damaged`, at the latest at the end */
-export async function* unzip(reader: ByteReader, entry: ZipEntry): AsyncGenerator<Uint8Array> {
-  await skipHeader(reader, entry);
-  const end = reader.position + entry.packedSize;
-  const checksum = new Crc32();
-  const parts: Uint8Array[] = [];
-  const inflater = new Inflate((data) => void parts.push(data));
-  let size = 0;
-  for await (const slice of reader.slices(entry.packedSize)) {
-    try {
-      if (entry.method === 0) parts.push(slice);
-      else inflater.push(slice, reader.position === end);
-    } catch {
-      throw damaged();
-    }
-    for (const part of parts.splice(0)) {
-      size += part.length;
-      if (size > entry.size) throw damaged();
-      checksum.add(part);
-      yield part;
-    }
-  }
-  if (!checksum.matches(entry.crc, entry.size)) throw damaged();
-}
-
-/** No checksum covers an entry's name and method, so they are compared with their copies in the local header (4.3.7). */
-async function skipHeader(reader: ByteReader, { offset, method, rawName }: ZipEntry): Promise<void> {
-  await reader.skipTo(offset);
-  const header = toDataView(await reader.bytes(LOCAL_BYTES));
-  const name = await reader.bytes(header.getUint16(26, true));
-  if (
-    header.getUint32(0, true) !== LOCAL ||
-    header.getUint16(8, true) !== method ||
-    !equalBytes(name, rawName)
-  )
-    throw damaged();
-  await reader.skipTo(reader.position + header.getUint16(28, true));
-}
-
-async function readDirectory(open: () => ByteSource): Promise<ZipEntry[]> {
-  const { offset, size, count } = await locateDirectory(open());
-  const reader = new ByteReader(open());
-  const entries: ZipEntry[] = [];
-  try {
-    await reader.skipTo(offset);
-    while (reader.position < offset + size) {
-      if (entries.length === FILES_MAX) throw new RecordsError('too-large', { filesMax: FILES_MAX });
-      entries.push(await readEntry(reader));
-    }
-    // A wrong length must not hide entries. Some writers let the 16-bit count overflow.
-    if ((entries.length - count) % 0x1_00_00 !== 0) throw damaged();
-  } finally {
-    await reader.close();
-  }
-  return entries.toSorted((a, b) => a.offset - b.offset);
-}
-
-/** Reads the records at the end of the archive (4.3.14 to 4.3.16). */
-async function locateDirectory(source: ByteSource): Promise<{ count: number; size: number; offset: number }> {
-  let tail: Uint8Array = new Uint8Array(0);
-  let length = 0;
-  for await (const chunk of source) {
-    tail = concatBytes(tail, chunk.subarray(-TAIL_BYTES)).subarray(-TAIL_BYTES);
-    length += chunk.length;
-  }
-  const view = toDataView(tail);
-  let end = tail.length - END_BYTES;
-  while (view.getUint32(end, true) !== END) end -= 1;
-  const locator = end - LOCATOR_64_BYTES;
-  if (locator < 0 || view.getUint32(locator, true) !== LOCATOR_64)
-    return {
-      count: view.getUint16(end + 10, true),
-      size: view.getUint32(end + 12, true),
-      offset: view.getUint32(end + 16, true),
-    };
-  const end64 = uint64(view, locator + 8) - (length - tail.length);
-  return {
-    count: uint64(view, end64 + 32),
-    size: uint64(view, end64 + 40),
-    offset: uint64(view, end64 + 48),
-  };
-}
-
-/** One header of the central directory (4.3.12). */
-async function readEntry(reader: ByteReader): Promise<ZipEntry> {
-  const header = toDataView(await reader.bytes(CENTRAL_BYTES));
-  if (header.getUint32(0, true) !== CENTRAL) throw damaged();
-  const [flags, method] = [header.getUint16(8, true), header.getUint16(10, true)];
-  const rawName = await reader.bytes(header.getUint16(28, true));
-  const extra = toDataView(await reader.bytes(header.getUint16(30, true)));
-  await reader.skipTo(reader.position + header.getUint16(32, true));
-  let wideFields = 0;
-  const field = (at: number): number => {
-    const value = header.getUint32(at, true);
-    return value === IN_ZIP_64 ? uint64(extra, zip64Start(extra) + 8 * wideFields++) : value;
-  };
-  return {
-    // macOS and Info-ZIP write UTF-8 without its flag; Windows PowerShell 5 separates folders with backslashes.
-    name: new TextDecoder().decode(rawName).replaceAll('\\', '/'),
-    rawName,
-    isSupported: (flags & ENCRYPTED) === 0 && ZIP_COMPRESSION_METHODS.includes(method),
-    method,
-    crc: header.getUint32(16, true),
-    // In the order of the Zip64 field.
-    size: field(24),
-    packedSize: field(20),
-    offset: field(42),
-  };
-}
-
-function zip64Start(extra: DataView): number {
-  let at = 0;
-  while (extra.getUint16(at, true) !== 1) at += 4 + extra.getUint16(at + 2, true);
-  return at + 4;
-}
-
-const uint64 = (view: DataView, at: number): number => Number(view.getBigUint64(at, true));

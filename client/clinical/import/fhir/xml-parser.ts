@@ -6,6 +6,9 @@ import { elementsOf, type ElementDefinition } from '../../fhir/structure.ts';
 import type { ByteSource } from '../import-item.ts';
 import type { ByteCounter } from '../streams/byte-reader.ts';
 
+/** Nesting that is followed, narrative included. Resolving namespaces costs more with every level. */
+const DEPTH_MAX = 128;
+
 type Shape = Pick<ElementDefinition, 'isList' | 'type'>;
 
 /** Elements that every type inherits, and those that look the same in types that R4 does not define. */
@@ -92,6 +95,7 @@ export async function convertFhirXml(
   });
   parser.on('opentag', (tag) => {
     const parent = open.at(-1);
+    if (open.length + markupDepth >= DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
     if (tag.uri === XHTML) {
       const attributes = Object.values(tag.attributes).map(
         ({ name, value }) => ` ${name}="${escaped(value)}"`,

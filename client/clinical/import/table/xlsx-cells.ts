@@ -1,10 +1,5 @@
 import { formatSerialDate, type SpreadsheetEpoch } from './serial-date.ts';
-
-export interface XmlHandlers {
-  open(name: string, said: (attribute: string) => string | undefined): void;
-  close?(name: string): void;
-  text?(text: string): void;
-}
+import type { XmlHandlers } from './xlsx-package.ts';
 
 /** How the number in a cell is shown. */
 export interface CellFormat {
@@ -38,14 +33,16 @@ function formatOf(code: string): CellFormat {
 }
 
 /** The formats of a workbook, in the order in which its cells name them. */
-export function readCellFormats(read: (handlers: XmlHandlers) => void): readonly CellFormat[] {
+export async function readCellFormats(
+  read: (handlers: XmlHandlers) => Promise<void>,
+): Promise<readonly CellFormat[]> {
   const codes = new Map<string, string>();
   const formats: CellFormat[] = [];
   let isOfCells = false;
-  read({
-    open: (name, said) => {
-      const id = said('numFmtId') ?? '0';
-      if (name === 'numFmt') codes.set(id, said('formatCode') ?? '');
+  await read({
+    open: (name, attribute) => {
+      const id = attribute('numFmtId') ?? '0';
+      if (name === 'numFmt') codes.set(id, attribute('formatCode') ?? '');
       if (name === 'cellXfs') isOfCells = true;
       if (name === 'xf' && isOfCells) formats.push(formatOf(codes.get(id) ?? BUILT_IN[Number(id)] ?? ''));
     },
@@ -63,7 +60,6 @@ export function workbookCellText(
   format: CellFormat | undefined,
   since: SpreadsheetEpoch,
 ): string {
-  if (type === 'e') return '';
   if (type !== 'n') return value;
   const number = Number(value);
   if (format?.hasDate === true || format?.hasClock === true)

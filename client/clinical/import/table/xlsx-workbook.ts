@@ -1,159 +1,249 @@
-import { unzipSync } from 'fflate';
-import { SaxesParser } from 'saxes';
+/** An Excel workbook (ECMA-376, part 1, 18) as sheets of rows. It reports what is hidden, merged or not calculated. */
 import { RecordsError } from '../../records-error.ts';
-import { readCellFormats, workbookCellText, type CellFormat, type XmlHandlers } from './xlsx-cells.ts';
+import { readCellFormats, workbookCellText, type CellFormat } from './xlsx-cells.ts';
+import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
 
-/** Packed and unpacked; tables of measurements are far smaller. */
+/** Packed; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
-export const WORKBOOK_PART_BYTES_MAX = 256 * 1024 * 1024;
-const SLICE_BYTES = 64 * 1024;
+/** The size of Excel's grid. */
+const ROWS_MAX = 1_048_576;
+const COLUMNS_MAX = 16_384;
+/** Of one sheet, counting the empty cells to the left of a value. */
+const CELLS_MAX = 50_000_000;
+const SHEETS_MAX = 1000;
 
-/** Reads XML slice by slice; yields after each, so that what was found can be handed on. */
-function* walk(bytes: Uint8Array, handlers: XmlHandlers): Generator<void> {
-  if (bytes.length === 0) return;
-  const parser = new SaxesParser();
-  const decoder = new TextDecoder();
-  // Some programs write every element with the prefix of its namespace.
-  const plain = (name: string): string => name.slice(name.indexOf(':') + 1);
-  parser.on('opentag', ({ name, attributes }) => handlers.open(plain(name), (one) => attributes[one]));
-  parser.on('closetag', ({ name }) => handlers.close?.(plain(name)));
-  parser.on('text', (text) => handlers.text?.(text));
-  parser.on('error', () => {
-    throw new RecordsError('breaks-off', { line: 1 });
-  });
-  for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
-    parser.write(decoder.decode(bytes.subarray(at, at + SLICE_BYTES), { stream: true }));
-    yield;
-  }
-  parser.close();
-}
-
-const all = (bytes: Uint8Array, handlers: XmlHandlers): void => {
-  for (const _ of walk(bytes, handlers));
-};
-
-/** Column number of `AB12`, from 0. */
-function columnOf(place: string): number {
-  let column = 0;
-  for (const letter of place.match(/[A-Z]/g) ?? []) column = column * 26 + letter.charCodeAt(0) - 64;
-  return Math.max(0, column - 1);
+export interface Workbook {
+  readonly sheets: readonly Worksheet[];
+  /** From where its days are counted. */
+  readonly daysSince: SpreadsheetEpoch;
 }
 
 export interface Worksheet {
   readonly name: string;
-  /** Its rows as a table between tabs, a line each, so that lines are counted as the spreadsheet counts them. */
-  readonly rows: () => Generator<Uint8Array>;
+  readonly isHidden: boolean;
+  /** The rows that have a value or a formula. @throws RecordsError `too-large`, `breaks-off`, before the first row */
+  readonly rows: () => AsyncGenerator<SheetRow>;
 }
 
-/** An Excel workbook (ECMA-376, part 1, 18) as the tables in it. */
-export class Workbook {
-  readonly #archive: Uint8Array;
-  readonly #texts: string[] = [];
-  readonly #formats: readonly CellFormat[];
-  readonly sheets: readonly Worksheet[];
-  /** From where its days are counted. */
+/** Columns count from 0. */
+export interface SheetRow {
+  /** As the spreadsheet numbers it, from 1. */
+  readonly line: number;
+  /** The text of each cell, on one line. A merged cell has its text in its first row and column only. */
+  readonly fields: readonly string[];
+  /** Hidden by hand, by a filter, or in a collapsed group. */
+  readonly isHidden: boolean;
+  /** The same for every row of a sheet. */
+  readonly hiddenColumns: ReadonlySet<number>;
+  /** The merged cells that cover part of this row. */
+  readonly merged: readonly MergedCell[];
+  /** Columns with a formula that was saved without its result. Their fields are empty. */
+  readonly uncalculated: readonly number[];
+  /** Columns that show an error, such as #DIV/0!. Their fields are empty. */
+  readonly errors: readonly number[];
+}
+
+/** A range with inclusive bounds: `top` and `bottom` are lines, `left` and `right` are columns. */
+export interface MergedCell {
+  readonly top: number;
+  readonly bottom: number;
+  readonly left: number;
+  readonly right: number;
+  readonly text: string;
+}
+
+interface SheetLayout {
+  readonly hiddenColumns: ReadonlySet<number>;
+  /** Sorted by their first row, last first. */
+  readonly ranges: Omit<MergedCell, 'text'>[];
+}
+
+/** What all sheets of a workbook share. */
+interface WorkbookParts {
+  readonly parts: OfficePackage;
+  readonly texts: readonly string[];
+  readonly formats: readonly CellFormat[];
   readonly daysSince: SpreadsheetEpoch;
+}
 
-  /** @throws RecordsError `breaks-off`, `too-large` */
-  constructor(archive: Uint8Array) {
-    this.#archive = archive;
-    const sheets: { name: string; id: string }[] = [];
-    let daysSince: SpreadsheetEpoch = 1900;
-    all(this.#part('xl/workbook.xml'), {
-      open: (name, said) => {
-        if (name === 'workbookPr' && /^(?:1|true)$/.test(said('date1904') ?? '')) daysSince = 1904;
-        if (name === 'sheet') sheets.push({ name: said('name') ?? '', id: said('r:id') ?? '' });
-      },
-    });
-    this.daysSince = daysSince;
-    const targets = new Map<string, string>();
-    all(this.#part('xl/_rels/workbook.xml.rels'), {
-      open: (_, said) => {
-        const target = said('Target') ?? '';
-        const path = target.startsWith('/') ? target.slice(1) : `xl/${target}`;
-        for (const key of [said('Id'), said('Type')?.replace(/^.*\//, '')]) targets.set(key ?? '', path);
-      },
-    });
-    this.#formats = readCellFormats((handlers) => all(this.#part(targets.get('styles')), handlers));
-    this.#readTexts(targets.get('sharedStrings'));
-    this.sheets = sheets.map(({ name, id }) => ({ name, rows: () => this.#rows(targets.get(id)) }));
-  }
+/** @throws RecordsError `file-damaged`, `breaks-off`, `too-large`; `format-unknown` for other Office files */
+export async function openWorkbook(archive: Uint8Array): Promise<Workbook> {
+  const parts = await OfficePackage.open(archive);
+  const main = (await parts.relationships('')).find(({ type }) => type === 'officeDocument');
+  const path = main?.path ?? 'xl/workbook.xml';
+  if (path.endsWith('.bin'))
+    throw new RecordsError('format-unknown', { is: 'a binary Excel workbook: save it as .xlsx or CSV' });
+  const sheets: { name: string; id: string; isHidden: boolean }[] = [];
+  let daysSince: SpreadsheetEpoch = 1900;
+  await parts.read(path, {
+    open: (name, attribute) => {
+      if (name === 'workbookPr' && isTrue(attribute('date1904'))) daysSince = 1904;
+      if (name !== 'sheet') return;
+      const isHidden = (attribute('state') ?? 'visible') !== 'visible';
+      if (sheets.push({ name: attribute('name') ?? '', id: attribute('id') ?? '', isHidden }) > SHEETS_MAX)
+        throw new RecordsError('too-large', { sheetsMax: SHEETS_MAX });
+    },
+  });
+  if (sheets.length === 0) throw new RecordsError('format-unknown', { is: 'an Office file without sheets' });
+  const related = await parts.relationships(path);
+  const pathOf = (type: string): string | undefined => related.find((one) => one.type === type)?.path;
+  const formats = await readCellFormats((handlers) => parts.read(pathOf('styles'), handlers));
+  const shared = { parts, formats, daysSince, texts: await readSharedTexts(parts, pathOf('sharedStrings')) };
+  return {
+    daysSince,
+    sheets: sheets.map(({ id, ...sheet }) => ({
+      ...sheet,
+      rows: () => readRows(shared, related.find((one) => one.id === id)?.path),
+    })),
+  };
+}
 
-  /** Nothing where the workbook has no such part. */
-  #part(path: string | undefined): Uint8Array {
-    try {
-      const parts = unzipSync(this.#archive, {
-        filter: ({ name, originalSize }) => {
-          if (name !== path) return false;
-          if (originalSize > WORKBOOK_PART_BYTES_MAX)
-            throw new RecordsError('too-large', { bytesMax: WORKBOOK_PART_BYTES_MAX });
-          return true;
-        },
-      });
-      return parts[path ?? ''] ?? new Uint8Array(0);
-    } catch (error) {
-      throw error instanceof RecordsError ? error : new RecordsError('breaks-off', { line: 1 });
-    }
-  }
+const isTrue = (value: string | undefined): boolean => value === '1' || value === 'true';
 
-  #readTexts(path: string | undefined): void {
-    let [text, isText, isReading] = ['', false, false];
-    all(this.#part(path), {
-      open: (name) => {
-        if (name === 'si') text = '';
-        // How a Japanese word is spoken is no part of it.
-        if (name === 'rPh') isReading = true;
-        isText = name === 't' && !isReading;
-      },
-      text: (part) => void (text += isText ? part : ''),
-      close: (name) => {
-        if (name === 'si') this.#texts.push(text);
-        if (name === 'rPh') isReading = false;
-        isText = false;
-      },
-    });
-  }
+/** Undoes escapes such as `_x000D_` (part 1, 22.9.2.19), and puts the text on one line. */
+const plainText = (text: string): string =>
+  text
+    .replaceAll(/_x([\da-fA-F]{4})_/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 16)))
+    .replaceAll(/\s+/g, ' ')
+    .trim();
 
-  *#rows(path: string | undefined): Generator<Uint8Array> {
-    const encoder = new TextEncoder();
-    let out = '';
-    let line = 0;
-    let cells: string[] = [];
-    let column = -1;
-    let [type, style, value, isValue] = ['', 0, '', false];
-    const walked = walk(this.#part(path), {
-      open: (name, said) => {
-        if (name === 'row') {
-          const next = Number(said('r') ?? line + 1);
-          out += '\n'.repeat(Math.max(0, next - line - 1));
-          line = Math.max(next, line + 1);
-          [cells, column] = [[], -1];
-        } else if (name === 'c') {
-          const place = said('r');
-          column = place === undefined ? column + 1 : columnOf(place);
-          [type, style, value] = [said('t') ?? 'n', Number(said('s') ?? 0), ''];
-        }
-        isValue = name === 'v' || name === 't';
-      },
-      text: (text) => void (value += isValue ? text : ''),
-      close: (name) => {
-        isValue = false;
-        if (name === 'c' && value !== '') {
-          while (cells.length < column) cells.push('');
-          const text = type === 's' ? (this.#texts[Number(value)] ?? '') : value;
-          cells[column] = quoted(workbookCellText(type, text, this.#formats[style], this.daysSince));
-        } else if (name === 'row') out += `${cells.join('\t')}\n`;
-      },
-    });
-    for (const _ of walked) {
-      if (out !== '') yield encoder.encode(out);
-      out = '';
-    }
+async function readSharedTexts(parts: OfficePackage, path: string | undefined): Promise<string[]> {
+  const texts: string[] = [];
+  let [text, isText, isPhonetic] = ['', false, false];
+  await parts.read(path, {
+    open: (name) => {
+      if (name === 'si') text = '';
+      // The pronunciation of a Japanese word is not part of it.
+      if (name === 'rPh') isPhonetic = true;
+      isText = name === 't' && !isPhonetic;
+    },
+    text: (part) => void (text += isText ? part : ''),
+    close: (name) => {
+      if (name === 'si') texts.push(plainText(text));
+      if (name === 'rPh') isPhonetic = false;
+      isText = false;
+    },
+  });
+  return texts;
+}
+
+/** The column of `AB12`, from 0. */
+function columnOf(address: string): number {
+  let column = 0;
+  for (const letter of address.toUpperCase().match(/[A-Z]/g) ?? [])
+    column = column * 26 + letter.charCodeAt(0) - 64;
+  return Math.max(0, column - 1);
+}
+
+const lineOf = (address: string): number => Number(/\d+/.exec(address)?.[0] ?? 0);
+
+/** Follows the position in a sheet, whose rows and cells may leave out their addresses. */
+class CellCursor {
+  line = 0;
+  column = -1;
+
+  /** @throws RecordsError `too-large` outside Excel's grid */
+  move(element: string, address: string | undefined): void {
+    if (element === 'row') [this.line, this.column] = [Math.max(lineOf(address ?? ''), this.line + 1), -1];
+    else this.column = address === undefined ? this.column + 1 : columnOf(address);
+    if (this.line > ROWS_MAX) throw new RecordsError('too-large', { rowsMax: ROWS_MAX });
+    if (this.column >= COLUMNS_MAX) throw new RecordsError('too-large', { columnsMax: COLUMNS_MAX });
   }
 }
 
-const quoted = (text: string): string => {
-  const line = text.replaceAll(/\s+/g, ' ').trim();
-  return line.includes('"') ? `"${line.replaceAll('"', '""')}"` : line;
-};
+/** A first pass over a sheet, which lists its merged cells after its rows. It also checks the limits. */
+async function readLayout(parts: OfficePackage, path: string | undefined): Promise<SheetLayout> {
+  const hiddenColumns = new Set<number>();
+  const ranges: SheetLayout['ranges'] = [];
+  const cursor = new CellCursor();
+  let [cells, width] = [0, 0];
+  const count = (more: number): void => {
+    cells += Math.max(0, more);
+    if (cells > CELLS_MAX) throw new RecordsError('too-large', { cellsMax: CELLS_MAX });
+  };
+  await parts.read(path, {
+    open: (name, attribute) => {
+      if (name === 'row' || name === 'c') cursor.move(name, attribute('r'));
+      if (name === 'row') width = 0;
+      else if (name === 'v' || name === 'is' || name === 'f') {
+        count(cursor.column + 1 - width);
+        width = Math.max(width, cursor.column + 1);
+      } else if (name === 'col' && isTrue(attribute('hidden'))) {
+        const first = Math.max(1, Number(attribute('min')) || 1);
+        const last = Math.min(Number(attribute('max')) || first, COLUMNS_MAX);
+        count(last - first);
+        for (let column = first; column <= last; column += 1) hiddenColumns.add(column - 1);
+      } else if (name === 'mergeCell') {
+        const [from = '', to = from] = (attribute('ref') ?? '').split(':');
+        const [top, bottom] = [lineOf(from), lineOf(to)];
+        count(Math.min(bottom, cursor.line) - top);
+        ranges.push({ top, bottom, left: columnOf(from), right: columnOf(to) });
+      }
+    },
+  });
+  return { hiddenColumns, ranges: ranges.toSorted((a, b) => b.top - a.top) };
+}
+
+async function* readRows(
+  { parts, texts, formats, daysSince }: WorkbookParts,
+  path: string | undefined,
+): AsyncGenerator<SheetRow> {
+  const { hiddenColumns, ranges } = await readLayout(parts, path);
+  const cursor = new CellCursor();
+  const rows: SheetRow[] = [];
+  const newRow = (isHidden: boolean) => ({
+    isHidden,
+    fields: [] as string[],
+    uncalculated: [] as number[],
+    errors: [] as number[],
+  });
+  let row = newRow(false);
+  let cell = { type: 'n', style: 0, value: '', hasValue: false, hasFormula: false };
+  let merged: MergedCell[] = [];
+  let [isValue, isPhonetic] = [false, false];
+
+  const endCell = (): void => {
+    const { type, style, value, hasValue, hasFormula } = cell;
+    // A formula whose result is the empty text has been calculated.
+    const isUncalculated = hasFormula && value === '' && !(hasValue && type === 'str');
+    if (value === '' && !isUncalculated) return;
+    while (row.fields.length <= cursor.column) row.fields.push('');
+    if (isUncalculated) row.uncalculated.push(cursor.column);
+    else if (type === 'e') row.errors.push(cursor.column);
+    else if (type === 's') row.fields[cursor.column] = texts[Number(value)] ?? '';
+    else row.fields[cursor.column] = plainText(workbookCellText(type, value, formats[style], daysSince));
+  };
+  const endRow = (): void => {
+    const { line } = cursor;
+    merged = merged.filter(({ bottom }) => bottom >= line);
+    for (let next = ranges.at(-1); next !== undefined && next.top <= line; next = ranges.at(-1)) {
+      ranges.pop();
+      if (next.bottom >= line)
+        merged.push({ ...next, text: next.top === line ? (row.fields[next.left] ?? '') : '' });
+    }
+    if (row.fields.length > 0) rows.push({ ...row, line, hiddenColumns, merged });
+  };
+
+  const pieces = parts.walk(path, {
+    open: (name, attribute) => {
+      if (name === 'row' || name === 'c') cursor.move(name, attribute('r'));
+      if (name === 'row') row = newRow(isTrue(attribute('hidden')));
+      else if (name === 'c') {
+        const [type, style] = [attribute('t') ?? 'n', Number(attribute('s') ?? 0)];
+        cell = { type, style, value: '', hasValue: false, hasFormula: false };
+      } else if (name === 'f') cell.hasFormula = true;
+      else if (name === 'rPh') isPhonetic = true;
+      isValue = name === 'v' || (name === 't' && !isPhonetic);
+      cell.hasValue ||= isValue;
+    },
+    text: (text) => void (cell.value += isValue ? text : ''),
+    close: (name) => {
+      isValue = false;
+      if (name === 'rPh') isPhonetic = false;
+      else if (name === 'c') endCell();
+      else if (name === 'row') endRow();
+    },
+  });
+  for await (const _ of pieces) yield* rows.splice(0);
+}

@@ -12,6 +12,7 @@ import {
   type RejectDetails,
 } from '#client/clinical';
 import {
+  blobSource,
   knownPatients,
   restoreWithdrawn,
   withdrawImported,
@@ -254,18 +255,5 @@ async function opened(
   const { openRecords } = await import('./importers.ts');
   const checkpoint = resume?.checkpoint ?? null;
   const going = checkpoint === null ? {} : { checkpoint };
-  return await openRecords(() => piecesOf(file), { ...answers, name: file.name, subject, signal, ...going });
-}
-
-async function* piecesOf(file: File): AsyncGenerator<Uint8Array> {
-  const reader = file.stream().getReader();
-  try {
-    for (;;) {
-      const { done, value } = await reader.read();
-      if (done) return;
-      yield value;
-    }
-  } finally {
-    reader.releaseLock();
-  }
+  return await openRecords(blobSource(file), { ...answers, name: file.name, subject, signal, ...going });
 }
