@@ -1,10 +1,12 @@
 import type { ComponentChildren } from 'preact';
+import { Icon, type IconName } from './icon.tsx';
 
 export type ButtonKind = 'primary' | 'secondary' | 'danger' | 'quiet';
 
 interface ButtonProps {
   children: ComponentChildren;
   kind?: ButtonKind;
+  icon?: IconName;
   type?: 'button' | 'submit';
   /** Does nothing while busy, and says so to a screen reader. */
   isBusy?: boolean;
@@ -17,6 +19,7 @@ interface ButtonProps {
 export function Button({
   children,
   kind = 'primary',
+  icon,
   type = 'button',
   isBusy,
   disabled,
@@ -35,6 +38,7 @@ export function Button({
         if (isBusy !== true) onClick?.();
       }}
     >
+      {icon === undefined ? null : <Icon name={icon} />}
       {children}
     </button>
   );
@@ -45,15 +49,18 @@ export function Link({
   to,
   children,
   kind,
+  icon,
   label,
 }: {
   to: string;
   children: ComponentChildren;
   kind?: ButtonKind;
+  icon?: IconName;
   label?: string;
 }) {
   return (
     <a href={to} class={kind === undefined ? undefined : `button is-${kind}`} aria-label={label}>
+      {icon === undefined ? null : <Icon name={icon} />}
       {children}
     </a>
   );

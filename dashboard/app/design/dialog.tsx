@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { Button } from './button.tsx';
+import { Icon } from './icon.tsx';
 
 /**
  * Asks for one decision over the page; Escape and the second button leave everything as it was. The focus begins on the
@@ -11,8 +12,12 @@ export function Dialog(props: {
   isOpen: boolean;
   onClose: () => void;
   closeLabel: string;
+  /** For a whole form: a panel at the side of the page, or at the bottom on a phone, with its close button on top. */
+  isSheet?: boolean;
   children: ComponentChildren;
 }) {
+  const titleId = useId();
+  const isSheet = props.isSheet === true;
   const box = useRef<HTMLDialogElement>(null);
   const heading = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {
@@ -31,16 +36,30 @@ export function Dialog(props: {
     if (box.current?.open === false) props.onClose();
   };
   return (
-    <dialog class="dialog" ref={box} aria-labelledby="dialog-title" onClose={onClosed}>
+    <dialog
+      class={isSheet ? 'dialog is-sheet' : 'dialog'}
+      ref={box}
+      aria-labelledby={titleId}
+      onClose={onClosed}
+    >
       {props.isOpen ? (
         <>
-          <h2 id="dialog-title" ref={heading} tabIndex={-1}>
-            {props.title}
-          </h2>
+          <div class="dialog-head">
+            <h2 id={titleId} ref={heading} tabIndex={-1}>
+              {props.title}
+            </h2>
+            {isSheet ? (
+              <Button kind="quiet" label={props.closeLabel} onClick={props.onClose}>
+                <Icon name="close" />
+              </Button>
+            ) : null}
+          </div>
           {props.children}
-          <Button kind="quiet" onClick={props.onClose}>
-            {props.closeLabel}
-          </Button>
+          {isSheet ? null : (
+            <Button kind="quiet" onClick={props.onClose}>
+              {props.closeLabel}
+            </Button>
+          )}
         </>
       ) : null}
     </dialog>

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { Icon, type IconName } from './icon.tsx';
 
 export type Tone = 'plain' | 'good' | 'halt' | 'busy' | 'wait';
 
@@ -19,9 +20,18 @@ interface NoticeProps {
   children?: ComponentChildren;
 }
 
+const NOTICE_ICONS: Record<Tone, IconName> = {
+  plain: 'info',
+  good: 'success',
+  halt: 'warning',
+  busy: 'info',
+  wait: 'info',
+};
+
 export function Notice({ tone = 'plain', title, text, children }: NoticeProps) {
   return (
     <div class="notice" data-tone={tone} role={tone === 'halt' ? 'alert' : undefined}>
+      <Icon name={NOTICE_ICONS[tone]} />
       {title === undefined ? null : <p class="notice-title">{title}</p>}
       {text === undefined ? null : <p>{text}</p>}
       {children}

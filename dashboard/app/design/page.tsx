@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { Icon, type IconName } from './icon.tsx';
 
 /** One page: its name as the only first heading, what it is for in a sentence, what can be done, and the rest. */
 export function PageLayout(props: {
@@ -24,13 +25,21 @@ export function PageLayout(props: {
   );
 }
 
-/** A box with a heading of its own. */
-export function Panel(props: { title?: string; actions?: ComponentChildren; children: ComponentChildren }) {
+/** A card with its own heading. `actions` stand beside the heading and are not printed. */
+export function Panel(props: {
+  title?: string;
+  icon?: IconName;
+  actions?: ComponentChildren;
+  children: ComponentChildren;
+}) {
   return (
     <section class="panel" aria-label={props.title}>
       {props.title === undefined ? null : (
         <div class="panel-head">
-          <h2>{props.title}</h2>
+          <h2>
+            {props.icon === undefined ? null : <Icon name={props.icon} />}
+            {props.title}
+          </h2>
           {props.actions}
         </div>
       )}

@@ -1,4 +1,5 @@
 import { t } from '../i18n/translate.ts';
+import { Icon } from './icon.tsx';
 import { Notice } from './notice.tsx';
 
 interface Proof {
@@ -18,15 +19,15 @@ export function GapNotice({ proof }: { proof: Proof | null }) {
   );
 }
 
-/** Says that an answer is whole and who vouches for it. It says nothing of one with a gap, see `GapNotice`. */
+/** A small shield for an answer that is proven complete, with the proof on demand. One with a gap gets a `GapNotice` instead. */
 export function ProofStatus({ gap, ...proof }: Proof) {
   if (gap !== undefined) return null;
   return (
     <>
       <details class="proof-line">
-        <summary>
-          <span class="tick" aria-hidden="true" />
-          {t('design.proof')}
+        <summary title={t('design.proof')}>
+          <Icon name="verified" />
+          <span class="proof-name">{t('design.proof')}</span>
         </summary>
         {t('design.proof.details', proof)}
       </details>
@@ -35,7 +36,7 @@ export function ProofStatus({ gap, ...proof }: Proof) {
   );
 }
 
-/** How far a change has come, without pretending more. */
+/** Says "saved" once the network has agreed on a change, and how on demand. */
 export function CommitStatus({
   isSaved,
   height,
@@ -48,16 +49,22 @@ export function CommitStatus({
   stored?: number | null | undefined;
   total?: number;
 }) {
+  if (height === undefined)
+    return (
+      <p class="commit-line">
+        {isSaved === false ? null : `${t('design.commit.saved')} `}
+        {t('design.commit.waiting')}
+      </p>
+    );
   return (
-    <ol class="commit-line">
-      {isSaved === false ? null : <li class="is-done">{t('design.commit.saved')}</li>}
-      <li class={height === undefined ? undefined : 'is-done'}>
-        {t(height === undefined ? 'design.commit.waiting' : 'design.commit.agreed')}
-      </li>
-      {stored == null || total === undefined ? null : (
-        <li class="is-done">{t('design.commit.stored', { stored, total })}</li>
-      )}
-    </ol>
+    <details class="commit-line">
+      <summary>
+        {t('design.commit.agreed')}
+        <Icon name="expand" />
+      </summary>
+      <p>{t('design.commit.details')}</p>
+      {stored == null || total === undefined ? null : <p>{t('design.commit.stored', { stored, total })}</p>}
+    </details>
   );
 }
 

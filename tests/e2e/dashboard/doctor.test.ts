@@ -153,7 +153,7 @@ describe('a doctor in charge', () => {
     await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
     await page.getByRole('heading', { name: '1 record with “potassium”' }).waitFor();
     expect(await page.locator('.proof-line').textContent()).toMatch(
-      /Proven against block \d+, signed by [34] of 4/,
+      /block \d+ proves it, signed by [34] of 4/,
     );
 
     // The nodes find both by their bucket; what is opened and not in the range is not shown.

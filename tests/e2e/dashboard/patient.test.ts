@@ -60,7 +60,7 @@ describe('the patient’s home', () => {
     await page.locator('.patient-banner', { hasText: /Allergies\s*no information/ }).waitFor();
     await page.locator('nav a[href="/patient/doctors"] .count').waitFor();
     expect(await page.locator('.proof-line').textContent()).toMatch(
-      /Proven against block \d+, signed by [34] of 4/,
+      /block \d+ proves it, signed by [34] of 4/,
     );
   });
 
@@ -119,8 +119,8 @@ describe('adding', () => {
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('82,5');
     await button(uiText('patient.reading.add')).click();
     await page.getByText(uiText('patient.reading.added')).waitFor();
-    expect(await page.locator('.commit-line').innerText()).toMatch(/Agreed by the institutions/);
-    expect(await page.locator('.commit-line').innerText()).toMatch(/Stored at [234] of 4 institutions/);
+    expect(await page.locator('.commit-line').textContent()).toMatch(/agreed on this change/);
+    expect(await page.locator('.commit-line').textContent()).toMatch(/Stored at [234] of 4 institutions/);
     await page.getByRole('link', { name: uiText('patient.reading.see') }).click();
     await heading('Blood pressure').waitFor();
     await page.locator('.plot-canvas canvas').first().waitFor();
@@ -255,7 +255,7 @@ describe('sharing', () => {
     await dialog.getByText(uiText('sharing.revoke.not')).waitFor();
     // The key that opened it, held a moment too long, presses nothing.
     await page.keyboard.press('Enter');
-    expect(await page.evaluate(() => document.activeElement?.id)).toBe('dialog-title');
+    expect(await page.evaluate(() => document.activeElement?.matches('dialog h2'))).toBe(true);
     await dialog.getByRole('button', { name: uiText('sharing.revoke') }).click();
     await page.getByText(uiText('design.commit.agreed')).waitFor();
     expect(await page.getByRole('region', { name: uiText('patient.sharing.running') }).count()).toBe(0);

@@ -86,7 +86,7 @@ describe('a document of 40 MB in the browser', () => {
       { timeoutMs: WAIT_MS },
     );
     expect(done).toBe(true);
-    expect(await page.locator('.commit-line').innerText()).toMatch(/Stored at [234] of 4 institutions/);
+    expect(await page.locator('.commit-line').textContent()).toMatch(/Stored at [234] of 4 institutions/);
     // 43 blocks of the file, headers, lists, a manifest: the 16 of the part that was committed did not come again.
     expect(fixture.blocksAt() - blocks).toBeLessThan(43);
     await page.context().unroute('**/api/v1/store');
@@ -144,7 +144,7 @@ describe('a document of 40 MB in the browser', () => {
     // Its line goes last, when it is erased and forgotten; until then a reload would leave it as it was.
     await lineOf('Film of the lung').waitFor({ state: 'detached' });
     const erased = page.locator('.notice', { hasText: uiText('patient.upload.discarded') });
-    expect(await erased.innerText()).toMatch(/Film of the lung\s+✓? ?Agreed by the institutions/);
+    expect(await erased.innerText()).toMatch(/Film of the lung\s+Saved securely/);
     await comeBack();
     await page.locator('#file').waitFor();
     expect(await left.count()).toBe(0);

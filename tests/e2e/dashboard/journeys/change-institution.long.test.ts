@@ -10,7 +10,7 @@ import { uiText } from '../support/ui-text.ts';
 /** A patient moves to another institution; the three days in which her home can stop it pass in a moment. */
 
 const DAY_MS = 24 * 3_600_000;
-const AGREED = /Agreed by the institutions/;
+const AGREED = /Saved securely/;
 
 let time: ClockFixture;
 let number = '';

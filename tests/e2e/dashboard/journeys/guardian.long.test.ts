@@ -9,7 +9,7 @@ import { uiText } from '../support/ui-text.ts';
 
 /** Two administrators name a guardian; she opens the record in her care, and lays the office down. */
 
-const AGREED = /Agreed by the institutions/;
+const AGREED = /Saved securely/;
 
 let time: ClockFixture;
 let ward = '';

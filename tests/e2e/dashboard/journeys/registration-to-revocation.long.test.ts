@@ -103,7 +103,7 @@ describe('from registration to the end of a delegation', () => {
     await press(of(alice), 'Search');
     await of(alice).getByRole('heading', { name: '1 record with a word like “blood press”' }).waitFor();
     expect(await of(alice).locator('.proof-line').textContent()).toMatch(
-      /Proven against block \d+, signed by [34] of 4/,
+      /block \d+ proves it, signed by [34] of 4/,
     );
   });
 

@@ -175,7 +175,7 @@ describe('a form that writes', () => {
   it('would be found out: words that speak of an agreement are known in both languages', async () => {
     for (const tag of ['en', 'ar'] as const) {
       expect(messageOf('design.proof.details', tag)).toMatch(CLAIM);
-      expect(messageOf('design.commit.agreed', tag)).toMatch(CLAIM);
+      expect(messageOf('design.commit.details', tag)).toMatch(CLAIM);
     }
   });
 });

@@ -1,0 +1,27 @@
+import type { ComponentChildren } from 'preact';
+import { t } from '../i18n/translate.ts';
+import { Icon, type IconName } from './icon.tsx';
+
+export type Level = 'normal' | 'out-of-range' | 'urgent';
+
+const ICONS: Record<Level, IconName> = { normal: 'check', 'out-of-range': 'warning', urgent: 'urgent' };
+
+/**
+ * How serious a value is. The levels differ in word, icon and fill, so they survive grey paper and colour blindness.
+ * `children` is a more exact word, such as "High"; an urgent tag always says "Urgent" as well.
+ */
+export function LevelTag({ level, children }: { level: Level; children?: ComponentChildren }) {
+  const name = t(`design.level.${level}`);
+  return (
+    <span class="tag" data-level={level}>
+      <Icon name={ICONS[level]} />
+      {level === 'urgent' && children !== undefined ? (
+        <>
+          {name}: {children}
+        </>
+      ) : (
+        (children ?? name)
+      )}
+    </span>
+  );
+}
