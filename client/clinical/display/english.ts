@@ -52,6 +52,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'not-taken': 'Not taken',
   'do-not': 'Do not',
   'do-not-give': 'Do not give',
+  'do-not-perform': 'do not perform',
   prescribed: 'Prescribed',
   dispensed: 'Dispensed',
   given: 'Given',
@@ -246,6 +247,10 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'at-most': 'at most {amount}',
   'at-most-at-once': 'at most {amount} at a time',
   'at-most-ever': 'at most {amount} in a lifetime',
+  'dose-details': 'details: {details}',
+  'and-dose': 'and {dose}',
+  'then-dose': 'then {step}',
+  excipient: 'inactive ingredient',
 
   // Who she is.
   male: 'male',

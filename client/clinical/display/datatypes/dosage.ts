@@ -1,25 +1,34 @@
-import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import { bodySitePhrase, conceptCodes, conceptName, conceptNames, nonEmptyText } from './codeable-concept.ts';
+/** A Dosage in words (FHIR R4, Dosage). Its text and its structured members both count: either may hold what the other lacks. */
+import { objectsOf, type JsonObject } from '../../resource.ts';
+import { bodySitePhrase, conceptName, conceptNames } from './codeable-concept.ts';
 import { decimalOf } from './decimal.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
-import { timingText } from './timing.ts';
+import { plainText } from './narrative.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { isSaidIn, notSaidIn } from './repetition.ts';
+import { timingPhrases } from './timing.ts';
 import { choiceText, quantityText, ratioText } from './value.ts';
 
-/** How much of it at a time, and how fast. */
-function amountText(dosage: JsonObject, language: string): Phrase {
-  const doses = objectsOf(dosage['doseAndRate'] ?? dosage).map((one) => {
+/** How much at a time and how fast, without what `text` says. Several entries are ways to state one dose. */
+function amountText(dosage: JsonObject, text: string, language: string): Phrase {
+  // A MedicationAdministration has dose and rate in the dosage itself.
+  const doses = [...objectsOf(dosage['doseAndRate']), dosage].map((one) => {
     const amount = joinPhrases([choiceText(one, 'dose', language), quantityText(one['dose'])]);
     // "1 twice a day" is read as twelve.
     const dose =
       typeof amount === 'string' && /^[\d.,]+$/.test(amount) ? keyedPhrase('dose', { dose: amount }) : amount;
     const rate = choiceText(one, 'rate', language);
-    return joinPhrases([dose, isEmptyPhrase(rate) ? '' : keyedPhrase('at-rate', { rate })], ' ');
+    return joinPhrases(
+      [isSaidIn(text, dose) ? '' : dose, isSaidIn(text, rate) ? '' : keyedPhrase('at-rate', { rate })],
+      ' ',
+    );
   });
-  return joinPhrases(doses, ' / ');
+  return joinPhrases(notSaidIn('', doses), ' / ');
 }
 
-function asNeededText(dosage: JsonObject, language: string): Phrase {
-  const reason = conceptName(dosage['asNeededCodeableConcept'] ?? dosage['asNeededFor'], language);
+export function asNeededText(dosage: JsonObject, language: string): Phrase {
+  const reason = joinPhrases(
+    conceptNames(dosage['asNeededCodeableConcept'] ?? dosage['asNeededFor'], language),
+  );
   if (!isEmptyPhrase(reason)) return keyedPhrase('as-needed-for', { reason });
   return dosage['asNeededBoolean'] === true || dosage['asNeeded'] === true ? keyedPhrase('as-needed') : '';
 }
@@ -35,63 +44,53 @@ function maxDoseText(dosage: JsonObject): Phrase {
   ]);
 }
 
-/** A written instruction that tells how often: `1 tablet weekly`, `1-0-1`, `every 8 h`, `BID`, `2 x tägl.`. */
-const RHYTHM =
-  /\d\s*-\s*\d\s*-\s*\d|\d:\d\d|\b(q\d|qd|qid|qod|bid|tid|hs|am|pm|once|twice|times|every|each|per|hr?s?)\b|dai|day|week|month|year|hour|morning|noon|evening|night|bed|meal|tägl|tag|woch|monat|stünd|stund|morgen|mittag|abend|nacht|jour|semaine|mois|heure|matin|soir|día|diari|seman|mes|hora|mañana|noche|dag|uur|giorn|settiman|\d\s*[x×]/iu;
+/** An amount stands apart from the text, so that nobody takes it for a second dose. */
+const withDetails = (text: string, details: Phrase): Phrase =>
+  text === '' || isEmptyPhrase(details)
+    ? joinPhrases([text, details])
+    : [text, ' (', keyedPhrase('dose-details', { details }), ')'];
 
-/** "1-0-0-0" is a day; once a week it is another dose, and the day would kill. */
-const RARE =
-  /week|month|year|wöch|woche|monat|semaine|hebdo|mois|semana|mes\b|maand|\b(mon|tues|wednes|thurs|fri|satur|sun)day|\d ?(h|hours|std|stunden|heures|horas|uur)\b/i;
-const isRare = (dosage: JsonObject): boolean =>
-  objectsOf(at(dosage, 'timing', 'repeat')).some(
-    ({ period, periodUnit, dayOfWeek }) =>
-      /^(wk|mo|a)$/.test(textOf(periodUnit) ?? '') ||
-      (periodUnit === 'd' && (decimalOf(period) ?? 1) > 1) ||
-      (periodUnit === 'h' && (decimalOf(period) ?? 1) > 24) ||
-      conceptCodes(dayOfWeek).length > 0,
-  );
-
-/** One instruction: as it was written, else built from its parts. What a written one leaves out is added. */
+/** One instruction: its text, every member that the text does not repeat, then warnings and advice. */
 function instructionText(dosage: JsonObject, language: string): Phrase {
-  const text = nonEmptyText(dosage['text']) ?? nonEmptyText(dosage['patientInstruction']);
-  const needed = asNeededText(dosage, language);
-  if (text !== undefined) {
-    // What was written counts; the week, the eye or the way in that it forgot may be in the members beside it.
-    const ways = uniquePhrases([
+  const advice = plainText(dosage['patientInstruction']);
+  const text = plainText(dosage['text']) || advice;
+  const schedule = joinPhrases(notSaidIn(text, timingPhrases(dosage['timing'], language)));
+  const amount = amountText(dosage, text, language);
+  const details = joinPhrases([
+    joinPhrases([amount, schedule], ' '),
+    ...notSaidIn(text, [
       conceptName(dosage['route'], language),
+      conceptName(dosage['method'], language),
       bodySitePhrase(dosage['site'], language),
-    ]);
-    const missing = ways.filter(
-      (part) => typeof part !== 'string' || !text.toLowerCase().includes(part.toLowerCase()),
-    );
-    return joinPhrases([
-      text,
-      /\d|\b(one|two|half|ein|une?|uno)/i.test(text) ? '' : amountText(dosage, language),
-      RHYTHM.test(text) && !(isRare(dosage) && !RARE.test(text))
-        ? ''
-        : timingText(dosage['timing'], language),
-      ...missing,
-      /need|prn|bedarf|besoin|necess|demand|required/i.test(text) ? '' : needed,
+      asNeededText(dosage, language),
       maxDoseText(dosage),
-    ]);
-  }
+    ]),
+  ]);
+  const warnings = notSaidIn(text, [...conceptNames(dosage['additionalInstruction'], language), advice]);
   return joinPhrases([
-    joinPhrases([amountText(dosage, language), timingText(dosage['timing'], language)], ' '),
-    conceptName(dosage['route'], language),
-    bodySitePhrase(dosage['site'], language),
-    needed,
-    maxDoseText(dosage),
-    ...conceptNames(dosage['additionalInstruction'], language),
+    ...(isEmptyPhrase(amount) ? [text, details] : [withDetails(text, details)]),
+    ...warnings,
   ]);
 }
 
-/** Every instruction, in their order: all of them apply. */
-export function dosageText(dosages: unknown, language: string): Phrase {
-  const inOrder = objectsOf(dosages).toSorted(
-    (a, b) => (decimalOf(a['sequence']) ?? 0) - (decimalOf(b['sequence']) ?? 0),
-  );
-  return joinPhrases(
-    inOrder.map((one) => instructionText(one, language)),
-    '; ',
-  );
+const startsWithThen = (step: Phrase): boolean =>
+  typeof step === 'string' ? /^then\b/i.test(step) : 'length' in step && startsWithThen(step[0] ?? '');
+
+/**
+ * Every instruction. Those with the same `sequence` apply together, and a higher one follows a lower one.
+ * @param rendered all instructions as one text, which some systems send beside them
+ */
+export function dosageText(dosages: unknown, language: string, rendered = ''): Phrase {
+  const bySequence = Map.groupBy(objectsOf(dosages), ({ sequence }) => decimalOf(sequence));
+  const textsOf = (sequence: number | undefined): Phrase[] =>
+    (bySequence.get(sequence) ?? []).map((one) => instructionText(one, language));
+  const steps = [...bySequence.keys()]
+    .filter((sequence) => sequence !== undefined)
+    .toSorted((a, b) => a - b)
+    .map((sequence) => textsOf(sequence).filter((text) => !isEmptyPhrase(text)))
+    .filter((texts) => texts.length > 0)
+    .map((texts) => texts.map((dose, i) => (i === 0 ? dose : ['; ', keyedPhrase('and-dose', { dose })])))
+    .map((step, i) => (i === 0 || startsWithThen(step) ? step : keyedPhrase('then-dose', { step })));
+  const all = joinPhrases([...textsOf(undefined), ...steps], '; ');
+  return isSaidIn(all, rendered) ? all : withDetails(rendered, isSaidIn(rendered, all) ? '' : all);
 }

@@ -1,4 +1,4 @@
-import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { nonEmptyText } from './codeable-concept.ts';
 
 const LENGTH_MAX = 4_000;
@@ -12,10 +12,18 @@ const ENTITIES: Readonly<Record<string, string>> = {
 };
 
 function entityText(whole: string, name: string): string {
-  if (!name.startsWith('#')) return ENTITIES[name] ?? whole;
+  if (!name.startsWith('#')) return lookupOwn(ENTITIES, name) ?? whole;
   const point = /^#x/i.test(name) ? Number.parseInt(name.slice(2), 16) : Number(name.slice(1));
   return point > 0 && point <= 0x10_ff_ff ? String.fromCodePoint(point) : whole;
 }
+
+/** A note without the HTML that some editors leave in it. Only common tags go: "<5 or >10" is text. */
+export const plainText = (note: unknown): string =>
+  nonEmptyText(
+    textOf(note)
+      ?.replaceAll(/<\/?(?:p|br|div|span|b|i|u|strong|em|font|ul|ol|li)(?:\s+[\w-]+=[^<>]*)?\s*\/?>/gi, ' ')
+      .replaceAll(/&(#?\w+);/g, entityText),
+  ) ?? '';
 
 /** The text of an XHTML narrative, without its markup: cells and lines stay apart, nothing in it can become a page. */
 export function narrativeText(narrative: unknown): string {

@@ -4,6 +4,7 @@ import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { decimalOf, decimalText } from './decimal.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { notSaidIn } from './repetition.ts';
 import { choiceText, fhirPeriodText, quantityText } from './value.ts';
 
 const once = (period: number, periodUnit: string): JsonObject => ({ frequency: 1, period, periodUnit });
@@ -191,9 +192,9 @@ const writtenText = (holder: JsonObject, members: readonly string[]): Phrase =>
     }),
   );
 
-/** A Timing in words: of a dose, an order, an activity. Rules of FHIR R4 for it are named tim-1 to tim-10. */
-export function timingText(timing: unknown, language: string): Phrase {
-  if (!isObject(timing)) return '';
+/** The parts of a Timing in words: of a dose, an order, an activity. FHIR R4 names its rules tim-1 to tim-10. */
+export function timingPhrases(timing: unknown, language: string): Phrase[] {
+  if (!isObject(timing)) return [];
   const { when } = abbreviated(firstConceptCode(timing['code'])) ?? {};
   const repeat: JsonObject = { when, ...objectsOf(timing['repeat'])[0] };
   const rhythm = parseFrequency(repeat);
@@ -207,7 +208,7 @@ export function timingText(timing: unknown, language: string): Phrase {
   );
   const clocks = conceptCodes(repeat['timeOfDay']).map((clock) => clock.replace(/:00$/, ''));
   const bounds = [quantityText(repeat['boundsDuration']), rangeOf(repeat['boundsRange'])];
-  const says = joinPhrases([
+  const says = [
     scheduleText(timing, rhythm, language, unclear),
     // "Once a day, on Monday" would be given every day.
     days.length === 0
@@ -220,10 +221,19 @@ export function timingText(timing: unknown, language: string): Phrase {
     ...bounds.map((length) => (isEmptyPhrase(length) ? '' : keyedPhrase('for', { length }))),
     totalText(repeat, rhythm, unclear),
     joinPhrases(conceptCodes(timing['event']).map((event) => ({ date: event }))),
-  ]);
+  ].filter((part) => !isEmptyPhrase(part));
   const written = writtenText({ ...repeat, code: timing['code'] }, loose);
-  return joinPhrases(
-    [says, isEmptyPhrase(written) ? '' : ['(', keyedPhrase('unclear-schedule', { written }), ')']],
-    ' ',
-  );
+  return [
+    ...says,
+    // The name of a schedule may say more than its members: "daily except Sundays".
+    ...notSaidIn(joinPhrases(says), [scheduleName(timing['code'], language)]),
+    ...(isEmptyPhrase(written) ? [] : [['(', keyedPhrase('unclear-schedule', { written }), ')']]),
+  ];
+}
+
+/** What people wrote for a schedule; an abbreviation that we spell out needs no second name. */
+function scheduleName(code: unknown, language: string): Phrase {
+  const text = nonEmptyText(at(code, 'text'));
+  if (abbreviated(firstConceptCode(code)) === undefined) return conceptName(code, language);
+  return text === undefined || abbreviated(text.toUpperCase()) !== undefined ? '' : text;
 }

@@ -1,7 +1,8 @@
-import { isObject, lookupOwn, objectsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
+import { isObject, lookupOwn, textOf, unitOf, type JsonObject } from '../../resource.ts';
 import { conceptName, nonEmptyText, stripSemanticTag } from './codeable-concept.ts';
 import { decimalOf, decimalText } from './decimal.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { plainText } from './narrative.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 
 /** UCUM as people write it. */
 const UNITS: Readonly<Record<string, string>> = {
@@ -29,7 +30,8 @@ export function unitText(unit: unknown): string {
   if (/^\{[^}]+\}$/.test(written))
     return written === '{score}' ? '' : written.slice(1, -1).replaceAll('_', ' ');
   return written
-    .replaceAll(/\{[^}]*\}/g, '')
+    .replaceAll(/(?<=[^/.])\{/g, ' {')
+    .replaceAll(/\{([^}]*)\}/g, (_, words: string) => words.replaceAll('_', ' '))
     .replaceAll(/\[i?IU\]/gi, 'IU')
     .replace(/^10\*(\d+)/, (_, power: string) => `×10${raised(power)}`);
 }
@@ -45,7 +47,10 @@ export function quantityUnitText(quantity: unknown): string {
   const name =
     quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') ? conceptName(quantity, 'en') : '';
   const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
-  const isCoded = /unitsofmeasure/.test(textOf(quantity['system']) ?? '') && nonEmptyText(code) !== undefined;
+  // A code such as `/wk` does not say what is counted: only "glasses per week" does.
+  const isPartial = /^(1?\/|1$|\{)/.test(textOf(code) ?? '') && !/^per /i.test(textOf(unit) ?? '');
+  const isCoded =
+    /unitsofmeasure/.test(textOf(quantity['system']) ?? '') && nonEmptyText(code) !== undefined && !isPartial;
   return unitText(isCoded && IN_FULL.test(textOf(unit) ?? '') ? code : (unit ?? code));
 }
 
@@ -76,9 +81,8 @@ function rangeText({ low, high }: JsonObject): Phrase {
   const [from, to] = [quantityText(low), quantityText(high)];
   if (isEmptyPhrase(from)) return isEmptyPhrase(to) ? '' : ['≤ ', to];
   if (isEmptyPhrase(to)) return ['≥ ', from];
-  const unit =
-    isObject(low) && isObject(high) && low['unit'] === high['unit'] ? decimalText(low['value']) : from;
-  return [unit, '–', to];
+  const isSameUnit = isObject(low) && quantityUnitText(low) === quantityUnitText(high);
+  return [isSameUnit ? decimalText(low['value']) : from, '–', to];
 }
 
 /** A titre as `1:1280`; amounts as `5 mg/10 mL`, where one of something is not counted. */
@@ -171,6 +175,6 @@ export function choiceText(part: JsonObject, element: string, language: string):
 /** Notes that people wrote beside a finding. */
 export const notesPhrase = (notes: unknown): Phrase =>
   joinPhrases(
-    objectsOf(notes).map(({ text }) => nonEmptyText(text)),
+    uniquePhrases([notes].flat().map((note) => plainText(isObject(note) ? note['text'] : note))),
     '; ',
   );

@@ -1,4 +1,4 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { absenceStatement } from '../summary/absence.ts';
 import {
   bodySitePhrase,
@@ -6,6 +6,7 @@ import {
   conceptNames,
   firstConceptCode,
   nonEmptyText,
+  stripSemanticTag,
 } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { dosageText } from '../datatypes/dosage.ts';
@@ -23,33 +24,114 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } f
 import type { DisplayTime } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
 import { NICTIZ_CYCLICAL_SCHEDULE, NICTIZ_STOP_TYPE } from '../status.ts';
-import { quantityText, ratioText } from '../datatypes/value.ts';
+import { plainText } from '../datatypes/narrative.ts';
+import { isSaidIn, notSaidIn } from '../datatypes/repetition.ts';
+import { quantityText, quantityUnitText, ratioText } from '../datatypes/value.ts';
 
-/** A Medication: its name, else what is in it; a code alone may say no more than that it is a substance. */
-export function medicationName({ code, ingredient }: JsonObject, { language }: RecordContext): Phrase {
-  const isNamed = nonEmptyText(at(code, 'text')) ?? nonEmptyText(at(code, 'coding', 'display'));
-  const ingredients = objectsOf(ingredient).map((one) => {
-    const strength = isObject(one['strength']) ? ratioText(one['strength']) : '';
-    return joinPhrases([conceptName(one['itemCodeableConcept'], language), strength], ' ');
+const INGREDIENT_DEPTH_MAX = 2;
+
+/** Each ingredient with its strength, unless the name of the product says both. One may be a Medication itself. */
+function ingredientPhrases(
+  medication: JsonObject,
+  name: Phrase,
+  from: JsonObject,
+  context: RecordContext,
+  depth = 0,
+): Phrase[] {
+  return objectsOf(medication['ingredient']).flatMap((one) => {
+    const item = joinPhrases([
+      conceptName(one['itemCodeableConcept'], context.language),
+      referenceText(one['itemReference'], from, context),
+    ]);
+    const [ratio = {}] = objectsOf(one['strength']);
+    // Epic writes a strength as a ratio to itself.
+    const amount = quantityText(ratio['numerator']);
+    const strength = amount === quantityText(ratio['denominator']) ? amount : ratioText(ratio);
+    // "500 mg" in a name is per tablet or capsule. Per mL, gram or hour it is another strength.
+    const isPerPiece =
+      (decimalOf(at(ratio, 'denominator', 'value')) ?? 1) === 1 &&
+      !/^([mµudk]?[lg]|h|d)$|lit(er|re)|gram|hour/i.test(quantityUnitText(ratio['denominator']));
+    const isSaid =
+      isSaidIn(name, item) && (isSaidIn(name, strength) || (isPerPiece && isSaidIn(name, amount)));
+    const found = depth < INGREDIENT_DEPTH_MAX ? context.resolve(one['itemReference'], from) : undefined;
+    const inner = found === undefined ? [] : ingredientPhrases(found, item, from, context, depth + 1);
+    const own = joinPhrases(
+      [
+        item,
+        strength,
+        one['isActive'] === false ? ['(', keyedPhrase('excipient'), ')'] : '',
+        inner.length === 0 ? '' : ['(', joinPhrases(inner, ' + '), ')'],
+      ],
+      ' ',
+    );
+    return isEmptyPhrase(own) || (isSaid && inner.length === 0) ? [] : [own];
   });
-  const inside = isNamed === undefined ? joinPhrases(ingredients, ' + ') : '';
-  return isEmptyPhrase(inside) ? conceptName(code, language) : inside;
 }
 
-/** The drug: by its code, by what the reference says, or by the Medication to which it leads, here or contained. */
-export function medicationPhrase(resource: JsonObject, context: RecordContext): Phrase {
-  const concept = conceptName(
-    resource['medicationCodeableConcept'] ?? at(resource, 'medication', 'concept'),
-    context.language,
+/** Another name of the same product, if it has a number that `name` lacks: the strength is often only there. */
+function nameWithStrength(name: Phrase, others: readonly unknown[]): Phrase {
+  const numbersOf = (text: string): string[] => text.replaceAll(',', '.').match(/\d+(\.\d+)?/g) ?? [];
+  const known = new Set(numbersOf(JSON.stringify(name)).map(Number));
+  const names = others.map((other) => stripSemanticTag(nonEmptyText(other) ?? ''));
+  return (
+    names.find((other) => /\p{L}{3}/u.test(other) && numbersOf(other).some((n) => !known.has(Number(n)))) ??
+    ''
   );
-  if (!isEmptyPhrase(concept)) return concept;
+}
+
+const displaysOf = (concept: unknown): unknown[] =>
+  objectsOf(at(concept, 'coding')).map(({ display }) => display);
+
+interface Product {
+  readonly name: Phrase;
+  /** Ingredients, strength and form, as far as the name does not say them. */
+  readonly details: readonly Phrase[];
+}
+
+/** A Medication by its name, else by its ingredients. @param from the resource that contains or refers to it */
+function productOf(
+  medication: JsonObject,
+  from: JsonObject,
+  context: RecordContext,
+  alias?: unknown,
+): Product {
+  const { code, form } = medication;
+  const coded = conceptName(code, context.language);
+  // A code alone may say no more than that it is a substance.
+  const isNamed = [at(code, 'text'), ...displaysOf(code)].some((one) => nonEmptyText(one) !== undefined);
+  const given = isNamed ? coded : (nonEmptyText(alias) ?? '');
+  const inside = joinPhrases(ingredientPhrases(medication, given, from, context), ' + ');
+  const name = [given, inside, coded].find((one) => !isEmptyPhrase(one)) ?? '';
+  const fuller = nameWithStrength([name, inside], [...displaysOf(code), alias]);
+  const forms = conceptNames(form, context.language).filter((one) => !isUnknownSystemCode(one));
+  return { name, details: notSaidIn(name, [fuller, inside, ...notSaidIn(fuller, forms)]) };
+}
+
+/** The drug of a request, statement, dispense or administration: its own code, or the Medication that it refers to. */
+function drugOf(resource: JsonObject, context: RecordContext): Product {
   const reference =
     resource['medicationReference'] ?? at(resource, 'medication', 'reference') ?? resource['medication'];
+  const code = resource['medicationCodeableConcept'] ?? at(resource, 'medication', 'concept');
   const found = context.resolve(reference, resource);
-  const name =
-    found !== undefined && resourceTypeOf(found) === 'Medication' ? medicationName(found, context) : '';
-  return isEmptyPhrase(name) ? referenceText(reference, resource, context) : name;
+  const medication: JsonObject = found?.resourceType === 'Medication' ? found : {};
+  const from =
+    medication['contained'] === undefined && textOf(at(reference, 'reference'))?.startsWith('#')
+      ? resource
+      : medication;
+  return productOf(
+    code === undefined ? medication : { ...medication, code },
+    from,
+    context,
+    at(reference, 'display'),
+  );
 }
+
+/** R5's `renderedDosageInstruction`, which R4 guides carry in an extension. */
+const renderedDosage = ({ extension }: JsonObject): string =>
+  objectsOf(extension)
+    .filter(({ url }) => /renderedDosageInstruction$/i.test(textOf(url) ?? ''))
+    .map(({ valueString, valueMarkdown }) => plainText(valueString ?? valueMarkdown))
+    .join('; ');
 
 /** The end of a period that lies behind the reader: real systems leave such drugs `active` for years. */
 const isOver = (end: string | null | undefined, nowMs: number): boolean =>
@@ -84,7 +166,7 @@ function drugDraft(
   const { language } = context;
   const absence = absenceStatement(resource);
   if (absence !== undefined) return { kind: 'drug', standing: 'excluded', statement: absence.text };
-  const name = medicationPhrase(resource, context);
+  const { name, details } = drugOf(resource, context);
   const modifiers = objectsOf(resource['modifierExtension']);
   const stop = modifiers.find(({ url }) => NICTIZ_STOP_TYPE.test(textOf(url) ?? ''));
   const ended = stop !== undefined || isOver(time?.end, context.nowMs);
@@ -96,11 +178,12 @@ function drugDraft(
     labels: ended && isCurrent ? [keyedPhrase(stop === undefined ? 'ended' : 'stopped')] : status.labels,
     statement: isEmptyPhrase(name) ? keyedPhrase('unnamed') : name,
     qualifiers: [
+      ...details,
       statusReasonPhrase(resource, language),
       conceptName(stop?.['valueCodeableConcept'], language),
     ],
     value: joinPhrases([
-      dosageText(dosages, language),
+      dosageText(dosages, language, renderedDosage(resource)),
       cycleText([...modifiers, ...objectsOf(dosages).flatMap(insideOf)]),
     ]),
     time:
@@ -190,13 +273,17 @@ export const dispenseRule: DisplayRule = (dispense, context) => {
 };
 
 /** What a drug is; that she takes it say others. */
-export const medicationRule: DisplayRule = (medication, context) => ({
-  kind: 'other',
-  ...statusFields(medication),
-  labels: [...statusFields(medication).labels, keyedPhrase('medication')],
-  statement: medicationName(medication, context),
-  value: joinPhrases(phrasesAt(medication, 'form', context).filter((form) => !isUnknownSystemCode(form))),
-});
+export const medicationRule: DisplayRule = (medication, context) => {
+  const { name, details } = productOf(medication, medication, context);
+  const status = statusFields(medication);
+  return {
+    kind: 'other',
+    ...status,
+    labels: [...status.labels, keyedPhrase('medication')],
+    statement: name,
+    value: joinPhrases([...details, ...notSaidIn(name, phrasesAt(medication, 'amount', context))]),
+  };
+};
 
 export const immunizationRule: DisplayRule = (immunization, context) => {
   const { language } = context;

@@ -17,17 +17,28 @@ import {
 } from './rule.ts';
 import { isDoNotPerform } from './medication.ts';
 import { displayTimeAt, firstPhraseAt, phrasesAt } from '../datatypes/element.ts';
-import type { DisplayMessageKey } from '../english.ts';
+import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../english.ts';
 import { decimalText } from '../datatypes/decimal.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
+import {
+  isEmptyPhrase,
+  joinPhrases,
+  keyedPhrase,
+  renderPhrase,
+  uniquePhrases,
+  type Phrase,
+} from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
 import { statusRuleOf } from '../status.ts';
-import { timingText } from '../datatypes/timing.ts';
+import { asNeededText } from '../datatypes/dosage.ts';
+import { timingPhrases } from '../datatypes/timing.ts';
 import { choiceText } from '../datatypes/value.ts';
 
-/** What already says that something shall not be done: "Do not: do not resuscitate" would say the opposite. */
-const NEGATIVE = /^\s*(do not|don['’]t|not |no |dnr\b|dnar\b|dnacpr\b|nicht|kein|ne pas|no )/i;
+/**
+ * A name that may itself be a prohibition. `doNotPerform` then reinforces it (FHIR R4, ServiceRequest.doNotPerform), so it
+ * follows the name, where it cannot read as a double negative. The guess only moves the modifier and never drops it.
+ */
+const NEGATIVE = /^\s*((do not|don['’]t|not|no|nicht|keine?|ne pas|niet|geen) |dn(a|acp)?r\b)/i;
 
 const whatOf = (order: JsonObject, context: RecordContext): Phrase =>
   firstPhraseAt(
@@ -56,9 +67,10 @@ export const orderRule: DisplayRule = (order, context) => {
   const status = statusFields(order, true);
   const intent = INTENT_LABELS[firstConceptCode(order['intent'])];
   const what = whatOf(order, context);
-  const isForbidden = isDoNotPerform(order) && !(typeof what === 'string' && NEGATIVE.test(what));
+  const isForbidden = isDoNotPerform(order);
+  const isNegative = NEGATIVE.test(renderPhrase(what, ENGLISH_DISPLAY_MESSAGES));
   const priority = firstConceptCode(order['priority']);
-  const timing = timingText(order['occurrenceTiming'], language);
+  const timing = joinPhrases(timingPhrases(order['occurrenceTiming'], language));
   const label =
     statusRuleOf(order).word === 'on-hold'
       ? keyedPhrase('order-on-hold')
@@ -69,12 +81,9 @@ export const orderRule: DisplayRule = (order, context) => {
     kind: 'order',
     standing: intent !== undefined && status.standing === 'current' ? 'proposed' : status.standing,
     labels: [
-      intent === undefined
-        ? isDoNotPerform(order) && status.labels.length === 0
-          ? ''
-          : label
-        : keyedPhrase(intent),
-      isForbidden ? keyedPhrase('do-not') : '',
+      status.labels.length > 0 || (intent === undefined && !isForbidden) ? label : '',
+      intent === undefined ? '' : keyedPhrase(intent),
+      isForbidden && !isNegative ? keyedPhrase('do-not') : '',
     ],
     statement: isEmptyPhrase(what) ? narrativeText(order['text']) : what,
     qualifiers: [
@@ -84,7 +93,8 @@ export const orderRule: DisplayRule = (order, context) => {
       bodySitePhrase(order['bodySite'], language),
       ...reasonPhrases(order, language),
       statusReasonPhrase(order, language),
-      order['asNeededBoolean'] === true ? keyedPhrase('as-needed') : '',
+      asNeededText(order, language),
+      isForbidden && isNegative ? keyedPhrase('do-not-perform') : '',
     ],
     parts: objectsOf(order['parameter']).map((one) => ({
       name: conceptName(one['code'], language),

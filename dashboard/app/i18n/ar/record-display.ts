@@ -46,6 +46,7 @@ export const recordDisplayAr: DisplayMessages = {
   'not-done': 'لم يُجرَ',
   'not-taken': 'لم يؤخذ',
   'do-not': 'ممنوع',
+  'do-not-perform': 'يُمنع التنفيذ',
   'do-not-give': 'ممنوع إعطاؤه',
   prescribed: 'وُصف',
   dispensed: 'صُرف',
@@ -242,6 +243,10 @@ export const recordDisplayAr: DisplayMessages = {
   'at-most': '{amount} على الأكثر',
   'at-most-at-once': '{amount} على الأكثر في المرة الواحدة',
   'at-most-ever': '{amount} على الأكثر مدى الحياة',
+  'dose-details': 'التفاصيل: {details}',
+  'and-dose': 'ومعه {dose}',
+  'then-dose': 'ثم {step}',
+  excipient: 'مكوّن غير فعّال',
 
   male: 'ذكر',
   female: 'أنثى',
