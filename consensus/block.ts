@@ -15,6 +15,9 @@ export const VALIDATORS_MAX = 64;
 export const CERTIFICATE_BYTES_MAX = 4608;
 /** Rounds and heights fit a safe integer; these bounds keep sums of them safe as well. */
 export const ROUND_MAX = 2 ** 31;
+/** Rounds are grouped into terms; a restart by agreement begins a new one (PROTOCOL.md, "Restart by agreement"). */
+export const ROUNDS_PER_TERM = 2 ** 16;
+export const TERM_MAX = ROUND_MAX / ROUNDS_PER_TERM - 1;
 export const HEIGHT_MAX = 2 ** 48;
 export const TIME_MS_MAX = 2 ** 48;
 export const SIGNATURE_BYTES = 64;
@@ -85,6 +88,16 @@ export function quorum(n: number): number {
 /** floor((n-1)/3): how many of n may be faulty in any way. */
 export function faultBound(n: number): number {
   return Math.floor((n - 1) / 3);
+}
+
+/** The term that a round belongs to: 0 until the network's first restart. */
+export function termOf(round: number): number {
+  return Math.floor(round / ROUNDS_PER_TERM);
+}
+
+/** A round counted from the start of its term, which is what timers, justifications and people go by. */
+export function roundInTerm(round: number): number {
+  return round % ROUNDS_PER_TERM;
 }
 
 /** The validators sorted by id. Throws `malformed` on an empty or too large set, bad sizes, or a repeated id or key. */

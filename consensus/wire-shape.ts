@@ -10,6 +10,7 @@ export const CONSENSUS_ERROR_CODES = [
   'version-unknown',
   'state-diverged',
   'journal-foreign',
+  'branch-abandoned',
   'stopped',
 ] as const;
 

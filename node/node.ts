@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { hashHeader, quorum } from '#consensus';
+import { hashHeader, quorum, roundInTerm } from '#consensus';
 import { readGrantIds } from '#consensus/ledger';
 import type { LostPart, NodeStatus } from '#node/api';
 import { createSelfSealer } from './backup/self-sealed-box.ts';
@@ -249,7 +249,7 @@ class RunningNode implements PhrNode {
         height: header.height,
         hash: toHex(hashHeader(header)),
         timeMs: header.time,
-        round: certificate.round,
+        round: roundInTerm(certificate.round),
         proposer: proposer === undefined ? '' : toHex(proposer.id),
         transactions: transactions.length,
         signers: certificate.signatures.length,
@@ -308,7 +308,6 @@ class RunningNode implements PhrNode {
     const { application, attachments, repair, driver, evidence, network, roster, versions } = this.#parts;
     const { snapshotSync, backfill, peerBackup } = this.#parts;
     const { config, genesis, keys, chainId } = this.#context;
-    const consensus = driver.status();
     return buildNodeStatus({
       name: config.name,
       network: genesis.name,
@@ -319,9 +318,10 @@ class RunningNode implements PhrNode {
       startedAtMs: this.#startedAtMs,
       head: application.head(),
       stateRoot: application.state.root,
-      consensus,
+      nowMs: this.#context.clock.now(),
+      consensus: driver.status(),
+      restartApprovals: application.restartApprovals(),
       connected: network.connected(),
-      heightOf: (node) => consensus.lastSeen.find(({ id }) => equalBytes(id, node))?.height,
       mempool: application.mempool.size,
       rules: { ...application.rules.status(), heard: (node) => versions.heard(node) },
       fork: evidence.fork,

@@ -254,6 +254,10 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The network has not voted yet for the rules that this transaction needs.',
     'An administrator proposes them with "phr member adopt" when every member is ready.',
   ],
+  'restart-outdated': [
+    'The approval of a restart names a block that is no longer the newest, or a term that was already used.',
+    'Run `phr recover` again. If the network has made a block meanwhile, it may not need a restart.',
+  ],
   'rules-settled': [
     'This version of the ledger’s rules, or a later one, is in force or decided.',
     'Nothing to do: "phr member list" shows which one.',

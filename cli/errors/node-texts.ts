@@ -38,6 +38,10 @@ export const NODE_ERROR_TEXTS: Readonly<
     'The ledger has a later format than this program knows. What is on its disk is whole.',
     'Install the newest release.',
   ],
+  'branch-abandoned': [
+    'The members restarted the network from an earlier block than this node has, so the node stopped.',
+    'Keep a copy of the data directory: it holds the only trace of the abandoned blocks. Then move its `ledger` and `journal` folders aside and start the node, which fetches the chain from the others.',
+  ],
   'state-diverged': [
     'A block that the others agreed on gives another state here, so the node stopped signing.',
     'Compare the version with the other institutions ("phr member list" shows their releases), and install theirs.',

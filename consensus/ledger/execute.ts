@@ -18,6 +18,7 @@ import { KEY_CHANGE_RULES } from './rules/key-change.ts';
 import { KEYRING_RULES } from './rules/keyring.ts';
 import { MEMBERSHIP_RULES } from './rules/membership.ts';
 import { MOVE_RULES } from './rules/move.ts';
+import { RESTART_RULES } from './rules/network-restart.ts';
 import { PERSON_RULES } from './rules/person.ts';
 import { RECORD_RULES } from './rules/record.ts';
 import { RECOVERY_DEPOSIT_RULES } from './rules/recovery-deposit.ts';
@@ -73,6 +74,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...RECORD_RULES,
   ...RECOVERY_DEPOSIT_RULES,
   ...RESHARING_RULES,
+  ...RESTART_RULES,
   ...VERSION_RULES,
 };
 

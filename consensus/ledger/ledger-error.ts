@@ -102,6 +102,7 @@ export const REFUSAL_CODES = [
   'shares-waiting',
   'rules-not-in-force',
   'rules-settled',
+  'restart-outdated',
   'rules-not-ready',
   'rules-unknown',
 ] as const;

@@ -1,3 +1,4 @@
+import { roundInTerm } from '../block.ts';
 import { isPrepared, type Rules } from './rules.ts';
 import { sameVote, type BlockHash, type Proposal, type SignedVote } from './message.ts';
 import type { Height } from './height.ts';
@@ -21,7 +22,7 @@ export type Choice<B> =
  * nobody sent are left out when a quorum remains without them.
  */
 export function choiceOf<B>(rules: Rules, n: number, at: Height<B>): Choice<B> {
-  if (at.round === 0) return at.work ? { kind: 'fresh', roundChanges: [] } : { kind: 'wait' };
+  if (roundInTerm(at.round) === 0) return at.work ? { kind: 'fresh', roundChanges: [] } : { kind: 'wait' };
   const changes = at.ballots
     .at('round-change', at.round)
     .filter((message) => message.kind === 'round-change');

@@ -1,3 +1,4 @@
+import { roundInTerm, termOf } from '../block.ts';
 import { Ballots } from './ballots.ts';
 import { choiceOf } from './choice.ts';
 import { Height } from './height.ts';
@@ -34,7 +35,7 @@ export class PbftCore<B> {
     this.#self = init.self;
     this.#n = init.validatorCount;
     this.#parent = init.head.hash;
-    this.#at = new Height(init.head.height + 1, rules);
+    this.#at = new Height(init.head.height + 1, rules, init.term);
     this.#at.restore(init.records);
     this.#next = new Ballots(() => this.#rules.kept.next);
   }
@@ -87,6 +88,8 @@ export class PbftCore<B> {
         return this.#onCertified(event.block, event.certificate);
       case 'committed':
         return this.#onCommitted(event);
+      case 'restart':
+        return this.#onRestart(event.term);
       case 'abstain':
         return this.#onAbstain(event.on);
     }
@@ -97,6 +100,12 @@ export class PbftCore<B> {
     this.#repeatTo('all');
     this.#runTimers();
     this.#resumeRound();
+  }
+
+  /** Forgets the votes and the lock of the old term: the members have given up whatever it decided at this height. */
+  #onRestart(term: number): void {
+    const { height, deciding } = this.#at;
+    if (!deciding && term > this.#at.term) this.#at = new Height(height, this.#rules, term);
   }
 
   #onAbstain(on: boolean): void {
@@ -124,20 +133,20 @@ export class PbftCore<B> {
     this.#parent = hash;
     this.#self = next.self;
     this.#n = next.validatorCount;
-    this.#at = new Height(height + 1, this.#rules);
+    this.#at = new Height(height + 1, this.#rules, next.term);
     this.#next = new Ballots(() => this.#rules.kept.next);
     for (const message of waiting) this.#onMessage(message);
   }
 
   #onMessage(message: Message<B>): void {
     const at = this.#at;
-    const { height, validator } = message.vote;
+    const { height, round, validator } = message.vote;
     if (height < at.height) return this.#emit({ kind: 'answer', validator, height });
     if (height > at.height) {
       if (height === at.height + 1) this.#keep(this.#next, message);
       return this.#emit({ kind: 'syncFrom', validator, height });
     }
-    if (at.deciding || validator === this.#self) return;
+    if (at.deciding || validator === this.#self || termOf(round) !== at.term) return;
     if (message.kind === 'round-change' && !isJustifiedRoundChange(this.#rules, message, this.#n)) return;
     if (!this.#keep(at.ballots, message)) return;
     this.#activate();
@@ -288,6 +297,7 @@ export class PbftCore<B> {
 
   #onCertified(block: Proposal<B>, certificate: Certificate): void {
     if (block.height !== this.#at.height || block.parent !== this.#parent) return;
+    if (termOf(certificate.round) < this.#at.term) return;
     this.#decide(block, certificate.round, certificate.votes);
   }
 
@@ -302,8 +312,10 @@ export class PbftCore<B> {
   }
 
   #onTimeout(): void {
-    if (this.#at.active && !this.#at.deciding && this.#mayVote())
-      this.#enterRound(this.#at.round + 1, 'change');
+    const { active, deciding, round, term } = this.#at;
+    // Timeouts never lead into the next term.
+    if (active && !deciding && this.#mayVote() && termOf(round + 1) === term)
+      this.#enterRound(round + 1, 'change');
   }
 
   /** f+1 validators in higher rounds: one of them is honest, so follow as far as that one is sure to be. */
@@ -357,7 +369,7 @@ export class PbftCore<B> {
   #arm(): void {
     const { height, round, armed, active, ballots } = this.#at;
     if (!active || armed === round) return;
-    if (round > 0 && ballots.presentAt(round) < this.#rules.quorum(this.#n)) return;
+    if (roundInTerm(round) > 0 && ballots.presentAt(round) < this.#rules.quorum(this.#n)) return;
     this.#at.armed = round;
     this.#emit({ kind: 'timer', name: 'round', height, round, afterMs: this.#rules.roundTimeoutMs(round) });
   }

@@ -38,6 +38,8 @@ export type Event<B> =
       readonly hash: BlockHash;
       readonly next: Seat;
     }
+  /** The members agreed to decide the current height afresh in a later term. The journal already says so. */
+  | { readonly kind: 'restart'; readonly term: number }
   /** While on, nothing is signed: the node is catching up, or may have signed what it no longer remembers. */
   | { readonly kind: 'abstain'; readonly on: boolean };
 
@@ -95,6 +97,8 @@ export interface Seat {
   /** Index in the validator set; -1 for an observer, which never votes. */
   readonly self: number;
   readonly validatorCount: number;
+  /** The term in which the height is decided; 0 when absent. */
+  readonly term?: number;
 }
 
 /** What a core is made from. Seat and `records` are those of the height after `head`; other records are ignored. */

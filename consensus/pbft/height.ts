@@ -1,3 +1,4 @@
+import { ROUNDS_PER_TERM, termOf } from '../block.ts';
 import { Ballots } from './ballots.ts';
 import { heightOf } from './verify.ts';
 import type { BlockHash, JournalRecord, Lock, Message, PrePrepare, Proposal, Vote } from './message.ts';
@@ -11,7 +12,9 @@ const VALIDATED_KEPT_MAX = 8;
 export class Height<B> {
   readonly height: number;
   readonly ballots: Ballots<B>;
-  round = 0;
+  /** Only messages of this term count. */
+  readonly term: number;
+  round: number;
   /** True from the first sign that there is something to decide; timers run only then. */
   active = false;
   work = false;
@@ -34,23 +37,25 @@ export class Height<B> {
   readonly #validated = new Map<BlockHash, Proposal<B>>();
   readonly #fetched = new Map<BlockHash, Proposal<B>>();
 
-  constructor(height: number, rules: Rules) {
+  constructor(height: number, rules: Rules, term = 0) {
     this.height = height;
+    this.term = term;
+    this.round = term * ROUNDS_PER_TERM;
     this.ballots = new Ballots((kind) => rules.kept.current[kind]);
   }
 
   /** Takes back own votes and the lock. The round is the highest this node ever spoke in: never lower again. */
   restore(records: Iterable<JournalRecord<B>>): void {
     for (const record of records) {
-      if (heightOf(record) !== this.height) continue;
+      const { round } = record.kind === 'lock' ? record.lock : record.message.vote;
+      if (heightOf(record) !== this.height || termOf(round) !== this.term) continue;
       if (record.kind === 'lock') {
-        if (record.lock.round >= (this.lock?.round ?? 0)) this.lock = record.lock;
-        this.round = Math.max(this.round, record.lock.round);
+        if (round >= (this.lock?.round ?? 0)) this.lock = record.lock;
       } else {
         this.#casts.set(castKey(record.message.vote), record.message);
         this.ballots.put(record.message);
-        this.round = Math.max(this.round, record.message.vote.round);
       }
+      this.round = Math.max(this.round, round);
       this.active = true;
     }
   }

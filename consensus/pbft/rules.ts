@@ -1,4 +1,4 @@
-import { faultBound, quorum } from '../block.ts';
+import { faultBound, quorum, roundInTerm, termOf } from '../block.ts';
 import type { PrePrepare, RoundChange, SignedVote } from './message.ts';
 
 /** How many rounds of one kind the core keeps of one validator at one height. */
@@ -47,10 +47,11 @@ export function qbftRules(init: RulesInit): Rules {
     quorum,
     jumpQuorum: (n: number) => faultBound(n) + 1,
     roundTimeoutMs: (round: number) =>
-      Math.min(init.roundTimeoutMs * 2 ** Math.min(round, 20), ROUND_TIMEOUT_MS_MAX),
+      Math.min(init.roundTimeoutMs * 2 ** Math.min(roundInTerm(round), 20), ROUND_TIMEOUT_MS_MAX),
     resendMs: (count: number) => Math.min(init.resendMs * 2 ** Math.min(count, 20), RESEND_MS_MAX),
-    proposerOf: (height: number, round: number, n: number) => (height + round) % n,
-    mayRestOn: (preparedRound: number, round: number) => preparedRound < round,
+    proposerOf: (height: number, round: number, n: number) => (height + roundInTerm(round)) % n,
+    mayRestOn: (preparedRound: number, round: number) =>
+      preparedRound < round && termOf(preparedRound) === termOf(round),
     binding: highestPrepared,
     agreeing: sameRoundAndHash,
     proposesEmpty: true,
@@ -107,7 +108,7 @@ export function isJustifiedRoundChange<B>(rules: Rules, message: RoundChange<B>,
  */
 export function isJustifiedProposal<B>(rules: Rules, message: PrePrepare<B>, n: number): boolean {
   const { vote, roundChanges, prepares } = message;
-  if (vote.round === 0) return true;
+  if (roundInTerm(vote.round) === 0) return true;
   const signers = new Set<number>();
   for (const roundChange of roundChanges) {
     if (roundChange.height !== vote.height || roundChange.round !== vote.round) return false;

@@ -1,9 +1,9 @@
 import { equalBytes } from '#crypto';
-import { quorum } from '#consensus';
-import type { BlockBody, CatchUp, JournalRecord, SignedVote } from '#consensus/pbft';
+import { quorum, termOf } from '#consensus';
+import type { BlockBody, JournalRecord, SignedVote } from '#consensus/pbft';
 import type { HeadStatements } from './head-statements.ts';
 import type { VoteJournal } from './vote-journal.ts';
-import type { ConsensusPorts } from './ports.ts';
+import type { ConsensusPorts, RestartApproval } from './ports.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 
 /**
@@ -16,7 +16,6 @@ export interface DoubleSignGuardInit {
   readonly ports: ConsensusPorts;
   readonly validatorIndex: ValidatorIndex;
   readonly heads: HeadStatements;
-  readonly catchUp: CatchUp;
   readonly votes: VoteJournal;
 }
 
@@ -43,7 +42,7 @@ export class DoubleSignGuard {
   }
 
   tick(): void {
-    if (this.#init.heads.heardFrom() >= this.#needed()) this.#listened++;
+    if (this.#init.heads.heard().length >= this.#needed()) this.#listened++;
   }
 
   /** Must this node sign nothing for the height after its head? */
@@ -63,11 +62,34 @@ export class DoubleSignGuard {
   /** A peer repeats a vote that carries this node's signature. True when the node did not know of it. */
   recalled({ height, ...vote }: SignedVote): boolean {
     const { ports, votes } = this.#init;
+    // Votes of an earlier term cannot conflict with anything that this node signs from now on.
+    if (termOf(vote.round) < votes.term()) return false;
     const known = this.#silentThrough === 'unknown' || height <= this.#silentThrough;
     if (known || height <= ports.application.head().height || votes.remembers({ height, ...vote }))
       return false;
     this.#stay(height);
     ports.logger.error({ through: height }, 'own-vote-forgotten-not-voting');
+    return true;
+  }
+
+  /**
+   * Joins the restart that the members agreed on, and says whether it was new. A silent node votes again only if its own
+   * administrator approved since the journal was created; otherwise it may have voted in that very term and lost it.
+   */
+  async joinRestart(approvals: readonly RestartApproval[]): Promise<boolean> {
+    const { ports, votes } = this.#init;
+    const term = approvals[0]?.term ?? 0;
+    if (term <= votes.highestTerm()) return false;
+    const isApprovedHere = approvals.some(
+      ({ institution, journal }) =>
+        equalBytes(institution, ports.identity.id) && votes.id !== undefined && equalBytes(journal, votes.id),
+    );
+    await votes.joinRestart(term, isApprovedHere);
+    if (isApprovedHere) {
+      this.#silentThrough = 0;
+      this.#toRemember = undefined;
+    }
+    ports.logger.warn({ term, height: ports.application.head().height }, 'network-restarted');
     return true;
   }
 
@@ -94,14 +116,17 @@ export class DoubleSignGuard {
   }
 
   /**
-   * Where nobody has a block, the network is new and there is nothing to forget. Else this node may have voted two
-   * above what the others are sure to have: who signed for the block before its last vote may have been one behind.
+   * Sets the bound once this node has caught up with enough validators that remember their votes. One of them signed the
+   * newest certified block, and is at most one behind it, so this node may have voted up to two above its head. Silent
+   * validators prove nothing: they may all be restored from old backups. Where nobody has a block, the network is new.
    */
   #learn(height: number): void {
-    const { ports, catchUp } = this.#init;
-    const sure = Math.max(height, catchUp.sureHeight());
-    this.#stay(sure === 0 ? 0 : sure + 2);
-    if (sure > 0) ports.logger.warn({ through: sure + 2 }, 'journal-lost-not-voting');
+    const { ports, heads, validatorIndex } = this.#init;
+    const reached = heads.heard().filter((peer) => peer.height <= height);
+    const isNew = height === 0 && reached.length === validatorIndex.present().length - 1;
+    if (!isNew && reached.filter(({ isSilent }) => !isSilent).length < this.#needed()) return;
+    this.#stay(height === 0 ? 0 : height + 2);
+    if (height > 0) ports.logger.warn({ through: height + 2 }, 'journal-lost-not-voting');
   }
 
   #stay(through: number): void {

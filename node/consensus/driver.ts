@@ -1,4 +1,4 @@
-import { ConsensusError, quorum, type Block, type CommitCertificate } from '#consensus';
+import { ConsensusError, quorum, roundInTerm, termOf, type Block, type CommitCertificate } from '#consensus';
 import {
   blockHashOf,
   CatchUp,
@@ -14,6 +14,7 @@ import {
   type Outward,
   type Proposal,
   type Rules,
+  type Seat,
 } from '#consensus/pbft';
 import { fromHex, toHex } from '#crypto';
 import { yieldToEventLoop } from '../runtime/clock.ts';
@@ -69,6 +70,8 @@ class Driver implements ConsensusDriver {
   #looping = false;
   #running: Promise<void> | undefined;
   #isOutdated = false;
+  #isRestartCheckDue = false;
+  #ticksSinceCommit = 0;
   #state: 'new' | 'running' | 'stopped' = 'new';
 
   constructor(ports: ConsensusPorts) {
@@ -81,7 +84,7 @@ class Driver implements ConsensusDriver {
     this.#catchUp = new CatchUp(this.#validatorIndex.self, this.#validatorIndex.voters());
     this.#votes = new VoteJournal(ports);
     this.#signing = new VoteSigning(ports);
-    const parts = { ports, validatorIndex: this.#validatorIndex, heads: this.#heads, catchUp: this.#catchUp };
+    const parts = { ports, validatorIndex: this.#validatorIndex, heads: this.#heads };
     this.#doubleSignGuard = new DoubleSignGuard({ ...parts, votes: this.#votes });
     this.failure = new Promise((resolve) => (this.#fail = resolve));
   }
@@ -93,7 +96,7 @@ class Driver implements ConsensusDriver {
     this.#state = 'running';
     const { height, hash } = application.head();
     const head = { height, hash: blockHashOf(hash) };
-    this.#core = new PbftCore(this.#rules, { ...this.#validatorIndex.seatAt(height + 1), head, records });
+    this.#core = new PbftCore(this.#rules, { ...this.#nextSeat(), head, records });
     this.#peers = new ConsensusPeers({
       ports: this.#ports,
       validatorIndex: this.#validatorIndex,
@@ -136,11 +139,14 @@ class Driver implements ConsensusDriver {
     const core = this.#core?.status();
     return {
       height: this.#ports.application.head().height,
-      round: core?.round ?? 0,
+      term: this.#votes.highestTerm(),
+      round: roundInTerm(core?.round ?? 0),
       phase: core?.phase ?? 'idle',
       syncing: this.#catchUp.isBehind(),
       abstains: core?.abstains ?? true,
       recalls: this.#doubleSignGuard.silentThrough() !== undefined,
+      journal: this.#votes.id,
+      sinceCommitMs: this.#ticksSinceCommit * HEARTBEAT_TICK_MS,
       othersAheadMs: this.#heads.clockOffsetMs(),
       lastSeen: this.#heads.lastSeen(),
     };
@@ -152,7 +158,7 @@ class Driver implements ConsensusDriver {
 
   openBlock(): OpenBlock | undefined {
     const core = this.#core?.status();
-    if (core === undefined || core.abstains || core.round > 0) return undefined;
+    if (core === undefined || core.abstains || roundInTerm(core.round) > 0) return undefined;
     const height = core.phase === 'idle' || core.phase === 'proposing' ? core.height : core.height + 1;
     const validators = this.#validatorIndex.setAt(height);
     const proposer = validators?.[this.#rules.proposerOf(height, 0, validators.length)];
@@ -189,6 +195,7 @@ class Driver implements ConsensusDriver {
         this.#stepWaiting();
         if (this.#doubleSignGuard.hasNews) await this.#doubleSignGuard.remember();
         if (this.#votes.isDirty) await this.#votes.sync();
+        if (this.#isRestartCheckDue && !this.#isDeciding()) await this.#joinAgreedRestart();
         const outward = this.#outbox;
         this.#outbox = [];
         for (const effect of outward) {
@@ -206,6 +213,20 @@ class Driver implements ConsensusDriver {
     } finally {
       this.#looping = false;
     }
+  }
+
+  /** The restart is on disk before the core hears of it, and the core acts on it only with the next input. */
+  async #joinAgreedRestart(): Promise<void> {
+    this.#isRestartCheckDue = false;
+    const approvals = this.#ports.application.agreedRestart();
+    if (approvals.length === 0 || !(await this.#doubleSignGuard.joinRestart(approvals))) return;
+    this.#step({ kind: 'restart', term: this.#votes.term() });
+  }
+
+  /** This node's place and term at the height after its head. */
+  #nextSeat(): Seat {
+    const height = this.#ports.application.head().height + 1;
+    return { ...this.#validatorIndex.seatAt(height), term: this.#votes.term() };
   }
 
   #isStopped(): boolean {
@@ -289,7 +310,8 @@ class Driver implements ConsensusDriver {
       effect.round,
       this.#validatorIndex.seatAt(height).validatorCount,
     );
-    const fresh = effect.fresh ? { proposer, roundMs: this.#rules.roundTimeoutMs(effect.round) } : undefined;
+    const roundMs = this.#rules.roundTimeoutMs(effect.round);
+    const fresh = effect.fresh ? { proposer, roundMs, term: termOf(effect.round) } : undefined;
     const verdict = await validateProposal(this.#ports, body.block, fresh);
     if (!verdict.ok) this.#ports.logger.warn({ height, code: verdict.code }, 'proposal-refused');
     this.#event({ kind: 'validated', height, hash, ok: verdict.ok });
@@ -308,7 +330,8 @@ class Driver implements ConsensusDriver {
     await this.#votes.committed();
     this.#catchUp.reached(proposal.height, clock.now());
     this.#catchUp.setVoters(this.#validatorIndex.voters());
-    const next = this.#validatorIndex.seatAt(proposal.height + 1);
+    this.#ticksSinceCommit = 0;
+    const next = this.#nextSeat();
     // Before the core begins the next height: it may have votes for it that it would answer at once.
     if (!application.knowsRules()) this.#step({ kind: 'abstain', on: true });
     this.#step({ kind: 'committed', height: proposal.height, hash: proposal.hash, next });
@@ -340,6 +363,8 @@ class Driver implements ConsensusDriver {
   #tick(): void {
     this.#peers?.announce();
     this.#doubleSignGuard.tick();
+    this.#ticksSinceCommit += 1;
+    this.#isRestartCheckDue = true;
     this.#look();
     this.#heads.compareClocks();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
@@ -382,7 +407,9 @@ class Driver implements ConsensusDriver {
         continue;
       }
       const next =
-        certified?.proposal.height === height + 1 && certified.proposal.parent === blockHashOf(hash);
+        certified?.proposal.height === height + 1 &&
+        certified.proposal.parent === blockHashOf(hash) &&
+        termOf(certified.certificate.round) >= this.#votes.term();
       if (certified === undefined || !next) {
         this.#peers?.refuse(from, 'sync-refused');
         // A certified block on another parent than our head: the fork is at our height or below.

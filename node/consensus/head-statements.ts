@@ -20,6 +20,7 @@ interface ReceivedStatement {
   readonly height: number;
   readonly statedAtMs: number;
   readonly seenAtMs: number;
+  readonly isSilent: boolean;
 }
 
 /** The newest signed head statement of each validator: how a node knows, and can show, that its view is fresh. */
@@ -54,7 +55,7 @@ export class HeadStatements {
    * statement is not its own or not newer than the last: a repeated one proves nothing. Whoever has been silent may come
    * back with an earlier time: its clock was set right.
    */
-  receive(peer: number, statement: HeadStatement): number | undefined {
+  receive(peer: number, statement: HeadStatement, isSilent = false): number | undefined {
     const { backend, clock } = this.#ports;
     const signer = this.#validator(peer);
     const before = this.#heard.get(peer);
@@ -65,13 +66,13 @@ export class HeadStatements {
       return undefined;
     const message = this.#bytes(height, hash, timeMs);
     if (!verifyTagged(backend, DOMAIN.headStatement, message, signature, signer.publicKey)) return undefined;
-    this.#heard.set(peer, { height, statedAtMs: timeMs, seenAtMs: nowMs });
+    this.#heard.set(peer, { height, statedAtMs: timeMs, seenAtMs: nowMs, isSilent });
     return before === undefined ? Number.POSITIVE_INFINITY : nowMs - before.seenAtMs;
   }
 
-  /** Validators other than this one whose statement was ever heard. */
-  heardFrom(): number {
-    return [...this.#heard.keys()].filter((peer) => this.#validator(peer) !== undefined).length;
+  /** The newest statement of each other validator that was ever heard. */
+  heard(): Pick<ReceivedStatement, 'height' | 'isSilent'>[] {
+    return [...this.#heard].flatMap(([peer, heard]) => (this.#validator(peer) === undefined ? [] : [heard]));
   }
 
   freshness(): HeadFreshness {
@@ -106,9 +107,9 @@ export class HeadStatements {
   }
 
   lastSeen(): PeerHead[] {
-    return [...this.#heard].flatMap(([peer, { height, seenAtMs }]) => {
+    return [...this.#heard].flatMap(([peer, { height, seenAtMs, isSilent }]) => {
       const id = this.#validatorIndex.idOf(peer);
-      return id === undefined ? [] : [{ id, height, seenAtMs }];
+      return id === undefined ? [] : [{ id, height, seenAtMs, isSilent }];
     });
   }
 

@@ -41,7 +41,8 @@ export interface HeadStatement {
 export type PeerMessage =
   /** `standby` comes with a proposal and names the validators to leave out of the votes. Earlier releases ignore it. */
   | { readonly kind: 'vote'; readonly message: Uint8Array; readonly standby?: readonly number[] }
-  | { readonly kind: 'head'; readonly statement: HeadStatement }
+  /** `isSilent`: the sender may have lost votes, and signs none. Earlier releases refuse the message then. */
+  | { readonly kind: 'head'; readonly statement: HeadStatement; readonly isSilent?: boolean }
   | { readonly kind: 'sync'; readonly from: number }
   | { readonly kind: 'range'; readonly blocks: readonly CertifiedBytes[] }
   | { readonly kind: 'need'; readonly height: number; readonly hash: Uint8Array }
@@ -62,7 +63,7 @@ function fieldsOf(message: PeerMessage): unknown[] {
       return message.standby?.length ? [message.message, message.standby] : [message.message];
     case 'head': {
       const { height, hash, timeMs, signature } = message.statement;
-      return [height, hash, timeMs, signature];
+      return [height, hash, timeMs, signature, ...(message.isSilent ? [true] : [])];
     }
     case 'sync':
       return [message.from];
@@ -79,9 +80,9 @@ function fieldsOf(message: PeerMessage): unknown[] {
 
 /** Inverse of `encodePeerMessage`; throws ConsensusError or CryptoError on anything else. */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
-  const fields = asArray(decode(bytes, PEER_MESSAGE_BYTES_MAX), 2, 5, 'wire message');
+  const fields = asArray(decode(bytes, PEER_MESSAGE_BYTES_MAX), 2, 6, 'wire message');
   const kind = KINDS[asInteger(fields[0], 0, KINDS.length - 1, 'wire kind')] ?? 'vote';
-  asArray(fields, kind === 'head' ? 5 : kind === 'need' ? 3 : 2, 5, 'wire fields');
+  asArray(fields, kind === 'head' ? 5 : kind === 'need' ? 3 : 2, kind === 'head' ? 6 : 5, 'wire fields');
   switch (kind) {
     case 'vote': {
       const message = asBytes(fields[1], 1, MESSAGE_BYTES_MAX, 'vote');
@@ -98,7 +99,11 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
       const hash = asHash(fields[2], 'head hash');
       const timeMs = asInteger(fields[3], 0, TIME_MS_MAX, 'head time');
       const signature = asBytes(fields[4], SIGNATURE_BYTES, SIGNATURE_BYTES, 'head signature');
-      return { kind, statement: { height, hash, timeMs, signature } };
+      return {
+        kind,
+        statement: { height, hash, timeMs, signature },
+        ...(fields.length === 6 && { isSilent: true }),
+      };
     }
     case 'sync':
       return { kind, from: asInteger(fields[1], 1, HEIGHT_MAX, 'sync height') };

@@ -1,5 +1,5 @@
 import { CryptoError, toHex } from '#crypto';
-import { bodyMatchesHeader, ConsensusError, decodeCertificate } from '#consensus';
+import { bodyMatchesHeader, ConsensusError, decodeCertificate, roundInTerm } from '#consensus';
 import {
   blockHashOf,
   decodeMessage,
@@ -91,15 +91,15 @@ export class ConsensusPeers {
 
   /** Something waits in the ledger, or somebody for a block, be it empty: above round 0 that is sure. */
   hasWork(round = 0): boolean {
-    return round > 0 || this.#emptyBlocks.hasWork();
+    return roundInTerm(round) > 0 || this.#emptyBlocks.hasWork();
   }
 
   /** Tells the others where this node is and, should it not vote yet, above which block it will. */
   announce(): void {
     const { heads, doubleSignGuard, ports, validatorIndex } = this.#init;
     if (validatorIndex.seatAt(ports.application.head().height + 1).self < 0) return;
-    this.send('all', { kind: 'head', statement: heads.own() });
     const height = doubleSignGuard.silentThrough();
+    this.send('all', { kind: 'head', statement: heads.own(), isSilent: height !== undefined });
     if (typeof height === 'number') this.send('all', { kind: 'await', height });
   }
 
@@ -210,6 +210,7 @@ export class ConsensusPeers {
     } catch (error) {
       // only what the bytes did wrong; a journal that fails on the way must stop the node
       if (!(error instanceof ConsensusError || error instanceof CryptoError)) throw error;
+      if (error.code === 'branch-abandoned') throw error;
       this.refuse(from, error.code);
     }
   }
@@ -220,7 +221,7 @@ export class ConsensusPeers {
       case 'vote':
         return this.#takeVote(from, message.message, message.standby);
       case 'head': {
-        const silentMs = heads.receive(from, message.statement);
+        const silentMs = heads.receive(from, message.statement, message.isSilent);
         const validator = this.#init.validatorIndex.indexAt(this.#init.core.status().height, from);
         // Whoever joined since is no validator to a node that is far behind, but has the blocks it wants.
         if (silentMs === undefined && validator >= 0) return;

@@ -9,6 +9,14 @@ import type { Logger } from '../runtime/logger.ts';
 
 export type BlockVerdict = { readonly ok: true } | { readonly ok: false; readonly code: string };
 
+/** An administrator's approval to decide the height after the head afresh, in a new term. */
+export interface RestartApproval {
+  readonly term: number;
+  readonly institution: Uint8Array;
+  /** Id of the vote journal that the institution's node had when its administrator approved. */
+  readonly journal: Uint8Array;
+}
+
 /** The ledger, as consensus needs it. All of it is about the height after `head()`. */
 export interface ConsensusApplication {
   head(): { height: number; hash: Uint8Array; time: number; certificate: CommitCertificate | null };
@@ -18,6 +26,10 @@ export interface ConsensusApplication {
   knowsRules(): boolean;
   /** Something waits to be decided: transactions, or a heartbeat that is due. */
   hasWork(): boolean;
+  /** Verified approvals of one term, from more than two thirds of the members; empty while there is no such agreement. */
+  agreedRestart(): readonly RestartApproval[];
+  /** Term of the newest restart on the ledger after a block that `validate` has accepted; 0 when there is none. */
+  restartTermAfter(block: Block): number;
   build(args: {
     height: number;
     parentHash: Uint8Array;
@@ -64,12 +76,15 @@ export interface PeerHead {
   readonly height: number;
   /** When its last statement arrived, by this node's clock. */
   readonly seenAtMs: number;
+  /** The peer says that it signs nothing, because it may have lost votes. */
+  readonly isSilent: boolean;
 }
 
 export interface DriverStatus {
   /** Committed height. */
   readonly height: number;
-  /** Round and phase of the height after it. */
+  /** Term, round within the term, and phase of the height after it. */
+  readonly term: number;
   readonly round: number;
   readonly phase: 'idle' | 'proposing' | 'preparing' | 'committing' | 'deciding';
   /** The network is surely ahead: blocks are fetched, nothing is signed. */
@@ -78,6 +93,10 @@ export interface DriverStatus {
   readonly abstains: boolean;
   /** This node may have signed what it no longer knows: it waits until the network is past that. */
   readonly recalls: boolean;
+  /** Id of the vote journal; undefined before the start. */
+  readonly journal: Uint8Array | undefined;
+  /** Time since the last commit or the start, counted by timers so that a change of the clock does not affect it. */
+  readonly sinceCommitMs: number;
   /** How far the others' clocks are ahead of this node's; 0 when fewer than two were heard. */
   readonly othersAheadMs: number;
   readonly lastSeen: readonly PeerHead[];

@@ -1,5 +1,5 @@
 import { equalBytes } from '#crypto';
-import { validatorsHashOf, type Block } from '#consensus';
+import { termOf, validatorsHashOf, type Block } from '#consensus';
 import { proposalOf, type BlockBody, type Proposal } from '#consensus/pbft';
 import type { BlockVerdict, ConsensusPorts } from './ports.ts';
 import { errorCode } from '../runtime/logger.ts';
@@ -38,7 +38,7 @@ export async function buildProposal(ports: ConsensusPorts): Promise<Proposal<Blo
 export async function validateProposal(
   ports: ConsensusPorts,
   block: Block,
-  fresh: { readonly proposer: number; readonly roundMs: number } | undefined,
+  fresh: { readonly proposer: number; readonly roundMs: number; readonly term: number } | undefined,
 ): Promise<BlockVerdict> {
   const { header } = block;
   const { application } = ports;
@@ -55,7 +55,11 @@ export async function validateProposal(
     if (header.time < nowMs - PROPOSAL_BEHIND_MS_MAX - fresh.roundMs) return refused('time-behind');
   }
   try {
-    return await ports.application.validate(block, fresh === undefined);
+    const verdict = await application.validate(block, fresh === undefined);
+    // The first block of a term must put the restart on the ledger, or clients would never learn of it.
+    const beginsTerm = fresh !== undefined && fresh.term > termOf(application.head().certificate?.round ?? 0);
+    const hidesRestart = verdict.ok && beginsTerm && application.restartTermAfter(block) < fresh.term;
+    return hidesRestart ? refused('restart-missing') : verdict;
   } catch (error) {
     // a block nobody can execute is a block to refuse, not a reason to stop
     return refused(errorCode(error));

@@ -1,4 +1,4 @@
-import { quorum } from '#consensus';
+import { quorum, roundInTerm } from '#consensus';
 import { isWithin, type Rules, type SignedVote } from '#consensus/pbft';
 import type { Clock } from '../runtime/clock.ts';
 import type { ValidatorIndex } from './validator-index.ts';
@@ -48,7 +48,7 @@ export class StandbyValidators {
     const { rules, validatorIndex } = this.#init;
     const n = validatorIndex.seatAt(height).validatorCount;
     // A proposal that is repeated has waited long enough.
-    const isFirst = round === 0 && height !== this.#height;
+    const isFirst = roundInTerm(round) === 0 && height !== this.#height;
     const count = isFirst && this.#quick > n && blockBytes <= STANDBY_BLOCK_BYTES_MAX ? n - quorum(n) : 0;
     const validators: number[] = [];
     for (let turn = n - 1; turn > 1 && validators.length < count; turn--) {
@@ -64,7 +64,7 @@ export class StandbyValidators {
   follow({ height, round, validator }: SignedVote, validators: readonly number[]): void {
     const { rules, validatorIndex } = this.#init;
     if (
-      round === 0 &&
+      roundInTerm(round) === 0 &&
       validator === rules.proposerOf(height, 0, validatorIndex.seatAt(height).validatorCount)
     )
       this.#named = { height, validators };
@@ -73,7 +73,7 @@ export class StandbyValidators {
   /** Takes an own vote in its bytes for the wire, and says which peers are not to be sent it now. */
   withhold({ height, round }: SignedVote, bytes: Uint8Array): number[] {
     if (height !== this.#height) this.#begin(height);
-    if (round > 0) this.#release();
+    if (roundInTerm(round) > 0) this.#release();
     for (const kept of this.#withheld.values()) kept.push(bytes);
     return [...this.#withheld.keys()];
   }
@@ -81,10 +81,10 @@ export class StandbyValidators {
   /** A height is decided; says which peers wait for its block from this node. */
   decided(height: number, round: number): number[] {
     const { clock, rules, validatorIndex, timers } = this.#init;
-    if (round > 0) this.#quick = 0;
+    if (roundInTerm(round) > 0) this.#quick = 0;
     if (height !== this.#height) return [];
     timers.get('reserve')?.();
-    const isQuick = round === 0 && isWithin(STANDBY_TIMEOUT_MS, this.#begunAtMs, clock.now());
+    const isQuick = roundInTerm(round) === 0 && isWithin(STANDBY_TIMEOUT_MS, this.#begunAtMs, clock.now());
     this.#quick = isQuick ? this.#quick + 1 : 0;
     const { self, validatorCount: n } = validatorIndex.seatAt(height);
     if (self !== rules.proposerOf(height, 0, n) || this.#named.height !== height) return [];

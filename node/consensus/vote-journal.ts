@@ -1,5 +1,5 @@
 import { decode, encode, equalBytes } from '#crypto';
-import { asArray, asHash, asInteger, ConsensusError, HEIGHT_MAX } from '#consensus';
+import { asArray, asHash, asInteger, ConsensusError, HEIGHT_MAX, TERM_MAX, termOf } from '#consensus';
 import {
   decodeRecord,
   encodeRecord,
@@ -12,7 +12,7 @@ import type { ConsensusPorts } from './ports.ts';
 
 /** Old heights are dropped from the journal when it has grown beyond this. */
 export const JOURNAL_COMPACT_BYTES = 8 * 1024 * 1024;
-const OPENING_BYTES_MAX = 128;
+const OPENING_BYTES_MAX = 256;
 
 /** What a node may sign after a restart. */
 export interface RecoveredVoteState {
@@ -23,6 +23,19 @@ export interface RecoveredVoteState {
    * can tell how far the node may have gone.
    */
   readonly silentThrough: number | 'unknown';
+}
+
+/** The newest restart that this node has joined: above `height` it accepts nothing of an earlier term. */
+interface JoinedRestart {
+  readonly term: number;
+  readonly height: number;
+}
+
+interface Opening {
+  readonly silentThrough: number;
+  readonly headThen: number;
+  readonly id: Uint8Array | undefined;
+  readonly restart: JoinedRestart;
 }
 
 /**
@@ -36,24 +49,47 @@ export class VoteJournal {
   /** Own votes of the heights after the head, by slot. */
   #cast = new Map<string, SignedVote>();
   #silentThrough = 0;
+  #restart: JoinedRestart = { term: 0, height: 0 };
+  #id: Uint8Array | undefined;
   #dirty = false;
 
   constructor(ports: ConsensusPorts) {
     this.#ports = ports;
   }
 
+  /** Random, and new whenever the journal was lost. Undefined before `open`. */
+  get id(): Uint8Array | undefined {
+    return this.#id;
+  }
+
+  /** The term in which this node decides the height after its head. */
+  term(): number {
+    const { height, certificate } = this.#ports.application.head();
+    const joined = height >= this.#restart.height ? this.#restart.term : 0;
+    return Math.max(joined, termOf(certificate?.round ?? 0));
+  }
+
+  /** The highest term in which this node may have voted. It is above `term` while an old ledger catches up. */
+  highestTerm(): number {
+    return Math.max(this.term(), this.#restart.term);
+  }
+
   /** Reads everything back. Throws `journal-foreign`, or what the journal throws when it is damaged. */
   async open(): Promise<RecoveredVoteState> {
-    const { journal, application, isNewKey = false } = this.#ports;
+    const { backend, journal, application, isNewKey = false } = this.#ports;
     const { height: head } = application.head();
     const [opening, ...rest] = [...journal.replay()];
     if (opening === undefined) {
       // a single validator has nobody to contradict, and a key that was just made has signed nothing
       const lost = !isNewKey && application.validatorsAt(head + 1).length > 1;
-      await journal.rewrite([this.#opening(lost ? HEIGHT_MAX : 0)]);
+      this.#id = backend.random(32);
+      this.#silentThrough = lost ? HEIGHT_MAX : 0;
+      await journal.rewrite([this.#opening()]);
       return { records: [], silentThrough: lost ? 'unknown' : 0 };
     }
-    const { silentThrough, headThen } = this.#checkOpening(opening);
+    const { silentThrough, headThen, id, restart } = this.#checkOpening(opening);
+    this.#id = id ?? backend.random(32);
+    this.#restart = restart;
     // all that was voted for up to that head is decided, and this node no longer knows how
     this.#silentThrough = headThen > head ? Math.max(silentThrough, headThen) : silentThrough;
     const records = rest.map(decodeRecord);
@@ -63,7 +99,7 @@ export class VoteJournal {
     }
     const kept = records.filter((record) => heightOf(record) > head);
     for (const record of kept) this.#note(record);
-    await journal.rewrite([this.#opening(this.#silentThrough), ...kept.map(encodeRecord)]);
+    await journal.rewrite([this.#opening(), ...kept.map(encodeRecord)]);
     return {
       records: kept,
       silentThrough: this.#silentThrough === HEIGHT_MAX ? 'unknown' : this.#silentThrough,
@@ -95,14 +131,22 @@ export class VoteJournal {
   /** The network told how far this node may have gone: remembered, should it restart before it is past that. */
   async staySilentThrough(height: number): Promise<void> {
     this.#silentThrough = height;
-    await this.#ports.journal.rewrite([this.#opening(height)]);
+    await this.#ports.journal.rewrite([this.#opening()]);
+  }
+
+  /** Joins a restart from the current head for good, and drops the votes of the old term. */
+  async joinRestart(term: number, endsSilence: boolean): Promise<void> {
+    this.#restart = { term, height: this.#ports.application.head().height };
+    this.#cast = new Map();
+    if (endsSilence) this.#silentThrough = 0;
+    await this.#ports.journal.rewrite([this.#opening()]);
   }
 
   /** After a commit nothing in the journal is needed any more; it is emptied when that is worth the two syncs. */
   async committed(): Promise<void> {
     this.#cast = new Map();
     if (this.#ports.journal.bytes > JOURNAL_COMPACT_BYTES) {
-      await this.#ports.journal.rewrite([this.#opening(this.#silentThrough)]);
+      await this.#ports.journal.rewrite([this.#opening()]);
     }
   }
 
@@ -110,14 +154,24 @@ export class VoteJournal {
     if (record.kind === 'cast') this.#cast.set(slotOf(record.message.vote), record.message.vote);
   }
 
-  #opening(silentThrough: number): Uint8Array {
+  #opening(): Uint8Array {
     const { application, chainId, identity } = this.#ports;
-    return encode([1, chainId, identity.id, silentThrough, application.head().height]);
+    const { term, height } = this.#restart;
+    return encode([
+      1,
+      chainId,
+      identity.id,
+      this.#silentThrough,
+      application.head().height,
+      this.#id,
+      term,
+      height,
+    ]);
   }
 
-  #checkOpening(bytes: Uint8Array): { silentThrough: number; headThen: number } {
-    // the first form had no head
-    const fields = asArray(decode(bytes, OPENING_BYTES_MAX), 4, 5, 'journal opening');
+  #checkOpening(bytes: Uint8Array): Opening {
+    // Earlier releases wrote only the first four or five fields.
+    const fields = asArray(decode(bytes, OPENING_BYTES_MAX), 4, 8, 'journal opening');
     asInteger(fields[0], 1, 1, 'journal version');
     const mine =
       equalBytes(asHash(fields[1], 'journal chain'), this.#ports.chainId) &&
@@ -126,6 +180,11 @@ export class VoteJournal {
     return {
       silentThrough: asInteger(fields[3], 0, HEIGHT_MAX, 'journal silence'),
       headThen: asInteger(fields[4] ?? 0, 0, HEIGHT_MAX, 'journal head'),
+      id: fields[5] === undefined ? undefined : asHash(fields[5], 'journal id'),
+      restart: {
+        term: asInteger(fields[6] ?? 0, 0, TERM_MAX, 'journal term'),
+        height: asInteger(fields[7] ?? 0, 0, HEIGHT_MAX, 'journal restart height'),
+      },
     };
   }
 }

@@ -1,5 +1,5 @@
 import { equalBytes, fromHex } from '#crypto';
-import { decodeBlock, hashHeader } from '#consensus';
+import { ConsensusError, decodeBlock, decodeCertificate, hashHeader, termOf } from '#consensus';
 import { isWithin } from '#consensus/pbft';
 import type { ConsensusPorts } from '../consensus/ports.ts';
 import type { CertifiedBlock } from '../consensus/block-server.ts';
@@ -34,12 +34,18 @@ export class ForkDetector {
     this.#listeners.push(listener);
   }
 
-  /** Compares a certified block of a height that this node has. */
-  compare(item: CertifiedBytes, { proposal }: CertifiedBlock): void {
+  /**
+   * Compares a certified block of a height that this node has. Blocks of different terms are no fork: the later term counts.
+   * @throws ConsensusError `branch-abandoned` when the members restarted from below this node's block
+   */
+  compare(item: CertifiedBytes, { proposal, certificate }: CertifiedBlock): void {
     const { height } = proposal;
     const own = this.#ports.application.blockAt(height);
     if (this.#fork !== undefined || own === undefined) return;
     if (equalBytes(hashHeader(decodeBlock(own.block).header), fromHex(proposal.hash))) return;
+    const termsAhead = termOf(certificate.round) - termOf(decodeCertificate(own.certificate).round);
+    if (termsAhead > 0) throw new ConsensusError('branch-abandoned', `height ${height}`);
+    if (termsAhead < 0) return;
     this.#fork = { height, own, other: item };
     for (const listener of this.#listeners) listener(this.#fork);
   }

@@ -23,6 +23,7 @@ import {
   checkTransaction,
   genesisState,
   headerVersionAt,
+  readNetworkRestarts,
   readPerson,
   readRuleChange,
   readSchedule,
@@ -51,6 +52,7 @@ import { findHeaderError } from './header-validation.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { Mempool } from '../mempool/mempool.ts';
 import { RecentBlockCache } from './block-cache.ts';
+import { agreedApprovals, approvalsOfHead, type PendingApproval } from './restart-approvals.ts';
 import { RulesVersionGate } from './rules-version-gate.ts';
 import { readValidatorSetChanges } from './validator-set-changes.ts';
 import { StartRefused } from '../runtime/start-refused.ts';
@@ -196,6 +198,20 @@ export class LedgerApplication {
     );
   }
 
+  /** Approvals of a restart from the current head that wait in the mempool. */
+  restartApprovals(): PendingApproval[] {
+    return approvalsOfHead(this.mempool.ready('network.restart'), this.#get, this.head());
+  }
+
+  agreedRestart(): PendingApproval[] {
+    return agreedApprovals(this.restartApprovals(), this.#get, this.height);
+  }
+
+  restartTermAfter(block: Block): number {
+    const state = this.#overlays.get(toHex(hashHeader(block.header)))?.state;
+    return (state && readNetworkRestarts(readsOf(state)).at(-1)?.term) ?? 0;
+  }
+
   /** A new block on the head, from the mempool. What does not apply is refused to its sender. */
   build(args: {
     height: number;
@@ -206,7 +222,13 @@ export class LedgerApplication {
   }): Block {
     const { chainId, backend } = this.#init;
     const context = { ...this.#context(args.height), timeMs: args.time };
-    const candidates = this.#fitting(this.mempool.candidates(BLOCK_TRANSACTIONS_MAX)).filter((candidate) => {
+    // Approvals go first, so that nothing else of their senders takes their nonces.
+    const approvals = this.agreedRestart().map(({ decoded }) => decoded);
+    const waiting = new Set([
+      ...approvals,
+      ...this.mempool.candidates(BLOCK_TRANSACTIONS_MAX - approvals.length),
+    ]);
+    const candidates = this.#fitting([...waiting]).filter((candidate) => {
       const unready = this.rules.unready(candidate);
       if (unready !== undefined) this.mempool.refuse(candidate.hash, unready);
       return unready === undefined;

@@ -23,6 +23,8 @@ export function withTimeSlicedValidation(
     validatorsAt: (height) => application.validatorsAt(height),
     knowsRules: () => application.knowsRules(),
     hasWork: () => application.hasWork(),
+    agreedRestart: () => application.agreedRestart(),
+    restartTermAfter: (block) => application.restartTermAfter(block),
     build: (args) => remember(application.build(args)),
     validate: async (block, isCertified) => {
       const isNew = isCertified === true && !known.has(block);

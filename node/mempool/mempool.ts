@@ -1,5 +1,11 @@
 import { toHex } from '#crypto';
-import { decodeTransaction, isPriority, type DecodedTransaction, type Refusal } from '#consensus/ledger';
+import {
+  decodeTransaction,
+  isPriority,
+  type DecodedTransaction,
+  type Refusal,
+  type TransactionKind,
+} from '#consensus/ledger';
 
 export const MEMPOOL_TRANSACTIONS_MAX = 4096;
 export const MEMPOOL_BYTES_MAX = 32 * 1024 * 1024;
@@ -153,6 +159,14 @@ export class Mempool {
     return [...chosen].slice(0, countMax);
   }
 
+  /** Transactions of one kind that the next block could take. */
+  ready(kind: TransactionKind): DecodedTransaction[] {
+    const found: DecodedTransaction[] = [];
+    for (const { decoded, ready } of this.#entries.values())
+      if (ready && decoded.transaction.kind === kind) found.push(decoded);
+    return found;
+  }
+
   /** Own transactions that a block could take, to be sent around again; with `all` those too that wait for an earlier one. */
   ownPending(which: 'ready' | 'all' = 'ready'): Uint8Array[] {
     return [...this.#entries.values()]
@@ -247,7 +261,9 @@ export class Mempool {
     const sender = toHex(decoded.transaction.sender);
     const ofSender = this.#perSender.get(sender) ?? 0;
     if (ofSender >= MEMPOOL_SENDER_MAX) return { kind: 'full' };
-    if (!this.#hasRoom(decoded) && !(ready && this.#makeRoom(decoded))) return { kind: 'full' };
+    // A stopped network fills its pools, and only these approvals can empty them. The limit per sender bounds them.
+    const isRestart = ready && decoded.transaction.kind === 'network.restart';
+    if (!isRestart && !this.#hasRoom(decoded) && !(ready && this.#makeRoom(decoded))) return { kind: 'full' };
     const home = this.#ledger.homeOf(decoded.transaction.sender);
     const entry: Entry = { decoded, sender, home, own, ready: false };
     this.#entries.set(key, entry);

@@ -2,9 +2,18 @@ import { equalBytes, toBase64Url, toHex } from '#crypto';
 import { quorum } from '#consensus';
 import type { InstitutionEntry } from '#consensus/ledger';
 import type { CopyStatus, LostPart, NodeStatus } from '#node/api';
+import type { DriverStatus, RestartApproval } from '../consensus/ports.ts';
 import type { RulesVersionGate } from '../ledger/rules-version-gate.ts';
 import type { PeerVersion } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
+
+/** An idle network makes a block every minute, so three minutes without one mean that it has stopped. */
+const BLOCK_OVERDUE_MS = 180_000;
+/** Validators report their height every second. */
+const UNRESPONSIVE_MS = 15_000;
+const APPROVALS_SHOWN_MAX = 256;
+
+type ValidatorStatus = NodeStatus['validators'][number];
 
 export interface NodeStatusInit {
   name: string;
@@ -16,17 +25,10 @@ export interface NodeStatusInit {
   startedAtMs: number;
   head: { height: number; hash: Uint8Array; time: number };
   stateRoot: Uint8Array;
-  consensus: {
-    round: number;
-    phase: string;
-    syncing: boolean;
-    abstains: boolean;
-    recalls: boolean;
-    othersAheadMs: number;
-  };
+  nowMs: number;
+  consensus: DriverStatus;
+  restartApprovals: readonly RestartApproval[];
   connected: readonly Uint8Array[];
-  /** Newest height heard from a validator's signed head statement. */
-  heightOf(node: Uint8Array): number | undefined;
   mempool: number;
   fork: { height: number; file: Uint8Array } | undefined;
   copies: CopyStatus | undefined;
@@ -40,19 +42,10 @@ export interface NodeStatusInit {
 
 /** The node's status as its API and dashboard give it: counts, ids and names of institutions, nothing of people. */
 export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
-  const validators = init.nodes.map((node) => {
-    const self = equalBytes(node.id, init.self);
-    return {
-      id: toHex(node.id),
-      name: node.name,
-      self,
-      connected: self || init.connected.some((id) => equalBytes(id, node.id)),
-      height: self ? init.head.height : (init.heightOf(node.id) ?? null),
-      rules: init.rules.heard(node.id)?.rules ?? null,
-      release: init.rules.heard(node.id)?.release ?? null,
-    };
-  });
+  const { consensus } = init;
+  const validators = init.nodes.map((node) => validatorStatus(node, init));
   const reachable = validators.filter(({ connected }) => connected).length;
+  const voting = validators.filter(({ connected, silence }) => connected && silence === undefined).length;
   const needed = quorum(init.nodes.length);
   const { inForce, known, next } = init.rules;
   const isOutdated = inForce > known;
@@ -70,19 +63,27 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     hash: toHex(init.head.hash),
     stateRoot: toHex(init.stateRoot),
     timeMs: init.head.time,
-    round: init.consensus.round,
+    round: consensus.round,
     // A node that may have forgotten what it signed is at work in all but its votes; an operator has to see that.
-    phase:
-      isOutdated || (init.consensus.abstains && !init.consensus.syncing)
-        ? 'not-voting'
-        : init.consensus.phase,
-    condition: conditionOf(init, isOutdated, reachable < needed),
+    phase: isOutdated || (consensus.abstains && !consensus.syncing) ? 'not-voting' : consensus.phase,
+    condition: conditionOf(init, isOutdated, voting >= needed),
     quorum: needed,
     reachable,
+    voting,
+    sinceBlockMs: consensus.sinceCommitMs,
+    ...(consensus.journal && {
+      restart: {
+        term: consensus.term,
+        journal: toHex(consensus.journal),
+        approvals: init.restartApprovals
+          .slice(-APPROVALS_SHOWN_MAX)
+          .map(({ term, institution }) => ({ term, institution: toHex(institution) })),
+      },
+    }),
     validators,
     mempool: init.mempool,
     startedAtMs: init.startedAtMs,
-    othersAheadMs: init.consensus.othersAheadMs,
+    othersAheadMs: consensus.othersAheadMs,
     ...(init.copies && { copies: init.copies }),
     ...(lost.length > 0 && { lost }),
     ...(init.joining && { joining: init.joining }),
@@ -91,16 +92,38 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
   };
 }
 
+function validatorStatus(
+  { id, name }: NodeStatusInit['nodes'][number],
+  init: NodeStatusInit,
+): ValidatorStatus {
+  const self = equalBytes(id, init.self);
+  const connected = self || init.connected.some((other) => equalBytes(other, id));
+  const heard = init.consensus.lastSeen.find((peer) => equalBytes(peer.id, id));
+  const hasLostVotes = self ? init.consensus.recalls : heard?.isSilent === true;
+  const isUnresponsive = !self && heard !== undefined && init.nowMs - heard.seenAtMs > UNRESPONSIVE_MS;
+  const silence = isUnresponsive ? 'unresponsive' : hasLostVotes ? 'lost-votes' : undefined;
+  return {
+    id: toHex(id),
+    name,
+    self,
+    connected,
+    height: self ? init.head.height : (heard?.height ?? null),
+    rules: init.rules.heard(id)?.rules ?? null,
+    release: init.rules.heard(id)?.release ?? null,
+    ...(connected && silence && { silence }),
+  };
+}
+
 function conditionOf(
-  { consensus: { syncing, recalls }, joining }: NodeStatusInit,
+  { consensus: { syncing, recalls, sinceCommitMs }, joining }: NodeStatusInit,
   isOutdated: boolean,
-  isAlone: boolean,
+  hasQuorum: boolean,
 ): NodeStatus['condition'] {
   // The network went on, this node can not: for whoever uses it that is a stop, and nothing it could catch up with.
   if (isOutdated) return 'stopped';
   // Without the older blocks it decides, and lacks records and lists.
   if (syncing || joining !== undefined) return 'syncing';
-  if (isAlone) return 'stopped';
+  if (!hasQuorum || sinceCommitMs > BLOCK_OVERDUE_MS) return 'stopped';
   // Until it votes again nobody else can be spared: an operator waits for it before the next disk may fail.
   return recalls ? 'syncing' : 'working';
 }

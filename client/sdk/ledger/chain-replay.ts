@@ -1,4 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
+import { roundInTerm } from '#consensus';
 import {
   applyTransactions,
   genesisState,
@@ -128,7 +129,7 @@ export class ChainReplay {
       this.#signed.set(id, { count: (this.#signed.get(id)?.count ?? 0) + 1, last: height });
     const { min, max } = this.#signers;
     this.#signers = { min: Math.min(min, block.signers.length), max: Math.max(max, block.signers.length) };
-    if (block.round > 0) this.#laterRounds += 1;
+    if (roundInTerm(block.round) > 0) this.#laterRounds += 1;
   }
 
   /** Of the blocks that were replayed so far. */

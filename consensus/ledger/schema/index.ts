@@ -16,6 +16,7 @@ export * from './keyring.ts';
 export * from './kinds.ts';
 export * from './list.ts';
 export * from './membership.ts';
+export * from './network-restart.ts';
 export * from './person.ts';
 export * from './record.ts';
 export * from './resharing.ts';

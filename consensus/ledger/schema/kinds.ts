@@ -8,6 +8,7 @@ import { GRANT_KINDS } from './grant.ts';
 import { INSTITUTION_KINDS } from './institution.ts';
 import { KEYRING_KINDS } from './keyring.ts';
 import { MEMBERSHIP_KINDS } from './membership.ts';
+import { RESTART_KINDS } from './network-restart.ts';
 import { PERSON_KINDS } from './person.ts';
 import { RECORD_KINDS } from './record.ts';
 import { RESHARING_KINDS } from './resharing.ts';
@@ -31,6 +32,7 @@ const DECLARED = {
   ...MEMBERSHIP_KINDS,
   ...RESHARING_KINDS,
   ...RULES_KINDS,
+  ...RESTART_KINDS,
 };
 
 export type TransactionKind = keyof typeof DECLARED;

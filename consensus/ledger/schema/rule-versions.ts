@@ -33,6 +33,8 @@ export const RULES = {
   lateReports: 4,
   /** Only readers deposit for emergencies, doctors renew a deposit, and `emergency.confirm` says what the summary covers. */
   currentSummary: 4,
+  /** Administrators can agree to restart a network that has lost its quorum, by `network.restart`. */
+  networkRestart: 4,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

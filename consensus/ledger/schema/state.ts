@@ -9,6 +9,7 @@ import { GRANT_STATE } from './grant.ts';
 import { INSTITUTION_STATE } from './institution.ts';
 import { KEYRING_STATE } from './keyring.ts';
 import { MEMBERSHIP_STATE } from './membership.ts';
+import { RESTART_STATE } from './network-restart.ts';
 import { PERSON_STATE } from './person.ts';
 import { RECORD_STATE } from './record.ts';
 import { RESHARING_STATE } from './resharing.ts';
@@ -32,6 +33,7 @@ export const STATE = {
   ...MEMBERSHIP_STATE,
   ...RESHARING_STATE,
   ...RULES_STATE,
+  ...RESTART_STATE,
   ...AUDIT_STATE,
 };
 

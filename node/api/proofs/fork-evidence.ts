@@ -1,6 +1,6 @@
 /** Evidence of a fork: a file that proves two certified blocks at one height to anybody who has the genesis. */
 import { decode, encode, equalBytes, expectList, expectMap, toHex, type Backend } from '#crypto';
-import { decodeCertificate, decodeHeader, hashHeader, signersOf } from '#consensus';
+import { decodeCertificate, decodeHeader, hashHeader, signersOf, termOf } from '#consensus';
 import {
   readInstitution,
   stateKeys,
@@ -132,6 +132,8 @@ function checkTwoCertificates(
   assertProof(first !== undefined && second !== undefined, 'two heads');
   assertProof(first.header.height === second.header.height, 'two heights');
   assertProof(!equalBytes(first.hash, second.hash), 'one block twice');
+  // After a restart by agreement, honest validators certify the abandoned heights again in a later term.
+  assertProof(termOf(first.certificate.round) === termOf(second.certificate.round), 'two terms');
   const history = buildValidatorHistory(backend, genesis, changes);
   const validators = history.setAt(first.header.height);
   const others = new Set(signersOf(second.certificate.bitmap, validators.length));

@@ -44,7 +44,7 @@ export const basicStatusSchema = z.object({
   timeMs: integer,
   round: integer,
   phase: z.string(),
-  /** `working`: a quorum is in reach; `stopped`: it is not, nothing is lost; `syncing`: this node catches up. */
+  /** `working`: a quorum votes and blocks arrive; `stopped`: they do not; `syncing`: this node catches up. */
   condition: z.enum(['working', 'stopped', 'syncing']),
   quorum: integer,
   reachable: integer,
@@ -64,6 +64,20 @@ export const statusSchema = z.object({
       /** The newest version of the ledger's rules that its node says it knows, and its release; null: it has not said. */
       rules: z.optional(z.nullable(integer)),
       release: z.optional(z.nullable(z.string())),
+      /** Why a connected member casts no votes: it may have lost earlier ones, or it has stopped reporting its height. */
+      silence: z.optional(z.enum(['lost-votes', 'unresponsive'])),
+    }),
+  ),
+  /** How many members are connected and vote, this one included. */
+  voting: z.optional(integer),
+  /** Time since this node's last block, or since its start. */
+  sinceBlockMs: z.optional(integer),
+  /** What `phr recover` needs: this node's term and journal id, and the approvals of a restart from its newest block. */
+  restart: z.optional(
+    z.object({
+      term: integer,
+      journal: hex32,
+      approvals: z.array(z.object({ term: integer, institution: hex32 })),
     }),
   ),
   /** How far the others' clocks are ahead of this node's. */

@@ -1,4 +1,4 @@
-import { DOMAIN, encode, equalBytes, hash, sha256, toHex, type Backend } from '#crypto';
+import { DOMAIN, encode, equalBytes, hash, sha256, toHex, utf8, type Backend } from '#crypto';
 import {
   decodeBlock,
   decodeCertificate,
@@ -18,7 +18,12 @@ import {
 } from '#consensus';
 import { decodeMessage } from '#consensus/pbft';
 import { createConsensusDriver } from '../../../node/consensus/driver.ts';
-import type { ConsensusApplication, ConsensusDriver, ConsensusPorts } from '../../../node/consensus/ports.ts';
+import type {
+  ConsensusApplication,
+  ConsensusDriver,
+  ConsensusPorts,
+  RestartApproval,
+} from '../../../node/consensus/ports.ts';
 import { decodePeerMessage } from '../../../node/consensus/messages.ts';
 import { Queue } from './queue.ts';
 import { Random } from './random.ts';
@@ -66,6 +71,10 @@ export class HashLedger implements ConsensusApplication {
   pending: Uint8Array[] = [];
   /** A flaw in execution: this node computes other roots. */
   diverges = false;
+  /** A majority's approvals of a restart, and the block that they name. */
+  agreement: { readonly hash: Uint8Array; readonly approvals: readonly RestartApproval[] } | undefined;
+  /** A lying proposer leaves the restart out of its blocks. */
+  hidesRestart = false;
   /** The newest version of the rules that this node's program knows, and the one by which a height is judged. */
   rulesKnown = 1;
   rulesAt: (height: number) => number = () => 1;
@@ -93,11 +102,24 @@ export class HashLedger implements ConsensusApplication {
   }
 
   hasWork(): boolean {
-    return this.pending.length > 0;
+    return this.pending.length > 0 || this.agreedRestart().length > 0;
+  }
+
+  agreedRestart(): readonly RestartApproval[] {
+    const { agreement } = this;
+    return agreement !== undefined && equalBytes(agreement.hash, this.head().hash) ? agreement.approvals : [];
+  }
+
+  restartTermAfter({ transactions }: Block): number {
+    return Number(/^restart (\d+)$/.exec(new TextDecoder().decode(transactions[0]))?.[1] ?? 0);
   }
 
   build(args: Parameters<ConsensusApplication['build']>[0]): Block {
-    const transactions = this.pending.slice(0, 10);
+    const restart = this.agreedRestart().slice(0, this.hidesRestart ? 0 : 1);
+    const transactions = [
+      ...restart.map(({ term }) => utf8(`restart ${term}`)),
+      ...this.pending.slice(0, 10),
+    ];
     const header = {
       version: 1 as const,
       chainId: CHAIN,
@@ -162,6 +184,8 @@ export class DriverCluster {
   readonly clockAheadMs = new Map<number, number>();
   /** Bytes put on the links, by kind of message. */
   readonly carriedBytes = new Map<string, number>();
+  /** Sees every message that is put on a link. */
+  overhear: (from: number, bytes: Uint8Array) => void = () => undefined;
   /** Links that carry nothing. */
   cut: (from: number, to: number) => boolean = () => false;
   /** How long somebody on the wire holds a message back. */
@@ -327,6 +351,7 @@ export class DriverCluster {
 
   #carry(from: number, to: number, bytes: Uint8Array): void {
     this.#listen(bytes);
+    this.overhear(from, bytes);
     if (this.cut(from, to)) return;
     const delayMs = 1 + this.random.below(this.delayMsMax) + this.heldBackMs(from, to);
     this.#at(delayMs, () => this.node(to).deliver?.(this.keys(from).id, bytes));

@@ -230,7 +230,7 @@ describe('the consensus driver', () => {
     },
   ])('a late node whose key $what', async ({ isNewKey, heights }) => {
     const cluster = new DriverCluster(backend, 4, 11);
-    for (const index of [0, 1, 2]) await cluster.start(index);
+    for (const index of [0, 1, 2]) await cluster.start(index, { isNewKey: true });
     cluster.submit(0, 'first');
     await cluster.until(() =>
       cluster

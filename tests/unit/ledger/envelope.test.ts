@@ -137,7 +137,7 @@ describe('the envelope of every transaction', () => {
     expect(chain.apply(wire)).toBe('ok');
   });
 
-  test('only what takes rights away, and emergencies, have priority', () => {
+  test('only what takes rights away, emergencies and restarts have priority', () => {
     expect(TRANSACTION_KINDS.filter(isPriority).toSorted()).toEqual([
       'assignment.end',
       'cover.end',
@@ -149,6 +149,7 @@ describe('the envelope of every transaction', () => {
       'erasure.cancel',
       'grant.revoke',
       'guardianship.end',
+      'network.restart',
       'person.suspend',
       'recovery.unshare',
       'recovery.veto',

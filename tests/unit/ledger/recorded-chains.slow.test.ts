@@ -66,8 +66,8 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: '5ede892a5b723ed54bbc5454079cd92a6e647ca0dae460329c727017068de574',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 130, kinds: 60 } },
+    root: '06e0d367be368474de54c6dba386a19bccb391ce99497d36ac77ae1c7a6df5b4',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 130, kinds: 61 } },
     refusals: 81,
   },
   'rules-4-genesis.chain': {

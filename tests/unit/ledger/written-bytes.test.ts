@@ -130,6 +130,7 @@ test('the kinds that version 4 added write the same bytes as then', () => {
     erasure.request 2277de89986f758d
     erasure.cancel e9b4a015c22b2225
     emergency.confirm f7ce32a018f728ef
+    network.restart cef463c4b4b91e79
     recovery.prove 3e72a93fdc7f088d
     "
   `);

@@ -239,6 +239,12 @@ export function bodyOf(
     'membership.remove': () => ({ institution: node('west').id, fromHeight: chain.height + 50 }),
     'membership.vote': () => ({ proposal: proposals[patient] }),
     'reshare.finish': () => ({ epoch: 1 }),
+    'network.restart': () => ({
+      term: 1,
+      height: chain.height,
+      hash: id32('head'),
+      journal: id32('journal'),
+    }),
     'rules.propose': () => ({ version: 2, fromHeight: chain.height + 50 }),
     'reshare.deal': () => ({
       owner: grant,

@@ -126,6 +126,7 @@ test('who may do what under version 1: towards the own patient / towards another
     reshare.confirm       unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.finish        unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
+    network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     "
   `);
 });
@@ -194,6 +195,7 @@ test('who may do what under the newest rules: towards the own patient / towards 
     reshare.confirm       unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.finish        unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          settled       inactive
+    network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     "
   `);
 });

@@ -123,6 +123,12 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'membership.remove': () => ({ institution: nobody, fromHeight: chain.height + 50 }),
     'membership.vote': () => ({ proposal: id32('none') }),
     'reshare.finish': () => ({ epoch: 1 }),
+    'network.restart': () => ({
+      term: 1,
+      height: chain.height,
+      hash: id32('head'),
+      journal: id32('journal'),
+    }),
     'rules.propose': () => ({ version: 1, fromHeight: chain.height + 50 }),
     'evidence.equivocation': () => ({ votes: new Uint8Array(1) }),
     'reshare.deal': () => ({
@@ -246,6 +252,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     reshare.confirm
     reshare.finish
     rules.propose         rules-settled
+    network.restart       rules-not-in-force
     "
   `);
 });
@@ -265,6 +272,7 @@ test('the answers towards nobody that differ under the newest rules', () => {
     erasure.cancel        not-permitted
     emergency.share       person-unknown
     emergency.confirm     person-unknown
+    network.restart       ok
     "
   `);
 });

@@ -157,6 +157,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
     reshare.confirm |  |  |  | - | -
     reshare.finish |  |  |  | - | -
     rules.propose | administrator | administrator | administrator | - | -
+    network.restart |  |  |  | - | -
     "
   `);
 });
@@ -225,6 +226,7 @@ test('who may do what towards a patient under the newest rules, in every state o
     reshare.confirm |  |  |  | - | -
     reshare.finish |  |  |  | - | -
     rules.propose |  |  |  | - | -
+    network.restart | administrator | administrator | administrator | - | -
     "
   `);
 });

@@ -42,6 +42,7 @@ const VERSION_4_STEPS: typeof STEPS = [
   ['gwen', 'erasure.request'],
   ['alice', 'erasure.cancel'],
   ['north-admin-1', 'recovery.endorse', 'tom'],
+  ['north-admin-1', 'network.restart'],
 ];
 
 /** Commits at least one transaction of every kind under the version in force. The members must be the four founders. */
