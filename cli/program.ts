@@ -21,6 +21,7 @@ import { genesisCommand } from './commands/genesis.ts';
 import { importCommand } from './commands/import/command.ts';
 import { initCommand } from './commands/init.ts';
 import { keysCommand } from './commands/keys.ts';
+import { recoverCommand } from './commands/recover.ts';
 import { memberCommand } from './commands/member.ts';
 import { moveCommand } from './commands/move.ts';
 import { openCommand } from './commands/open.ts';
@@ -59,7 +60,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         backupCommand,
         compactCommand,
       ),
-      ...inGroup('Govern the network:', memberCommand, dashboardCommand),
+      ...inGroup('Govern the network:', memberCommand, recoverCommand, dashboardCommand),
       ...inGroup(
         'Manage accounts and access:',
         keysCommand,

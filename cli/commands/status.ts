@@ -17,6 +17,11 @@ import { printRow } from '../terminal/text.ts';
 const TIMEOUT_MS_DEFAULT = 5_000;
 const CONDITION_STYLES = { working: 'green', syncing: 'yellow', stopped: 'red' } as const;
 
+const SILENCE_TEXTS = {
+  'lost-votes': 'not voting after a data loss',
+  unresponsive: 'not responding',
+} as const;
+
 type Row = [label: string, text: string, style?: TextStyle];
 
 export const statusCommand: Command = {
@@ -25,7 +30,7 @@ export const statusCommand: Command = {
   description: `
 Asks the running node for its status.
 
-Exit codes: 0 the network is working; 3 it is degraded (no quorum, the node is catching up, two certified blocks have the
+Exit codes: 0 the network is working; 3 it is degraded (no quorum votes, no blocks arrive, the node is catching up, two certified blocks have the
 same height, or records are lost); 4 the node does not answer.`,
   options: {
     ...CONFIG_OPTION,
@@ -96,12 +101,15 @@ export function exitCodeForStatus(status: NodeStatus): ExitCode {
 
 /** The network's condition as one sentence. */
 export function describeNetworkCondition(status: NodeStatus): string {
-  const share = `${status.reachable} of ${status.validators.length} in reach, ${status.quorum} needed`;
+  const { reachable, voting = reachable, quorum, validators } = status;
+  const votes = voting < reachable ? `${voting} voting, ` : '';
+  const share = `${reachable} of ${validators.length} in reach, ${votes}${quorum} needed`;
   switch (status.condition) {
     case 'working':
       return `working (${share})`;
     case 'stopped':
-      return `stopped, nothing is lost (${share})`;
+      // Whether anything is lost is unknown while members have lost their data.
+      return `stopped${withLostVotes(status).length > 0 ? '' : ', nothing is lost'} (${share})`;
     case 'syncing': {
       if (status.joining !== undefined) return `${syncText(status.joining)} (${share})`;
       const newest = Math.max(status.height, ...status.validators.map(({ height }) => height ?? 0));
@@ -110,8 +118,40 @@ export function describeNetworkCondition(status: NodeStatus): string {
   }
 }
 
+const withLostVotes = ({ validators }: NodeStatus): NodeStatus['validators'] =>
+  validators.filter(({ silence }) => silence === 'lost-votes');
+
+/** Whether the network would stay stopped even if every member that is away came back. */
+export const needsRestart = (status: NodeStatus): boolean =>
+  status.condition !== 'working' && status.validators.length - withLostVotes(status).length < status.quorum;
+
+/** What the operator should do about a network that has stopped or is about to; undefined when all is well. */
+export function networkAdvice(status: NodeStatus): string | undefined {
+  const { condition, validators, quorum, reachable, voting = reachable, sinceBlockMs = 0, rules } = status;
+  const names = (members: NodeStatus['validators']): string => members.map(({ name }) => name).join(', ');
+  const absent = validators.filter(({ connected, silence }) => !connected || silence === 'unresponsive');
+  const notVoting = names([...absent, ...withLostVotes(status)]);
+  if (needsRestart(status))
+    return `Too many members have lost their votes (${names(withLostVotes(status))}), so the network cannot go on by itself. Run "phr recover".`;
+  if (voting < quorum)
+    return `Not voting: ${notVoting}. Call the operators of ${names(absent)}: the network goes on by itself when they are back.`;
+  if (condition === 'stopped' && (rules === undefined || rules.inForce <= rules.known))
+    return `No block has arrived for ${Math.floor(sinceBlockMs / 60_000)} minutes, although enough members vote. Run "phr doctor" at every member, and compare the clocks.`;
+  if (voting === quorum && voting < validators.length)
+    return `One more failure would stop the network. Not voting: ${notVoting}.`;
+  return undefined;
+}
+
+/** A member's row in `phr status` and `phr recover`. */
+export function memberRow({ name, self, connected, height, silence }: NodeStatus['validators'][number]): Row {
+  const place = self ? 'this node' : `${connected ? 'connected' : 'away'}, height ${height ?? 'not known'}`;
+  if (silence !== undefined) return [`  ${name}`, `${place}, ${SILENCE_TEXTS[silence]}`, 'red'];
+  return self ? [`  ${name}`, place] : [`  ${name}`, place, connected ? 'green' : 'red'];
+}
+
 function statusRows(status: NodeStatus): Row[] {
   const { fork, copies } = status;
+  const advice = networkAdvice(status);
   const alarm = (label: string, text: string): Row[] => [[label, text, 'red']];
   return [
     ['node', `${status.name} ${status.node.slice(0, 16)}`],
@@ -120,6 +160,7 @@ function statusRows(status: NodeStatus): Row[] {
       `${status.network} ${status.chainId.slice(0, 16)}${status.devnet ? ' (development network)' : ''}`,
     ],
     ['condition', describeNetworkCondition(status), CONDITION_STYLES[status.condition]],
+    ...(advice === undefined ? [] : alarm(status.condition === 'stopped' ? 'ACTION' : 'WARNING', advice)),
     ...(fork ? alarm('ALARM', `two certified blocks at height ${fork.height}: agreement is broken`) : []),
     ['height', `${status.height} (round ${status.round}, ${status.phase})`],
     ['block', status.hash],
@@ -135,15 +176,7 @@ function statusRows(status: NodeStatus): Row[] {
     ...(status.lost ?? []).flatMap((part) => alarm('MISSING', DATA_LOSS_MESSAGES[part])),
     ...certificateRows(status),
     ...rulesRows(status),
-    ...status.validators.map(({ name, self, connected, height }): Row =>
-      self
-        ? [`  ${name}`, 'this node']
-        : [
-            `  ${name}`,
-            `${connected ? 'connected' : 'away'}, height ${height ?? 'not known'}`,
-            connected ? 'green' : 'red',
-          ],
-    ),
+    ...status.validators.map(memberRow),
   ];
 }
 

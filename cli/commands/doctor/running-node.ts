@@ -1,7 +1,7 @@
 import type { NodeStatus } from '#client/sdk';
 import { CLOCK_OFFSET_MS_MAX } from '#node/consensus/head-statements.ts';
 import { nodeVersion } from '#node/version.ts';
-import { describeNetworkCondition, exitCodeForStatus } from '../status.ts';
+import { describeNetworkCondition, exitCodeForStatus, networkAdvice } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
@@ -17,17 +17,15 @@ export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
 function networkDiagnostic(status: NodeStatus): Diagnostic {
   const text = describeNetworkCondition(status);
   if (exitCodeForStatus(status) === 0) return okDiagnostic('network', text);
-  const isAlone = status.condition === 'stopped' && status.reachable < status.quorum;
   return {
     part: 'network',
     state: 'failed',
     text,
-    safe: 'What was agreed stays agreed.',
-    mend: isAlone
-      ? 'It goes on by itself once enough of the members that are away are back: call their operators.'
-      : status.condition === 'syncing'
+    safe: 'The records that this node holds can still be read.',
+    mend:
+      status.condition === 'syncing'
         ? 'Wait: the node fetches what it missed, and votes again when it is past what it may have signed.'
-        : '"phr status" says more.',
+        : (networkAdvice(status) ?? '"phr status" says more.'),
   };
 }
 

@@ -2,6 +2,7 @@ import { toHex } from '#crypto';
 import { validatorsHashOf } from '#consensus';
 import {
   CONSORTIUM,
+  readNetworkRestarts,
   readProposal,
   readRuleChange,
   readRulesProposal,
@@ -14,6 +15,8 @@ import {
   type InstitutionEntry,
   type MembershipAdmitBody,
   type MembershipRemoveBody,
+  type NetworkRestart,
+  type NetworkRestartBody,
   type Proposal,
   type RuleChange,
   type RulesProposal,
@@ -92,6 +95,21 @@ export class Consortium {
   /** Proposes that a newer version of the ledger's rules comes into force; voted on like a change of the members. */
   async proposeRules(body: RulesProposeBody, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('rules.propose', body, options);
+  }
+
+  /** The network's restarts by agreement, oldest first. */
+  async restarts(options: CallOptions = {}): Promise<readonly NetworkRestart[]> {
+    return readNetworkRestarts(
+      (await this.#connection.state.read([stateKeys.networkRestarts()], options)).get,
+    );
+  }
+
+  /**
+   * Approves a restart of a stopped network for the sender's institution. It resolves once enough institutions have approved
+   * and the network has restarted. The approval keeps waiting at the node when the call is aborted or times out.
+   */
+  async approveRestart(body: NetworkRestartBody, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('network.restart', body, options);
   }
 
   /** Proposes that an institution joins; the sender's voice is the first. The proposal's id is the transaction's hash. */

@@ -1,0 +1,186 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fromHex, toHex } from '#crypto';
+import { membershipMajority, readPerson, RULES, stateKeys } from '#consensus/ledger';
+import { ClientError, type NodeStatus, type PhrClient } from '#client/sdk';
+import {
+  EXIT,
+  JSON_OPTION,
+  jsonLine,
+  UsageError,
+  type Command,
+  type CommandContext,
+  type ExitCode,
+} from '../command.ts';
+import { connectPerson, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
+import { fetchNodeStatus } from '../fetch-status.ts';
+import { printRow } from '../terminal/text.ts';
+import { describeNetworkCondition, memberRow, networkAdvice, needsRestart } from './status.ts';
+
+const STATUS_TIMEOUT_MS = 10_000;
+const POLL_MS = 250;
+/** How long the last approval waits for the first block, before it leaves that to `phr status`. */
+const FIRST_BLOCK_TIMEOUT_MS = 60_000;
+const DAY_MS = 86_400_000;
+/** How far above its own choice a member follows another's term. Without a limit, one member could use up all terms. */
+const TERM_SLACK = 8;
+
+type RestartStatus = NodeStatus & { readonly restart: NonNullable<NodeStatus['restart']> };
+
+export const recoverCommand: Command = {
+  name: 'recover',
+  summary: 'restart a network that has lost too many disks, by agreement',
+  description: `
+A node that has lost its data does not vote until the others have moved on. If too many lose theirs at once, the network
+stops. A restart lets it go on from the newest block that any member still has. Records, accounts and shares up to that
+block stay; whatever was saved after it is lost, and its authors are told.
+
+First restore and start every node. Then run this command with only --node: it shows the restart point. Compare that
+with the other institutions by telephone. One administrator from each of more than two thirds of the members then runs
+it with --approve at their own node. docs/RECOVERY.md describes the procedure.
+
+Exit codes: 0 the network is working, or your approval is in; 3 the network is stopped; 4 the node does not answer.`,
+  options: {
+    '--approve <point>': 'approve a restart from this point, such as 182-9f3a61c07b2e44d1',
+    '--anyway': 'approve although a member is away or claims a newer block; any newer blocks are lost',
+    ...JSON_OPTION,
+    ...PERSON_OPTIONS,
+  },
+  async run(context) {
+    const point = context.options.text('approve');
+    const status = await fetchRestartStatus(context);
+    if (point === undefined) {
+      report(status, context);
+      return status.condition === 'working' ? EXIT.ok : EXIT.degraded;
+    }
+    checkRestartPoint(status, point, context.options.flag('anyway'));
+    return await approve(await connectPerson(context), status, context);
+  },
+};
+
+/** Height and the start of the hash of a node's newest block: short enough to read aloud. */
+const restartPointOf = ({ height, hash }: NodeStatus): string => `${height}-${hash.slice(0, 16)}`;
+
+async function fetchRestartStatus({ options, io }: CommandContext): Promise<RestartStatus> {
+  const node = parseNodeOrigin(options.requiredText('node'));
+  const answer = await fetchNodeStatus(node, STATUS_TIMEOUT_MS, io.signal);
+  io.signal.throwIfAborted();
+  if (!answer.ok) throw new ClientError('unreachable', { node, reason: answer.reason });
+  const { restart } = answer.status;
+  if (restart === undefined)
+    throw new Error(
+      'The node is still fetching its ledger, or runs a release without "phr recover". See "phr status".',
+    );
+  return { ...answer.status, restart };
+}
+
+/** @throws when approving would be pointless, or would give up blocks that may still exist */
+function checkRestartPoint(status: RestartStatus, point: string, isForced: boolean): void {
+  const refuse = (reason: string): never => {
+    throw new Error(`${reason} Nothing was sent.`);
+  };
+  if (status.condition === 'working') refuse('The network is working and needs no restart.');
+  if ((status.rules?.inForce ?? 0) < RULES.networkRestart)
+    refuse(
+      `A restart needs version ${RULES.networkRestart} of the ledger rules, which this network has not adopted.`,
+    );
+  if (point.toLowerCase() !== restartPointOf(status))
+    throw new UsageError(
+      `this node's restart point is ${restartPointOf(status)}. If yours is newer, wait until the node has caught up`,
+    );
+  if (isForced) return;
+  for (const { name, connected, height } of status.validators) {
+    if (!connected || height === null)
+      refuse(
+        `${name} is away and may have newer blocks. Wait for it, or give --anyway to go on without them.`,
+      );
+    else if (height > status.height)
+      refuse(
+        `${name} reports block ${height}. Wait until this node has caught up, or give --anyway if it never does.`,
+      );
+  }
+}
+
+/**
+ * Joins the approvals that are already waiting, or else proposes a term. A term is at least the network's age in days, so
+ * that a network restored from a backup older than its last restart does not use that restart's term again.
+ */
+function chooseTerm({ restart }: RestartStatus, genesisTimeMs: number): number {
+  const own = Math.max(restart.term + 1, Math.floor((Date.now() - genesisTimeMs) / DAY_MS));
+  const waiting = restart.approvals
+    .map(({ term }) => term)
+    .filter((term) => term > restart.term && term <= own + TERM_SLACK);
+  return waiting.length > 0 ? Math.max(...waiting) : own;
+}
+
+async function approve(client: PhrClient, before: RestartStatus, context: CommandContext): Promise<ExitCode> {
+  const { signal } = context.io;
+  const { get } = await client.read([stateKeys.person(client.keys.id)], { signal });
+  const home = readPerson(get, client.keys.id)?.home;
+  if (home !== undefined && toHex(home) !== before.node)
+    throw new UsageError(`--node is ${before.name}; approve at the node of your own institution`);
+  const term = chooseTerm(before, client.genesis.timeMs);
+  const { height, hash, restart } = before;
+  const body = { term, height, hash: fromHex(hash), journal: fromHex(restart.journal) };
+
+  // The call ends only with the restart, which may be hours away, so the node's status decides when to stop waiting.
+  const [done, refused] = [new AbortController(), new AbortController()];
+  client.consortium.approveRestart(body, { signal: done.signal }).catch((error: unknown) => {
+    if (!(error instanceof ClientError && error.api?.code === 'not-committed-in-time')) refused.abort(error);
+  });
+  try {
+    const deadlineMs = Date.now() + FIRST_BLOCK_TIMEOUT_MS;
+    for (;;) {
+      await sleep(POLL_MS, undefined, { signal });
+      refused.signal.throwIfAborted();
+      const status = await fetchRestartStatus(context);
+      const approvers = approversOf(status, term);
+      const isIn = approvers.some(({ self }) => self);
+      const isWaitingForOthers = isIn && approvers.length < membershipMajority(status.validators.length);
+      const hasRestarted = status.height > height;
+      if (!hasRestarted && !isWaitingForOthers && Date.now() < deadlineMs) continue;
+      report(status, context);
+      return hasRestarted || isWaitingForOthers ? EXIT.ok : EXIT.degraded;
+    }
+  } finally {
+    done.abort();
+  }
+}
+
+const approversOf = ({ validators, restart }: RestartStatus, term: number): NodeStatus['validators'] =>
+  validators.filter(({ id }) => restart.approvals.some((one) => one.term === term && one.institution === id));
+
+function report(status: RestartStatus, { options, io }: CommandContext): void {
+  const groups = status.restart.approvals.map(({ term }) => approversOf(status, term));
+  const approvedBy = (groups.toSorted((a, b) => b.length - a.length)[0] ?? []).map(({ name }) => name);
+  const needed = membershipMajority(status.validators.length);
+  const point = restartPointOf(status);
+  const { condition, timeMs } = status;
+  if (options.flag('json'))
+    return io.out(
+      jsonLine({ condition, needsRestart: needsRestart(status), point, timeMs, approvedBy, needed }),
+    );
+  const row = (label: string, ...rest: [text: string, style?: Parameters<typeof printRow>[3]]): void =>
+    printRow(io, `${label.padEnd(14)} `, ...rest);
+  row('condition', describeNetworkCondition(status));
+  if (condition !== 'stopped' && !needsRestart(status)) return row('next', 'No restart is needed.', 'green');
+  row('restart point', point, 'bold');
+  row('last block', `${new Date(timeMs).toISOString()}; a restart loses whatever was saved after it`);
+  for (const member of status.validators) row(...memberRow(member));
+  row(
+    'approvals',
+    `${approvedBy.length} of ${needed}${approvedBy.length > 0 ? `: ${approvedBy.join(', ')}` : ''}`,
+  );
+  row('next', nextStep(status, approvedBy.length, needed));
+}
+
+function nextStep(status: RestartStatus, approvals: number, needed: number): string {
+  if (approvals >= needed)
+    return 'Enough institutions have approved. If no block arrives within a minute, they must all approve again.';
+  if (approvals === 0 && !needsRestart(status))
+    return `A restart is probably not needed. ${networkAdvice(status) ?? ''}`.trim();
+  const missing = needed - approvals;
+  return (
+    `Compare the restart point with the other institutions. Then an administrator of ${missing} ` +
+    `${missing === 1 ? 'more institution runs' : 'more institutions each run'} "phr recover --approve ${restartPointOf(status)}" at their own node.`
+  );
+}
