@@ -85,6 +85,17 @@ export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
     notice: 'Published by HL7 under CC0 1.0: https://creativecommons.org/publicdomain/zero/1.0/',
   },
   {
+    name: 'SNOMED International Global Patient Set',
+    version: '20200930',
+    type: 'data',
+    licence: 'LicenseRef-SNOMED-GPS-CC-BY',
+    description: 'Names of common codes; a selection, with the semantic tags removed',
+    notice:
+      'The Global Patient Set is produced by SNOMED International and used under the Creative Commons\n' +
+      'Attribution 4.0 International licence: https://creativecommons.org/licenses/by/4.0/\n' +
+      'SNOMED CT is © and ® SNOMED International, which does not endorse this product.',
+  },
+  {
     name: 'LOINC',
     type: 'data',
     licence: 'LicenseRef-LOINC',

@@ -19,7 +19,8 @@ import {
 } from './record-context.ts';
 import { hasOnlyKnownModifiers, statusRuleOf } from './status.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
-import { notesPhrase } from './datatypes/value.ts';
+import { isDoNotPerform } from './resources/medication.ts';
+import { choiceText, notesPhrase } from './datatypes/value.ts';
 
 const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
 
@@ -50,6 +51,14 @@ const besideOf = (resource: JsonObject): string | undefined =>
       (member) => resource[member],
     ),
   );
+
+/** Dutch profiles keep comments, reasons and the make-up of a compounded drug in extensions. */
+const REMARK =
+  /^http:\/\/nictiz\.nl\/.*(Comment|Description|AdditionalInformation|ReasonForDeviation|ReasonModificationOrDiscontinuation)$/;
+const remarksOf = ({ extension }: JsonObject, language: string): Phrase[] =>
+  objectsOf(extension)
+    .filter(({ url }) => REMARK.test(textOf(url) ?? ''))
+    .map((one) => choiceText(one, 'value', language));
 
 /** Labels that name a kind of thing, and could say it twice: `Consent: Consent Document`. */
 const KINDS: ReadonlySet<string> = new Set<DisplayMessageKey>([
@@ -97,7 +106,12 @@ export function displayResource(
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
   const more = isMore(json) || isBareCode(named) ? narrativeText(json['text']) : '';
   const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;
-  const labels = (draft.labels ?? []).filter((label) => !isEmptyPhrase(label) && !isSaidBy(statement, label));
+  // Requests word a prohibition themselves; on any other type it must not get lost.
+  const isForbidden =
+    isDoNotPerform(json) && !JSON.stringify([draft.labels, draft.qualifiers]).includes('"do-not');
+  const labels = [...(draft.labels ?? []), isForbidden ? keyedPhrase('do-not') : ''].filter(
+    (label) => !isEmptyPhrase(label) && !isSaidBy(statement, label),
+  );
   // `Observation (LOINC 48018-6)`: a code alone tells nobody what it is of.
   const isAlone = isBareCode(statement) && !labels.some(isKind);
   const word = draft.kind === 'drug' ? keyedPhrase('medication') : resourceTypeText(json);
@@ -125,7 +139,12 @@ export function displayResource(
         : draft.value,
     ),
     parts,
-    note: unsaid(joinPhrases([notesPhrase(json['note']), isSaid ? '' : more], '; ')),
+    note: unsaid(
+      joinPhrases(
+        [notesPhrase(json['note']), ...remarksOf(json, context.language), isSaid ? '' : more],
+        '; ',
+      ),
+    ),
     valueFlags,
     flags: [...new Set([...valueFlags, ...parts.flatMap(({ flags }) => flags)])],
     time: draft.time ?? null,

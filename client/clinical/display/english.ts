@@ -119,6 +119,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   subpotent: 'subpotent, does not count',
   implausible: 'implausible, not believed',
   reported: 'reported, not prescribed here',
+  'no-substitution': 'no substitution',
   'valid-until': 'prescription valid until {end}',
   because: 'for {reason}',
   against: 'against {disease}',

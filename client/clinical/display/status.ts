@@ -1,6 +1,6 @@
 /** Interprets the status and the modifier extensions of a resource, which can change its meaning. */
-import { lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { firstConceptCode } from './datatypes/codeable-concept.ts';
+import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { conceptCodes, conceptName, firstConceptCode } from './datatypes/codeable-concept.ts';
 import type { DisplayMessageKey } from './english.ts';
 import { keyedPhrase, type Phrase } from './phrase.ts';
 import type { DisplayStatus } from './types.ts';
@@ -105,6 +105,32 @@ export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
       aside: code.replaceAll('-', ' '),
     }
   );
+}
+
+/** SNOMED CT codes that some systems send in place of HL7's clinical and verification statuses. */
+const SNOMED_STATUSES: Readonly<Record<string, string>> = {
+  55561003: 'active',
+  73425007: 'inactive',
+  413322009: 'resolved',
+  410605003: 'confirmed',
+  415684004: 'unconfirmed',
+  410516002: 'refuted',
+  410594000: 'refuted',
+};
+
+/**
+ * Reads a status that is a CodeableConcept.
+ * @returns the one of `known` that it means, else '' and its own words, which the reader must then be shown
+ */
+export function codedStatus(
+  concept: unknown,
+  known: readonly string[],
+  language: string,
+): { readonly code: string; readonly unknown: Phrase } {
+  const code = [firstConceptCode(concept), ...conceptCodes(concept), textOf(at(concept, 'text')) ?? '']
+    .map((one) => lookupOwn(SNOMED_STATUSES, one) ?? one.toLowerCase())
+    .find((one) => known.includes(one) || one === 'unknown' || one === 'entered-in-error');
+  return { code: code ?? '', unknown: code === undefined ? conceptName(concept, language) : '' };
 }
 
 /** Dutch: this line of a drug's history ends its use. */

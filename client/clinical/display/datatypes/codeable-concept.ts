@@ -1,6 +1,7 @@
 import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { LOINC, vitalSignOf } from '../../vitals/vital-sign-codes.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { commonCodeName } from './code-names.ts';
 import type { DisplayMessageKey } from '../english.ts';
 
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
@@ -168,6 +169,8 @@ function codeName({ system, code }: JsonObject): Phrase {
   )[0];
   // A letter without a system may mean anything.
   if (word !== undefined && (url !== '' || value.length > 1)) return keyedPhrase(word);
+  const common = commonCodeName(url, value);
+  if (common !== undefined) return common;
   const known = SYSTEMS.find(([pattern]) => pattern.test(url));
   if (known !== undefined) return `${known[1]} ${value}`;
   // A code that is a word says itself what it means.
@@ -221,10 +224,16 @@ const extensionText = (extension: JsonObject, language: string): Phrase =>
     language,
   );
 
-const firstName = (codings: readonly JsonObject[]): Phrase =>
-  codings.map(codeName).find((name) => typeof name !== 'string') ??
-  codings.map(codeName).find((n) => n !== '') ??
-  '';
+function firstName(codings: readonly JsonObject[]): Phrase {
+  const names = codings.map(codeName).filter((name) => name !== '');
+  const named = codings.map(({ system, code }) => commonCodeName(textOf(system) ?? '', textOf(code) ?? ''));
+  return (
+    names.find((name) => typeof name !== 'string') ??
+    named.find((name) => name !== undefined) ??
+    names[0] ??
+    ''
+  );
+}
 
 /** A code that nobody gave a name: `RxNorm 1191`. */
 export const isBareCode = (name: Phrase): boolean =>
@@ -251,7 +260,7 @@ export const conceptExtensions = (concept: unknown, url: RegExp): JsonObject[] =
 /** The side that stands in such an extension. */
 export const lateralityPhrase = (concept: unknown, language: string): Phrase =>
   joinPhrases(
-    conceptExtensions(concept, /lateral|side|seite/i).map((extension) => {
+    conceptExtensions(concept, /lateral|side|seite|BodySite-Qualifier/i).map((extension) => {
       const code = firstConceptCode(extension['valueCoding']);
       const side = lookupOwn(SIDE_LETTERS, code);
       return side === undefined ? extensionText(extension, language) : keyedPhrase(side);
@@ -283,4 +292,8 @@ export function conceptCodes(value: unknown): string[] {
     : [textOf(value['text'])?.trim().toLowerCase() ?? ''].filter((text) => text !== '');
 }
 
-export const firstConceptCode = (value: unknown): string => conceptCodes(value)[0] ?? '';
+const isHl7Coding = ({ system }: JsonObject): boolean => SELF_DESCRIBING_SYSTEMS.test(textOf(system) ?? '');
+
+/** The one code that stands for a concept: HL7's own if it has one, since the order of codings means nothing. */
+export const firstConceptCode = (value: unknown): string =>
+  conceptCodes(objectsOf(at(value, 'coding')).filter(isHl7Coding))[0] ?? conceptCodes(value)[0] ?? '';

@@ -1,5 +1,5 @@
 /** Finds the elements at a path in a resource and turns them into phrases. */
-import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, conceptName, nonEmptyText } from './codeable-concept.ts';
 import { currentNameOf } from './person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
@@ -31,9 +31,9 @@ export function referenceText(reference: unknown, from: JsonObject, context: Rec
     return conceptName(found['valueCodeableConcept'], context.language);
   if (isObject(found['practitioner'])) return referenceText(found['practitioner'], found, context);
   return (
-    NAMES.map((member) => conceptName(found[member], context.language)).find(
-      (name) => !isEmptyPhrase(name),
-    ) ?? ''
+    NAMES.map((member) =>
+      conceptName(member === 'deviceName' ? at(found[member], 'name') : found[member], context.language),
+    ).find((name) => !isEmptyPhrase(name)) ?? ''
   );
 }
 

@@ -8,16 +8,17 @@ const DAY_MS = 86_400_000;
 /** By which she is called today before what she was called once (HumanName.use is a modifier). */
 const USES = ['official', 'usual', 'nickname', 'temp', 'anonymous', 'maiden', 'old'];
 
-const given = (name: JsonObject): string =>
-  [name['given']]
+/** DSTU2 has a list of family names too. */
+const nameParts = (parts: unknown): string =>
+  [parts]
     .flat()
     .flatMap((part) => nonEmptyText(part) ?? [])
     .join(' ');
 
 /** `MAIER, Eva`: family name first and in capitals, so that nobody takes one for the other. */
 function humanName(name: JsonObject): string {
-  const family = nonEmptyText(name['family'])?.toLocaleUpperCase('en');
-  const full = [family, given(name)].filter((part) => part !== undefined && part !== '').join(', ');
+  const family = nameParts(name['family']).toLocaleUpperCase('en');
+  const full = [family, nameParts(name['given'])].filter((part) => part !== '').join(', ');
   return full === '' ? (nonEmptyText(name['text']) ?? '') : full;
 }
 

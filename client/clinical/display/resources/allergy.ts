@@ -1,9 +1,19 @@
-import { objectsOf, type JsonObject } from '../../resource.ts';
-import { conceptCodes, conceptName, conceptNames, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import {
+  conceptCodes,
+  conceptName,
+  conceptNames,
+  firstConceptCode,
+  isBareCode,
+} from '../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../summary/absence.ts';
 import { asRecordedDate } from './condition.ts';
 import { displayTimeAt } from '../datatypes/element.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { plainText } from '../datatypes/narrative.ts';
+import { notSaidIn } from '../datatypes/repetition.ts';
+import { notesPhrase } from '../datatypes/value.ts';
+import { codedStatus } from '../status.ts';
 import type { DisplayRule } from './rule.ts';
 
 const SEVERITY = ['mild', 'moderate', 'severe'];
@@ -15,13 +25,21 @@ export function allergyReactions(allergy: JsonObject, language: string): Phrase[
   return objectsOf(allergy['reaction'])
     .map((reaction) => {
       const severity = severityOf(reaction);
-      const names = joinPhrases(conceptNames(reaction['manifestation'], language));
-      const rank =
-        severity + (DEADLY.test(JSON.stringify(reaction['manifestation'] ?? '')) ? SEVERITY.length : 0);
+      const description = plainText(reaction['description']);
+      const signs = conceptNames(reaction['manifestation'], language);
+      // Words that stand beside a code without a name come first.
+      const names = signs.every(isBareCode)
+        ? joinPhrases([description, ...signs])
+        : joinPhrases([...signs, ...notSaidIn(joinPhrases(signs), [description])]);
       const word = SEVERITY[severity];
       return {
-        rank,
-        text: joinPhrases([names, word === undefined ? '' : keyedPhrase(word as 'mild')], ', '),
+        rank:
+          severity + (DEADLY.test(JSON.stringify([reaction['manifestation'], names])) ? SEVERITY.length : 0),
+        text: joinPhrases([
+          names,
+          word === undefined ? '' : keyedPhrase(word as 'mild'),
+          ...notSaidIn(names, [notesPhrase(reaction['note'])]),
+        ]),
       };
     })
     .toSorted((a, b) => b.rank - a.rank)
@@ -33,30 +51,45 @@ export function allergyReactions(allergy: JsonObject, language: string): Phrase[
 export function allergyRiskRank(allergy: JsonObject): number {
   const criticality = firstConceptCode(allergy['criticality']).toLowerCase();
   const worst = Math.max(-1, ...objectsOf(allergy['reaction']).map(severityOf));
-  const isDeadly = DEADLY.test(JSON.stringify(allergy['reaction'] ?? ''));
+  const isDeadly = DEADLY.test(JSON.stringify([allergy['reaction'], allergyReactions(allergy, 'en')]));
   return (criticality === 'high' ? 8 : criticality === 'low' ? 0 : 2) + (isDeadly ? 4 : 0) + worst + 1;
 }
 
-/** To what: the code, else the substance that a reaction names. */
+/** A part of HL7's extension `substanceExposureRisk`, which stands in place of the code. */
+const exposurePart = (allergy: JsonObject, part: 'substance' | 'exposureRisk'): unknown =>
+  objectsOf(allergy['extension'])
+    .filter(({ url }) => textOf(url)?.endsWith('/allergyintolerance-substanceExposureRisk'))
+    .flatMap(({ extension }) => objectsOf(extension))
+    .find(({ url }) => url === part)?.['valueCodeableConcept'];
+
+/** To what: the code, and every substance of a reaction, which may be more specific (FHIR R4, reaction.substance). */
 export function allergySubstance(allergy: JsonObject, language: string): Phrase {
-  const name = conceptName(allergy['code'], language);
-  if (!isEmptyPhrase(name)) return name;
-  const substances = objectsOf(allergy['reaction']).flatMap(({ substance }) =>
-    conceptNames(substance, language),
+  const name = conceptName(allergy['code'] ?? exposurePart(allergy, 'substance'), language);
+  const substances = joinPhrases(
+    notSaidIn(
+      name,
+      objectsOf(allergy['reaction']).flatMap(({ substance }) => conceptNames(substance, language)),
+    ),
   );
-  return joinPhrases([...new Set(substances)]);
+  return name === 'unknown' && !isEmptyPhrase(substances)
+    ? substances
+    : joinPhrases([name, substances], ': ');
 }
 
 const ENDED = ['resolved', 'inactive'] as const;
+const VERIFICATIONS = ['confirmed', 'unconfirmed', 'presumed', 'refuted'];
 
 export const allergyRule: DisplayRule = (allergy, { language }) => {
   const absence = absenceStatement(allergy);
   const recorded = asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language));
   if (absence !== undefined)
     return { kind: 'allergy', standing: 'excluded', statement: absence.text, time: recorded };
-  const verification = firstConceptCode(allergy['verificationStatus']).toLowerCase();
-  const state = ENDED.find((one) => one === firstConceptCode(allergy['clinicalStatus']).toLowerCase());
-  const isRefuted = verification === 'refuted';
+  const { code: verification, unknown } = codedStatus(allergy['verificationStatus'], VERIFICATIONS, language);
+  const course = codedStatus(allergy['clinicalStatus'], ['active', ...ENDED], language);
+  const state = ENDED.find((one) => one === course.code);
+  const isRefuted =
+    verification === 'refuted' ||
+    firstConceptCode(exposurePart(allergy, 'exposureRisk')) === 'no-known-reaction-risk';
   const substance = allergySubstance(allergy, language);
   const reactions = joinPhrases(allergyReactions(allergy, language), '; ');
   const onset = displayTimeAt(allergy, ['onset'], language);
@@ -72,7 +105,9 @@ export const allergyRule: DisplayRule = (allergy, { language }) => {
     qualifiers: [
       firstConceptCode(allergy['criticality']).toLowerCase() === 'high' ? keyedPhrase('high-risk') : '',
       verification === 'unconfirmed' || verification === 'presumed' ? keyedPhrase('unconfirmed') : '',
-      isRefuted ? keyedPhrase('refuted') : '',
+      verification === 'refuted' ? keyedPhrase('refuted') : '',
+      unknown,
+      course.unknown,
     ],
     value: reactions,
     time: onset ?? lastTime ?? recorded,

@@ -13,6 +13,7 @@ import type { DisplayRule } from './rule.ts';
 import { displayTimeAt } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
+import { codedStatus } from '../status.ts';
 import type { DisplayTime } from '../types.ts';
 
 const STATES: Readonly<Record<string, DisplayMessageKey>> = {
@@ -60,10 +61,15 @@ export const conditionRule: DisplayRule = (condition, context) => {
   const absence = absenceStatement(condition);
   if (absence !== undefined) return { kind: 'condition', standing: 'excluded', statement: absence.text };
   const letter = letterOf(condition);
-  const written = firstConceptCode(condition['verificationStatus']).toLowerCase();
-  const verification = Object.hasOwn(CERTAINTY, letter) ? letter : written;
+  const written = codedStatus(
+    condition['verificationStatus'],
+    ['confirmed', ...Object.keys(CERTAINTY)],
+    language,
+  );
+  const course = codedStatus(condition['clinicalStatus'], ['active', ...Object.keys(STATES)], language);
+  const verification = Object.hasOwn(CERTAINTY, letter) ? letter : written.code;
   const certainty = lookupOwn(CERTAINTY, verification);
-  const clinical = firstConceptCode(condition['clinicalStatus']).toLowerCase();
+  const clinical = course.code;
   const abatement = displayTimeAt(condition, ['abatement'], language);
   // Many systems leave `active` standing; FHIR R4 (con-4) lets nothing that has abated be active.
   const hasAbated =
@@ -93,6 +99,8 @@ export const conditionRule: DisplayRule = (condition, context) => {
         conceptNames((stage as Record<string, unknown> | null)?.['summary'], language),
       ),
       certainty === undefined ? '' : keyedPhrase(certainty[1]),
+      written.unknown,
+      course.unknown,
     ],
     time: isDated
       ? onsetToAbatement(onset, abatement)

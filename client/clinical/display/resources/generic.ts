@@ -84,8 +84,9 @@ const TYPES: Readonly<Record<string, Members>> = {
   Device: {
     kind: 'device',
     names: 'type deviceName.name modelNumber',
-    details: 'manufacturer modelNumber safety note',
-    times: 'manufactureDate',
+    details: 'manufacturer modelNumber safety',
+    // The day of manufacture would be taken for the day of the implantation.
+    times: '',
   },
   DeviceUseStatement: {
     kind: 'device',
@@ -118,7 +119,7 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'other',
     label: 'adverse-event',
     names: 'event description',
-    details: 'severity seriousness outcome suspectEntity.instance',
+    details: 'severity seriousness outcome resultingCondition suspectEntity.instance',
     times: 'date detected recordedDate',
   },
   ImagingStudy: {
@@ -226,7 +227,7 @@ const TYPES: Readonly<Record<string, Members>> = {
   },
 };
 
-const split = (members: string | undefined): string[] => members?.split(' ') ?? [];
+const split = (members: string | undefined): string[] => members?.match(/\S+/g) ?? [];
 
 const LASTING: ReadonlySet<DisplayKind> = new Set(['alert', 'device', 'order', 'plan']);
 

@@ -138,7 +138,7 @@ const isOver = (end: string | null | undefined, nowMs: number): boolean =>
   (fhirDateEndMs(end ?? '') ?? Infinity) < nowMs;
 
 export const isDoNotPerform = (resource: JsonObject): boolean =>
-  resource['doNotPerform'] === true ||
+  String(resource['doNotPerform']) === 'true' ||
   objectsOf(resource['modifierExtension']).some(
     ({ url, valueBoolean }) =>
       textOf(url)?.endsWith('/request-doNotPerform') === true && valueBoolean === true,
@@ -180,6 +180,7 @@ function drugDraft(
     qualifiers: [
       ...details,
       statusReasonPhrase(resource, language),
+      ...phrasesAt(resource, 'statusReasonReference', context),
       conceptName(stop?.['valueCodeableConcept'], language),
     ],
     value: joinPhrases([
@@ -226,6 +227,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
     qualifiers: [
       ...(draft.qualifiers ?? []),
       isReported ? keyedPhrase('reported') : '',
+      at(request, 'substitution', 'allowedBoolean') === false ? keyedPhrase('no-substitution') : '',
       valid === undefined ? '' : keyedPhrase('valid-until', { end: { date: valid } }),
       ...reasonPhrases(request, context.language),
     ],
@@ -318,7 +320,10 @@ export const immunizationRule: DisplayRule = (immunization, context) => {
       isEmptyPhrase(against) || isEmptyPhrase(vaccine) ? '' : keyedPhrase('against', { disease: against }),
     ],
     value: joinPhrases(
-      reaction.map((one) => (isEmptyPhrase(one) ? '' : keyedPhrase('reaction', { reaction: one }))),
+      [
+        quantityText(immunization['doseQuantity']),
+        ...reaction.map((one) => (isEmptyPhrase(one) ? '' : keyedPhrase('reaction', { reaction: one }))),
+      ],
       '; ',
     ),
     time: displayTimeAt(immunization, ['occurrence', 'recorded'], language),

@@ -115,16 +115,35 @@ export const orderRule: DisplayRule = (order, context) => {
   return endIfExpired(draft, context.nowMs);
 };
 
+const NUTRITION_MEMBERS = {
+  oralDiet:
+    'type nutrient.modifier nutrient.amount texture.modifier texture.foodType fluidConsistencyType instruction',
+  supplement: 'type productName quantity instruction',
+  enteralFormula:
+    'baseFormulaType baseFormulaProductName additiveType additiveProductName caloricDensity routeofAdministration administration.quantity administration.rate[x] administrationInstruction',
+};
+
 /** A meal: what must not be in it, and how it must be so that she does not choke on it. */
 export const nutritionRule: DisplayRule = (order, context) => {
   const draft = orderRule(order, context);
-  const details = [
-    'oralDiet.texture.modifier',
-    'oralDiet.fluidConsistencyType',
-    'oralDiet.instruction',
-    'foodPreferenceModifier',
-    'enteralFormula.administrationInstruction',
-  ].flatMap((path) => phrasesAt(order, path, context));
+  const { language } = context;
+  // Each diet, supplement and formula with its own amounts and schedule.
+  const details = Object.entries(NUTRITION_MEMBERS).flatMap(([member, paths]) =>
+    objectsOf(order[member]).map((one) => {
+      const schedules = [one, ...objectsOf(one['administration'])].flatMap(({ schedule }) =>
+        objectsOf(schedule),
+      );
+      const maximum = joinPhrases(phrasesAt(one, 'maxVolumeToDeliver', context));
+      return joinPhrases([
+        ...paths
+          .split(' ')
+          .flatMap((path) => phrasesAt(one, path, context))
+          .filter((part) => part !== draft.statement),
+        ...schedules.flatMap((schedule) => timingPhrases(schedule, language)),
+        isEmptyPhrase(maximum) ? '' : keyedPhrase('at-most', { amount: maximum }),
+      ]);
+    }),
+  );
   const excluded = [
     ...conceptNames(order['excludeFoodModifier'], context.language),
     ...phrasesAt(order, 'allergyIntolerance', context),
@@ -135,6 +154,7 @@ export const nutritionRule: DisplayRule = (order, context) => {
       [
         excluded.length === 0 ? '' : [keyedPhrase('do-not-give'), ': ', joinPhrases(excluded)],
         ...details,
+        ...phrasesAt(order, 'foodPreferenceModifier', context),
         draft.value,
       ],
       '; ',
@@ -203,6 +223,7 @@ export const procedureRule: DisplayRule = (procedure, context) => {
       ),
       ...reasonPhrases(procedure, language),
     ],
+    value: joinPhrases(conceptNames(procedure['followUp'], language)),
     time: displayTimeAt(procedure, ['performed', 'occurrence'], language),
   };
 };

@@ -16,6 +16,7 @@ import {
   administrationRule,
   dispenseRule,
   immunizationRule,
+  isDoNotPerform,
   medicationRequestRule,
   medicationRule,
   medicationStatementRule,
@@ -26,7 +27,9 @@ import { observationRule } from './observation.ts';
 import { lensRule, nutritionRule, orderRule, procedureRule } from './order.ts';
 import { currentNameOf, demographicPhrases } from '../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import { choiceText } from '../datatypes/value.ts';
+import { notSaidIn } from '../datatypes/repetition.ts';
+import { timingPhrases } from '../datatypes/timing.ts';
+import { choiceText, notesPhrase } from '../datatypes/value.ts';
 
 /** The type that a reference names. */
 const typeOf = (reference: unknown): string =>
@@ -71,12 +74,19 @@ const carePlanRule: DisplayRule = (plan, context) => {
     const name =
       names.length > 0 ? joinPhrases(names) : joinPhrases(phrasesAt(activity, 'reference', context));
     const { standing, labels } = statusFields(detail, true);
-    return isEmptyPhrase(name) || standing === 'void'
+    const details = notSaidIn(name, [
+      ...['product[x]', 'quantity'].flatMap((path) => phrasesAt(detail, path, context)),
+      ...phrasesAt(detail, 'dailyAmount', context).map((amount) => [amount, ' ', keyedPhrase('per.d')]),
+      ...timingPhrases(detail['scheduledTiming'], context.language),
+      choiceText(detail, 'scheduled', context.language),
+    ]);
+    const what = joinPhrases([name, ...details]);
+    return isEmptyPhrase(what) || standing === 'void'
       ? ''
-      : joinPhrases([...labels, detail['doNotPerform'] === true ? keyedPhrase('do-not') : '', name], ': ');
+      : joinPhrases([...labels, isDoNotPerform(detail) ? keyedPhrase('do-not') : '', what], ': ');
   });
   const draft = genericRule(plan, context);
-  return { ...draft, value: joinPhrases([draft.value, ...activities]) };
+  return { ...draft, value: joinPhrases([draft.value, ...activities], '; ') };
 };
 
 /** Harm that came, or that could have come: `actuality` turns one into the other. */
@@ -173,6 +183,7 @@ const familyRule: DisplayRule = (history, context) => {
       joinPhrases([conceptName(condition['code'], language), when], ' '),
       condition['contributedToDeath'] === true ? keyedPhrase('cause-of-death') : '',
       outcome,
+      notesPhrase(condition['note']),
     ]);
   });
   const died = displayTimeAt(history, ['deceased'], language);
@@ -183,7 +194,10 @@ const familyRule: DisplayRule = (history, context) => {
     ...statusFields(history),
     labels: [keyedPhrase('family')],
     statement: joinPhrases([relation, ...phrasesAt(history, 'name', context)]),
-    qualifiers: [isDead ? joinPhrases([keyedPhrase('died'), age], ' ') : ''],
+    qualifiers: [
+      isDead ? joinPhrases([keyedPhrase('died'), age], ' ') : '',
+      conceptName(history['dataAbsentReason'], language),
+    ],
     value: joinPhrases(conditions, '; '),
     time: displayTimeAt(history, ['date'], language),
   };

@@ -112,6 +112,7 @@ export const recordDisplayAr: DisplayMessages = {
   subpotent: 'جرعة ناقصة لا تُحسب',
   implausible: 'غير معقول، لا يُعتد به',
   reported: 'أُبلغ عنه ولم يوصف هنا',
+  'no-substitution': 'لا يجوز الاستبدال',
   'valid-until': 'الوصفة صالحة حتى {end}',
   because: 'بسبب {reason}',
   against: 'ضد {disease}',
